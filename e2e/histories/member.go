@@ -86,6 +86,14 @@ func (m *member) awaitReads() error {
 	return fmt.Errorf("%s does not serve reads after %s: %w; log: %s", m.Name, backLimit, last, m.Tail())
 }
 
+// fatal is the line in which the member's last process said why it ends; empty when there is none.
+func (m *member) fatal() string {
+	log, _ := os.ReadFile(m.LogTo)
+	_, rest, _ := bytes.Cut(log[bytes.LastIndex(log, []byte(`"msg":"Running: "`))+1:], []byte(`"level":"fatal"`))
+	line, _, _ := bytes.Cut(rest, []byte("\n"))
+	return string(line)
+}
+
 // called is the name under which an answer is noted that was asked for in some life. One that came when its power was cut may be of either.
 func (m *member) called(life int32, asked time.Duration) string {
 	switch now := m.life.Load(); {

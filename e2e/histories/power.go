@@ -15,7 +15,7 @@ import (
 const (
 	// Within this time a member has to notice that its disk fails.
 	noticeLimit = 20 * time.Second
-	// One that ends because its disk was full is gone by then.
+	// One that ends because its disk was full has said so by then.
 	endingLimit = time.Second
 )
 
@@ -94,9 +94,13 @@ func (w *world) fillDisk(f fault, m *member) error {
 	if err := undo(); err != nil {
 		return err
 	}
-	if _, err := m.AwaitEnd(endingLimit); err == nil {
-		if !strings.Contains(m.Tail(), "No space left on device") {
+	_, running := m.AwaitEnd(endingLimit)
+	if reason := m.fatal(); running == nil || reason != "" {
+		if !strings.Contains(reason, "No space left on device") {
 			return fmt.Errorf("%s ended: %s", m.Name, m.Tail())
+		}
+		if _, err := m.AwaitEnd(noticeLimit); err != nil {
+			return err
 		}
 		w.count("ended on a full disk")
 		if err := w.start(m); err != nil {

@@ -158,7 +158,7 @@ func (m *Member) AwaitHealthy(limit time.Duration) error {
 
 // AwaitServing waits until the member serves local reads, with or without a quorum.
 func (m *Member) AwaitServing(limit time.Duration) error {
-	return m.await("/health?serializable=true", limit)
+	return m.await("/health?serializable=true&exclude=NOSPACE", limit)
 }
 
 func (m *Member) await(path string, limit time.Duration) error {

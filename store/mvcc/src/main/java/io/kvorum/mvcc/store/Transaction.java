@@ -9,6 +9,7 @@ import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.mvcc.index.KeyIndex;
 import io.kvorum.mvcc.index.RevisionCursor;
 import io.kvorum.mvcc.index.Scan;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -106,7 +107,12 @@ final class Transaction implements WriteTxn {
 
   /** Takes a change of the key that the index last sought. */
   private Change append(Change change) {
-    records.append(change.main(), change.sub(), change.key(), change.encoded(), change.delete(), change.lease());
+    try {
+      records.append(change.main(), change.sub(), change.key(), change.encoded(), change.delete(), change.lease());
+    } catch (UncheckedIOException e) {
+      store.abandon();
+      throw e;
+    }
     index.add(change.main(), change.sub(), change.delete());
     changes.add(change);
     store.added(change.encoded().length);

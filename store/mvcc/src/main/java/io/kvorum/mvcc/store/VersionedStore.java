@@ -58,6 +58,9 @@ public final class VersionedStore implements MvccStore {
 
   private boolean inTransaction;
 
+  /** A transaction was half written when the disk failed. Nothing is published or made durable any more. */
+  private boolean abandoned;
+
   /** Counts replacements of the whole state, so that a compaction pass notices. */
   private volatile long generation;
 
@@ -142,7 +145,16 @@ public final class VersionedStore implements MvccStore {
     inUseBytes.addAndGet(bytes);
   }
 
+  /** Lets go of the lock, which the compactor and {@link #close} would wait for in vain. */
+  void abandon() {
+    abandoned = true;
+    writer.unlock();
+  }
+
   void ended(long newRevision) {
+    if (abandoned) {
+      return;
+    }
     unpublished |= newRevision != revision;
     revision = newRevision;
     records.release();
@@ -170,7 +182,7 @@ public final class VersionedStore implements MvccStore {
 
   @Override
   public void publish() {
-    if (!unpublished) {
+    if (!unpublished || abandoned) {
       return;
     }
     boolean floorMoved = floor != published.floor();
@@ -190,7 +202,7 @@ public final class VersionedStore implements MvccStore {
   void republishIfIdle() {
     writer.lock();
     try {
-      if (!unpublished && published != null) {
+      if (!unpublished && !abandoned && published != null) {
         swap(new StoreView(index.publish(), log.view(), revision, floor));
       }
     } finally {
@@ -351,6 +363,9 @@ public final class VersionedStore implements MvccStore {
 
   @Override
   public void checkpoint(long appliedIndex, long term, byte[] machineState) throws IOException {
+    if (abandoned) {
+      throw new IOException("cannot take a checkpoint: a transaction is half written, because the disk failed");
+    }
     long began = System.nanoTime();
     log.checkpoint(new RevisionLog.Manifest(appliedIndex, term, revision, floor, machineState));
     observer.checkpointed(System.nanoTime() - began);
