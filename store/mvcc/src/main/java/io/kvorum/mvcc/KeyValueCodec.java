@@ -1,7 +1,8 @@
 package io.kvorum.mvcc;
 
+import static io.kvorum.mvcc.Memory.byteAt;
+
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 
 /**
  * The encoding of {@code mvccpb.KeyValue} by hand, byte for byte protobuf's canonical one: fields ascending, zero values omitted. Field numbers: key 1,
@@ -133,7 +134,7 @@ public final class KeyValueCodec {
     void run() {
       long size = in.byteSize();
       while (at < size) {
-        int tag = in.get(ValueLayout.JAVA_BYTE, at++);
+        int tag = byteAt(in, at++);
         switch (tag) {
           case KEY_TAG -> {
             keyLength = length(size);
@@ -165,7 +166,7 @@ public final class KeyValueCodec {
     private long varint(long size) {
       long value = 0;
       for (int shift = 0; shift < 70 && at < size; shift += 7) {
-        byte next = in.get(ValueLayout.JAVA_BYTE, at++);
+        byte next = byteAt(in, at++);
         value |= (long) (next & 0x7f) << shift;
         if (next >= 0) {
           return value;

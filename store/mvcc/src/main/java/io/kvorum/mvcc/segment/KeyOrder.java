@@ -1,8 +1,10 @@
 package io.kvorum.mvcc.segment;
 
+import static io.kvorum.mvcc.Memory.byteAt;
+import static io.kvorum.mvcc.Memory.longAt;
+
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 
 /**
  * The positions of a segment's records sorted by key (unsigned bytes), then revision. Keys stay where they are, off-heap: 28 heap bytes a record while sorting. Keys of
@@ -10,7 +12,6 @@ import java.nio.ByteOrder;
  */
 final class KeyOrder {
   private static final int KEY_TAG = 1 << 3 | 2;
-  private static final ValueLayout.OfLong BIG_ENDIAN = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
 
   private final MemorySegment bytes;
   private final int[] keyOffsets;
@@ -40,13 +41,13 @@ final class KeyOrder {
 
   /** Notes the key's length and gives its offset: it is the first field of every encoding, absent if it is empty. */
   private long findKey(int position, long start, long end) {
-    if (start == end || bytes.get(ValueLayout.JAVA_BYTE, start) != KEY_TAG) {
+    if (start == end || byteAt(bytes, start) != KEY_TAG) {
       return start;
     }
     int length = 0;
     long at = start + 1;
     for (int shift = 0; at < end; shift += 7) {
-      byte next = bytes.get(ValueLayout.JAVA_BYTE, at++);
+      byte next = byteAt(bytes, at++);
       length |= (next & 0x7f) << shift;
       if (next >= 0) {
         break;
@@ -133,11 +134,11 @@ final class KeyOrder {
     int left = keyLengths[position] - skip;
     long from = keyOffset(position) + skip;
     if (left >= Long.BYTES) {
-      return bytes.get(BIG_ENDIAN, from);
+      return Long.reverseBytes(longAt(bytes, from));
     }
     long head = 0;
     for (int i = 0; i < left; i++) {
-      head |= (bytes.get(ValueLayout.JAVA_BYTE, from + i) & 0xffL) << (56 - 8 * i);
+      head |= (byteAt(bytes, from + i) & 0xffL) << (56 - 8 * i);
     }
     return head;
   }
@@ -160,8 +161,8 @@ final class KeyOrder {
     if (differs >= keyLengths[left] || differs >= keyLengths[right]) {
       return Integer.compare(keyLengths[left], keyLengths[right]);
     }
-    int a = bytes.get(ValueLayout.JAVA_BYTE, keyOffset(left) + differs) & 0xff;
-    int b = bytes.get(ValueLayout.JAVA_BYTE, keyOffset(right) + differs) & 0xff;
+    int a = byteAt(bytes, keyOffset(left) + differs) & 0xff;
+    int b = byteAt(bytes, keyOffset(right) + differs) & 0xff;
     return Integer.compare(a, b);
   }
 

@@ -1,10 +1,12 @@
 package io.kvorum.mvcc.segment;
 
+import static io.kvorum.mvcc.Memory.intAt;
+import static io.kvorum.mvcc.Memory.longAt;
+
 import io.kvorum.mvcc.StoreCorruptException;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.nio.file.Path;
 
 /**
@@ -24,7 +26,6 @@ final class SideFile implements OffsetTable {
   /** Each main revision from the first on has one record: a position is a subtraction. */
   static final int FLAG_DENSE = 2;
 
-
   static final int AT_MAGIC = 0;
   static final int AT_FORMAT = 8;
   static final int AT_FLAGS = 12;
@@ -38,9 +39,6 @@ final class SideFile implements OffsetTable {
   static final int AT_MAP_BYTES = 64;
   static final int AT_KEYS_OFFSET = 72;
   static final int AT_KEYS_BYTES = 80;
-
-  static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-  static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
   private final MemorySegment file;
   private final int count;
@@ -60,18 +58,18 @@ final class SideFile implements OffsetTable {
    * @throws StoreCorruptException if the header contradicts the length
    */
   SideFile(MemorySegment file, Path path) throws IOException {
-    if (file.byteSize() < HEADER_BYTES || file.get(LONG, AT_MAGIC) != MAGIC) {
+    if (file.byteSize() < HEADER_BYTES || longAt(file, AT_MAGIC) != MAGIC) {
       throw new StoreCorruptException(path, "not a side file");
     }
-    if (file.get(INT, AT_FORMAT) > FORMAT) {
-      throw new NewerFormatException(path, file.get(INT, AT_FORMAT), FORMAT);
+    if (intAt(file, AT_FORMAT) > FORMAT) {
+      throw new NewerFormatException(path, intAt(file, AT_FORMAT), FORMAT);
     }
     this.file = file;
-    this.count = file.get(INT, AT_COUNT);
-    this.firstMain = file.get(LONG, AT_FIRST_MAIN);
-    this.startCount = file.get(INT, AT_STARTS);
-    this.leased = (file.get(INT, AT_FLAGS) & FLAG_LEASES) != 0;
-    this.dense = (file.get(INT, AT_FLAGS) & FLAG_DENSE) != 0;
+    this.count = intAt(file, AT_COUNT);
+    this.firstMain = longAt(file, AT_FIRST_MAIN);
+    this.startCount = intAt(file, AT_STARTS);
+    this.leased = (intAt(file, AT_FLAGS) & FLAG_LEASES) != 0;
+    this.dense = (intAt(file, AT_FLAGS) & FLAG_DENSE) != 0;
     this.mainsAt = HEADER_BYTES + (leased ? 8L * count : 0);
     this.subsAt = mainsAt + 4L * count;
     this.offsetsAt = subsAt + 4L * count;
@@ -79,7 +77,7 @@ final class SideFile implements OffsetTable {
     this.crcsAt = lengthsAt + 4L * count;
     this.startsAt = crcsAt + 4L * count;
     long keysAt = startsAt + 4L * startCount;
-    if (count < 1 || startCount < 0 || keysAt > file.byteSize() || file.get(LONG, AT_KEYS_OFFSET) != keysAt || keysAt + file.get(LONG, AT_KEYS_BYTES) != file.byteSize()) {
+    if (count < 1 || startCount < 0 || keysAt > file.byteSize() || longAt(file, AT_KEYS_OFFSET) != keysAt || keysAt + longAt(file, AT_KEYS_BYTES) != file.byteSize()) {
       throw new StoreCorruptException(path, "the header contradicts the length of the file");
     }
   }
@@ -99,59 +97,59 @@ final class SideFile implements OffsetTable {
 
   @Override
   public long main(int position) {
-    return firstMain + file.get(INT, mainsAt + 4L * position);
+    return firstMain + intAt(file, mainsAt + 4L * position);
   }
 
   @Override
   public int sub(int position) {
-    return file.get(INT, subsAt + 4L * position);
+    return intAt(file, subsAt + 4L * position);
   }
 
   @Override
   public long offset(int position) {
-    return Integer.toUnsignedLong(file.get(INT, offsetsAt + 4L * position));
+    return Integer.toUnsignedLong(intAt(file, offsetsAt + 4L * position));
   }
 
   @Override
   public int length(int position) {
-    return file.get(INT, lengthsAt + 4L * position) & Integer.MAX_VALUE;
+    return intAt(file, lengthsAt + 4L * position) & Integer.MAX_VALUE;
   }
 
   @Override
   public boolean tombstone(int position) {
-    return file.get(INT, lengthsAt + 4L * position) < 0;
+    return intAt(file, lengthsAt + 4L * position) < 0;
   }
 
   @Override
   public int crc(int position) {
-    return file.get(INT, crcsAt + 4L * position);
+    return intAt(file, crcsAt + 4L * position);
   }
 
   @Override
   public long lease(int position) {
-    return leased ? file.get(LONG, HEADER_BYTES + 8L * position) : 0;
+    return leased ? longAt(file, HEADER_BYTES + 8L * position) : 0;
   }
 
   @Override
   public int firstGuess(long main) {
-    return startCount == 0 ? 0 : file.get(INT, startsAt + 4 * (main - firstMain));
+    return startCount == 0 ? 0 : intAt(file, startsAt + 4 * (main - firstMain));
   }
 
   /** Size that Chronicle's map was built with, for the reference path. */
   SegmentSize mapSize() {
-    return new SegmentSize(file.get(LONG, AT_CHUNKS), file.get(LONG, AT_ENTRIES));
+    return new SegmentSize(longAt(file, AT_CHUNKS), longAt(file, AT_ENTRIES));
   }
 
   /** Length of Chronicle's file before its unused tail was cut off. */
   long mapBytes() {
-    return file.get(LONG, AT_MAP_BYTES);
+    return longAt(file, AT_MAP_BYTES);
   }
 
   /** All keys in order, each with its positions ascending. */
   KeyCursor keys() {
-    long end = file.get(LONG, AT_KEYS_OFFSET) + file.get(LONG, AT_KEYS_BYTES);
+    long end = longAt(file, AT_KEYS_OFFSET) + longAt(file, AT_KEYS_BYTES);
     return new KeyCursor() {
-      private long next = file.get(LONG, AT_KEYS_OFFSET);
+      private long next = longAt(file, AT_KEYS_OFFSET);
       private byte[] key;
       private int positions;
       private long positionsAt;
@@ -161,8 +159,8 @@ final class SideFile implements OffsetTable {
         if (next >= end) {
           return false;
         }
-        key = new byte[file.get(INT, next)];
-        positions = file.get(INT, next + 4);
+        key = new byte[intAt(file, next)];
+        positions = intAt(file, next + 4);
         MemorySegment.copy(file, ValueLayout.JAVA_BYTE, next + 8, key, 0, key.length);
         positionsAt = next + 8 + key.length;
         next = positionsAt + 4L * positions;
@@ -181,7 +179,7 @@ final class SideFile implements OffsetTable {
 
       @Override
       public int position(int index) {
-        return file.get(INT, positionsAt + 4L * index);
+        return intAt(file, positionsAt + 4L * index);
       }
     };
   }

@@ -9,6 +9,7 @@ import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.StoreCorruptException;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -153,11 +154,11 @@ class CorruptionTest {
     Path side = file(FileNames.SIDE);
     MemorySegment bytes = MemorySegment.ofArray(Files.readAllBytes(side));
     long keysAt = SideFile.HEADER_BYTES + 4L * 5 * Integer.MAX_VALUE;
-    bytes.set(SideFile.INT, SideFile.AT_FLAGS, 0);
-    bytes.set(SideFile.INT, SideFile.AT_COUNT, Integer.MAX_VALUE);
-    bytes.set(SideFile.INT, SideFile.AT_STARTS, 0);
-    bytes.set(SideFile.LONG, SideFile.AT_KEYS_OFFSET, keysAt);
-    bytes.set(SideFile.LONG, SideFile.AT_KEYS_BYTES, bytes.byteSize() - keysAt);
+    bytes.set(ValueLayout.JAVA_INT_UNALIGNED, SideFile.AT_FLAGS, 0);
+    bytes.set(ValueLayout.JAVA_INT_UNALIGNED, SideFile.AT_COUNT, Integer.MAX_VALUE);
+    bytes.set(ValueLayout.JAVA_INT_UNALIGNED, SideFile.AT_STARTS, 0);
+    bytes.set(ValueLayout.JAVA_LONG_UNALIGNED, SideFile.AT_KEYS_OFFSET, keysAt);
+    bytes.set(ValueLayout.JAVA_LONG_UNALIGNED, SideFile.AT_KEYS_BYTES, bytes.byteSize() - keysAt);
     assertThatThrownBy(() -> new SideFile(bytes, side))
         .isInstanceOf(StoreCorruptException.class)
         .hasMessageContaining("contradicts the length");
