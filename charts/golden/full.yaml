@@ -542,6 +542,10 @@ spec:
           value: "0.1.0@sha256:bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb,"
         - name: KVORUM_IMAGE_PULL_SECRETS
           value: "pull,other"
+        - name: KVORUM_AGENT_REPOSITORY
+          value: "mirror/kvorum-native"
+        - name: KVORUM_AGENT_DIGESTS
+          value: "0.1.0@sha256:cccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccc,"
         - name: KVORUM_IMAGE_ARCHITECTURE
           value: "amd64"
         - name: KVORUM_ASSIGNED_USERS

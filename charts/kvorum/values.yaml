@@ -12,6 +12,11 @@ store:
   digests: {}        # of each version, for policies that demand one: {0.1.0: "sha256:..."}
   pullSecrets: []    # names of Secrets that are in each cluster's namespace
 
+# Native image for the agents of those clusters, such as kvorum/kvorum-native; the tag is each cluster's version. Without it they run the store's image.
+agent:
+  repository: ""
+  digests: {}
+
 # Architecture of the nodes that both images are for, as their label kubernetes.io/arch has it; empty for images of several.
 architecture: amd64
 

@@ -60,6 +60,14 @@ spec:
         - name: KVORUM_IMAGE_PULL_SECRETS
           value: {{ join "," . | quote }}
         {{- end }}
+        {{- with (.Values.agent).repository }}
+        - name: KVORUM_AGENT_REPOSITORY
+          value: {{ . | quote }}
+        {{- end }}
+        {{- with (.Values.agent).digests }}
+        - name: KVORUM_AGENT_DIGESTS
+          value: "{{ range $version, $digest := . }}{{ $version }}@{{ $digest }},{{ end }}"
+        {{- end }}
         - name: KVORUM_IMAGE_ARCHITECTURE
           value: {{ .Values.architecture | quote }}
         {{- if eq (include "kvorum.assignedUsers" .) "true" }}

@@ -1,5 +1,6 @@
 package io.kvorum.operator.desired;
 
+import io.kvorum.operator.api.ImageSpec;
 import java.util.List;
 import java.util.Map;
 
@@ -12,12 +13,20 @@ import java.util.Map;
  * @param pullSecrets names of Secrets for clusters that name none, in each cluster's namespace
  * @param assignedUsers the platform gives pods their users and groups, and refuses others
  * @param architecture of the nodes that the image runs on, as their label kubernetes.io/arch has it; empty for all
+ * @param agentImage native image for the agents of clusters that name no image; without a repository they run the members' image
  */
 public record Defaults(
-    String imageRepository, String clusterDomain, Map<String, String> imageDigests, List<String> pullSecrets, boolean assignedUsers, String architecture) {
+    String imageRepository, String clusterDomain, Map<String, String> imageDigests, List<String> pullSecrets, boolean assignedUsers, String architecture,
+    ImageSpec agentImage) {
   public Defaults {
     imageDigests = Map.copyOf(imageDigests);
     pullSecrets = List.copyOf(pullSecrets);
+  }
+
+  /** Agents run the members' image. */
+  public Defaults(
+      String imageRepository, String clusterDomain, Map<String, String> imageDigests, List<String> pullSecrets, boolean assignedUsers, String architecture) {
+    this(imageRepository, clusterDomain, imageDigests, pullSecrets, assignedUsers, architecture, ImageSpec.DEFAULTS);
   }
 
   /** Images by tag, for every node, without Secrets, on a platform that leaves users to the pods. */

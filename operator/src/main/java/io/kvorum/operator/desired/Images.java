@@ -2,6 +2,7 @@ package io.kvorum.operator.desired;
 
 import io.fabric8.kubernetes.api.model.LocalObjectReference;
 import io.kvorum.operator.api.ImageSpec;
+import io.kvorum.operator.api.KvorumCluster;
 import java.util.List;
 import java.util.Map;
 
@@ -25,6 +26,27 @@ public final class Images {
     String image = (own ? wanted.repository() : defaults.imageRepository()) + ":" + version;
     String digest = digests.getOrDefault(version, "");
     return digest.isEmpty() ? image : image + "@" + digest;
+  }
+
+  /** The image of a cluster's agents. */
+  public static String ofAgents(KvorumCluster cluster, Defaults defaults) {
+    ImageSpec wanted = cluster.getSpec().image();
+    return of(
+        takesAgentImage(wanted, defaults) ? defaults.agentImage() : wanted,
+        cluster.acceptedVersion(),
+        defaults);
+  }
+
+  /** Whether that image has the native executable. Of the members' image only its name tells. */
+  public static boolean hasNativeAgents(KvorumCluster cluster, Defaults defaults) {
+    ImageSpec wanted = cluster.getSpec().image();
+    String members =
+        wanted.repository().isEmpty() ? defaults.imageRepository() : wanted.repository();
+    return takesAgentImage(wanted, defaults) || members.endsWith("-native");
+  }
+
+  private static boolean takesAgentImage(ImageSpec wanted, Defaults defaults) {
+    return wanted.repository().isEmpty() && !defaults.agentImage().repository().isEmpty();
   }
 
   /**

@@ -23,6 +23,7 @@ import io.kvorum.operator.api.KvorumMemberStatus;
 import io.kvorum.operator.api.TlsSpec;
 import io.kvorum.operator.desired.Arguments;
 import io.kvorum.operator.desired.Defaults;
+import io.kvorum.operator.desired.Images;
 import io.kvorum.operator.desired.MemberPod;
 import io.kvorum.operator.desired.PodConfig;
 import io.kvorum.operator.desired.PodSecurity;
@@ -73,10 +74,12 @@ record Sidecar(
           "/opt/java/bin/java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx16m", "-cp", "/opt/kvorum/lib/kvorum.jar",
           "io.kvorum.server.agent.registration.Deregister");
 
+  private static final List<String> DEREGISTER_NATIVE = List.of("/opt/kvorum/bin/kvorum", "agent", "deregister");
+
   Container container() {
     return new ContainerBuilder()
         .withName(CONTAINER)
-        .withImage(MemberPod.image(cluster, defaults))
+        .withImage(Images.ofAgents(cluster, defaults))
         .withImagePullPolicy(MemberPod.pullPolicy(cluster.getSpec()))
         .withRestartPolicy("Always")
         .withArgs(arguments())
@@ -199,8 +202,9 @@ record Sidecar(
   }
 
   /** Kubernetes runs it when the pod's end begins, beside the application's own, and long before the agent's SIGTERM. */
-  private static Lifecycle deregister() {
-    return new LifecycleBuilder().withNewPreStop().withNewExec().withCommand(DEREGISTER).endExec().endPreStop().build();
+  private Lifecycle deregister() {
+    List<String> command = Images.hasNativeAgents(cluster, defaults) ? DEREGISTER_NATIVE : DEREGISTER;
+    return new LifecycleBuilder().withNewPreStop().withNewExec().withCommand(command).endExec().endPreStop().build();
   }
 
   List<Volume> volumes() {

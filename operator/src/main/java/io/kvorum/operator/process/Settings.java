@@ -1,5 +1,6 @@
 package io.kvorum.operator.process;
 
+import io.kvorum.operator.api.ImageSpec;
 import io.kvorum.operator.desired.Defaults;
 import java.util.Arrays;
 import java.util.List;
@@ -22,20 +23,23 @@ public record Settings(Set<String> namespaces, Defaults defaults, String instanc
   /**
    * From the environment: KVORUM_NAMESPACES (by commas), KVORUM_IMAGE_REPOSITORY, KVORUM_IMAGE_DIGESTS (VERSION@DIGEST by commas), KVORUM_IMAGE_PULL_SECRETS (by
    * commas), KVORUM_IMAGE_ARCHITECTURE, KVORUM_ASSIGNED_USERS (true where the platform gives pods their users), KVORUM_CLUSTER_DOMAIN, KVORUM_WEBHOOK_SERVICE, KVORUM_WEBHOOK_PORT, KVORUM_UPDATE_KINDS,
-   * POD_NAME, POD_NAMESPACE.
+   * KVORUM_AGENT_REPOSITORY, KVORUM_AGENT_DIGESTS, POD_NAME, POD_NAMESPACE.
    */
   public static Settings of(Map<String, String> environment) {
-    Map<String, String> digests =
-        entries(environment, "KVORUM_IMAGE_DIGESTS").stream().map(one -> one.split("@", 2)).collect(Collectors.toMap(one -> one[0], one -> one[1]));
+    ImageSpec agents = new ImageSpec(environment.get("KVORUM_AGENT_REPOSITORY"), digests(environment, "KVORUM_AGENT_DIGESTS"), null, null);
     Defaults defaults =
         new Defaults(
-            environment.getOrDefault("KVORUM_IMAGE_REPOSITORY", "kvorum/kvorum"), environment.getOrDefault("KVORUM_CLUSTER_DOMAIN", "cluster.local"), digests,
-            entries(environment, "KVORUM_IMAGE_PULL_SECRETS"), Boolean.parseBoolean(environment.get("KVORUM_ASSIGNED_USERS")),
-            environment.getOrDefault("KVORUM_IMAGE_ARCHITECTURE", ""));
+            environment.getOrDefault("KVORUM_IMAGE_REPOSITORY", "kvorum/kvorum"), environment.getOrDefault("KVORUM_CLUSTER_DOMAIN", "cluster.local"),
+            digests(environment, "KVORUM_IMAGE_DIGESTS"), entries(environment, "KVORUM_IMAGE_PULL_SECRETS"), Boolean.parseBoolean(environment.get("KVORUM_ASSIGNED_USERS")),
+            environment.getOrDefault("KVORUM_IMAGE_ARCHITECTURE", ""), agents);
     return new Settings(
         Set.copyOf(entries(environment, "KVORUM_NAMESPACES")), defaults, environment.getOrDefault("POD_NAME", "kvorum-operator"),
         environment.getOrDefault("POD_NAMESPACE", ""), environment.getOrDefault("KVORUM_WEBHOOK_SERVICE", ""),
         Integer.parseInt(environment.getOrDefault("KVORUM_WEBHOOK_PORT", "8443")), Boolean.parseBoolean(environment.get("KVORUM_UPDATE_KINDS")));
+  }
+
+  private static Map<String, String> digests(Map<String, String> environment, String name) {
+    return entries(environment, name).stream().map(one -> one.split("@", 2)).collect(Collectors.toMap(one -> one[0], one -> one[1]));
   }
 
   private static List<String> entries(Map<String, String> environment, String name) {

@@ -11,6 +11,7 @@ import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.Examples;
 import io.kvorum.operator.desired.Golden;
 import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.process.Settings;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -173,6 +174,27 @@ class InjectionTest {
     } else {
       assertThat(Pods.patched(pod, outcome).getSpec().getNodeSelector()).containsEntry("kubernetes.io/arch", expected);
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "kvorum, '', '', kvorum:1.2.3, /opt/java/bin/java",
+    "kvorum, small, '', small:1.2.3@sha256:a, /opt/kvorum/bin/kvorum",
+    "kvorum, small, own, own:1.2.3, /opt/java/bin/java",
+    "kvorum, '', own-native, own-native:1.2.3, /opt/kvorum/bin/kvorum",
+    "kvorum-native, '', '', kvorum-native:1.2.3, /opt/kvorum/bin/kvorum"
+  })
+  void agentsPreferTheNativeImageAndLeaveByAProgramThatTheirImageHas(String members, String agents, String own, String image, String program) {
+    Defaults defaults =
+        Settings.of(Map.of("KVORUM_IMAGE_REPOSITORY", members, "KVORUM_AGENT_REPOSITORY", agents, "KVORUM_AGENT_DIGESTS", "1.2.3@sha256:a,")).defaults();
+    KvorumCluster cluster = Pods.cluster("  image: {repository: '" + own + "'}\n");
+    Pod pod = Pods.web("    kvorum.io/register: web\n", READY);
+
+    var containers = Pods.patched(pod, Injection.decide(pod, "shop", asked -> Optional.of(cluster), defaults)).getSpec().getInitContainers();
+
+    var agent = containers.stream().filter(one -> one.getName().equals(Sidecar.CONTAINER)).findFirst().orElseThrow();
+    assertThat(agent.getImage()).isEqualTo(image);
+    assertThat(agent.getLifecycle().getPreStop().getExec().getCommand()).startsWith(program);
   }
 
   private static Pod patched(Pod pod) {

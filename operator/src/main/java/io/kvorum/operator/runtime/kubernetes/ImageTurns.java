@@ -101,7 +101,8 @@ record ImageTurns(
         digests,
         installation.pullSecrets(),
         installation.assignedUsers(),
-        installation.architecture());
+        installation.architecture(),
+        installation.agentImage());
   }
 
   private static String repository(String image) {
