@@ -6,12 +6,12 @@ import math
 from collections.abc import Mapping, Sequence
 from html import escape
 
-from results import BASE, OLD, OURS, WORKS, Figure, advantage, middle
+from results import BASE, NATIVE, OLD, OURS, WORKS, Figure, advantage, middle
 
 WIDTH = 860
 LEFT = 380
 ROW = 22
-COLORS = {OURS: "#2563eb", OLD: "#94a3b8", BASE: "#d97706"}
+COLORS = {OURS: "#2563eb", NATIVE: "#059669", OLD: "#94a3b8", BASE: "#d97706"}
 STYLE = "font-family:system-ui,sans-serif;font-size:12px"
 SPAN = 5.0  # a bar ends at 32 times better or worse
 CURVE_HEIGHT = 320
@@ -43,7 +43,7 @@ def ratios(figures: Sequence[Figure]) -> str:
     for work in WORKS:
         for members in sorted({f.members for f in figures if f.work == work.name}):
             base = middle(figures, work.name, members, BASE)
-            bars = [(s, advantage(work, middle(figures, work.name, members, s), base)) for s in (OLD, OURS)]
+            bars = [(s, advantage(work, middle(figures, work.name, members, s), base)) for s in (OLD, OURS, NATIVE)]
             known = [(server, times) for server, times in bars if times is not None]
             if not known:
                 continue
@@ -62,7 +62,7 @@ def ratios(figures: Sequence[Figure]) -> str:
             y += ROW
     body.append(f'<line x1="{zero:.1f}" x2="{zero:.1f}" y1="34" y2="{y:.0f}" stroke="#334155"/>')
     body.append(_text(zero, 34, "as etcd", "middle"))
-    return _frame(y + 12, "How many times better than etcd (right), or worse (left)", body)
+    return _frame(y + 12, "How many times better than etcd (right), or worse (left); blue: JVM, green: native, grey: older build", body)
 
 
 def memory(curves: Mapping[str, Sequence[tuple[float, float]]]) -> str:

@@ -142,10 +142,17 @@ class Cluster:
 
     def anonymous_mib(self) -> float:
         """Memory of all members that is no file's."""
+        return self._mib("RssAnon:")
+
+    def resident_mib(self) -> float:
+        """Memory of all members, with the program and other mapped files."""
+        return self._mib("VmRSS:")
+
+    def _mib(self, name: str) -> float:
         kib = 0
         for process in self.processes:
             for line in Path(f"/proc/{process.pid}/status").read_text().splitlines():
-                if line.startswith("RssAnon:"):
+                if line.startswith(name):
                     kib += int(line.split()[1])
         return kib / 1024
 

@@ -9,6 +9,7 @@ from statistics import median
 BASE = "etcd"
 OURS = "kvorum"
 OLD = "old"
+NATIVE = "native"
 
 
 @dataclass(frozen=True)
@@ -45,6 +46,7 @@ GROWTH = (
 WORKS = (
     Work("start", "start until healthy", "s", gate=True),
     Work("start-cpu", "processor time of that", "s", gate=True),
+    Work("fresh", "resident memory then, mapped files counted", "MiB"),
     Work("first-put1", "first 1,500 puts of one client", "/s", more=True, gate=True),
     Work("first-put1-cpu", "processor time of one of them", "us"),
     Work("first-put100", "first 6,000 puts of 100 clients", "/s", more=True, gate=True),
@@ -113,15 +115,15 @@ def ratio(value: float | None) -> str:
 
 def table(figures: Sequence[Figure]) -> str:
     """Medians as a table of Markdown."""
-    servers = [s for s in (BASE, OLD, OURS) if any(f.server == s for f in figures)]
-    others = [s for s in servers if s != OURS]
-    head = ["work", "members", *servers, *(f"{OURS} : {s}" for s in others)]
+    servers = [s for s in (BASE, OLD, OURS, NATIVE) if any(f.server == s for f in figures)]
+    pairs = [pair for pair in ((OURS, BASE), (OURS, OLD), (NATIVE, BASE)) if set(pair) <= set(servers)]
+    head = ["work", "members", *servers, *(f"{one} : {other}" for one, other in pairs)]
     lines = ["| " + " | ".join(head) + " |", "|---|" + "---:|" * (len(head) - 1)]
     for work in WORKS:
         for members in sorted({f.members for f in figures if f.work == work.name}):
             values = {s: middle(figures, work.name, members, s) for s in servers}
             cells = [f"{work.label}, {work.unit}", str(members), *map(number, values.values())]
-            cells += [ratio(advantage(work, values.get(OURS), values[s])) for s in others]
+            cells += [ratio(advantage(work, values[one], values[other])) for one, other in pairs]
             lines.append("| " + " | ".join(cells) + " |")
     return "\n".join(lines) + "\n"
 

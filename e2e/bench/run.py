@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures Kvorum beside etcd: starts both, drives them in turns, cold and warm.
 
-  e2e/bench/run.py                            about six minutes on two cores
+  e2e/bench/run.py                            three rounds
   e2e/bench/run.py -old DIR/bin/kvorum        and beside an older build: exit code 1 when this one is slower
   e2e/bench/run.py -rounds 9 -keys 1000000    more rounds, more keys
   e2e/bench/run.py -parts nodes,api           as the store of Kubernetes
@@ -30,7 +30,7 @@ import density
 import growth
 from bench import Bench
 from cluster import BenchError, MemoryCurve
-from results import BASE, OLD, OURS, SIZES, slower, table
+from results import BASE, NATIVE, OLD, OURS, SIZES, slower, table
 
 HERE = Path(__file__).resolve().parent
 PEERS = HERE.parent / "peers"
@@ -48,7 +48,7 @@ def cold(bench: Bench, turn: int, members: int) -> None:
     for server in bench.turns(turn):
         with bench.cluster(server, members) as cluster:
             started = cluster.start()
-            bench.note(server, members, start=started.seconds, start_cpu=started.cpu_seconds)
+            bench.note(server, members, start=started.seconds, start_cpu=started.cpu_seconds, fresh=cluster.resident_mib())
             one = bench.first(cluster, "put1", 0.5)
             bench.note(server, members, first_put1=one["ops_s"], first_put1_cpu=one["srv_cpu_us_op"])
             bench.note(server, members, first_put100=bench.first(cluster, "put100", 0.1)["ops_s"])
@@ -177,6 +177,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     kvorum = HERE.parents[1] / "store/server/target/kvorum/bin/kvorum"
     parser.add_argument("-kvorum", type=Path, default=kvorum, metavar="PROGRAM", help="default: the build of this tree")
     parser.add_argument("-old", type=Path, metavar="PROGRAM", help="an older build to compare with")
+    parser.add_argument("-native", type=Path, metavar="PROGRAM", help="the native executable, to measure it too")
     parser.add_argument("-peers", type=Path, default=PEERS / "bin", metavar="DIR", help="etcd and the load tools")
     parser.add_argument("-out", type=Path, default=HERE.parents[1] / "target/bench", metavar="DIR", help="for the results")
     parser.add_argument("-rounds", type=int, default=3, help="of each part (default: 3)")
@@ -194,6 +195,7 @@ def main(arguments: list[str]) -> int:
         print(f"run.py: -parts has no {', '.join(sorted(unknown))}", file=sys.stderr)
         return 2
     programs = {BASE: options.peers / "etcd", OURS: options.kvorum} | ({OLD: options.old} if options.old else {})
+    programs |= {NATIVE: options.native} if options.native else {}
     for needed in {*programs.values(), *(options.peers / tool for tool in TOOLS)}:
         if not os.access(needed, os.X_OK):
             print(f"run.py: no program {needed}; build Kvorum, and the others with e2e/peers/build.sh", file=sys.stderr)
