@@ -26,6 +26,7 @@
     <module>store/tools</module>
     <module>store/agent</module>
     <module>store/server</module>
+    <module>store/native</module>
     <module>discovery</module>
     <module>operator</module>
   </modules>
@@ -33,7 +34,9 @@
     <maven.compiler.release>25</maven.compiler.release>
     <maven.compiler.parameters>true</maven.compiler.parameters>
     <!-- Until Quarkus has started, which it does not in tests, it keeps records of every level: one with a stack walk for each frame of HTTP/2. -->
-    <argLine>-Dlogging.initial-configurator.min-level=INFO</argLine>
+    <argLine>-Dlogging.initial-configurator.min-level=INFO ${test.compiler}</argLine>
+    <!-- Most tests are over before the optimizing compiler has earned the core that it takes. -->
+    <test.compiler>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=160m</test.compiler>
     <log.manager>java.util.logging.LogManager</log.manager>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>

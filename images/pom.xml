@@ -240,6 +240,67 @@
   </build>
   <profiles>
     <profile>
+      <!-- One more image, for members and agents alike: the native executable on a C library. -->
+      <id>native</id>
+      <properties>
+        <kvorum.image.native>kvorum/kvorum-native:${kvorum.version}</kvorum.image.native>
+        <kvorum.image.native.base>gcr.io/distroless/base-nossl-debian13</kvorum.image.native.base>
+        <kvorum.native.dist>${project.basedir}/../store/server/target/kvorum-native</kvorum.native.dist>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>com.google.cloud.tools</groupId>
+            <artifactId>jib-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>native</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>buildTar</goal>
+                </goals>
+                <configuration>
+                  <from>
+                    <image>${kvorum.image.native.base}</image>
+                  </from>
+                  <to>
+                    <image>${kvorum.image.native}</image>
+                  </to>
+                  <container>
+                    <entrypoint>/opt/kvorum/bin/kvorum</entrypoint>
+                    <environment combine.self="override">
+                      <LANG>C.UTF-8</LANG>
+                    </environment>
+                    <labels>
+                      <org.opencontainers.image.title>Kvorum</org.opencontainers.image.title>
+                    </labels>
+                  </container>
+                  <extraDirectories combine.self="override">
+                    <paths>
+                      <path>
+                        <from>${kvorum.native.dist}</from>
+                        <into>/opt/kvorum</into>
+                        <excludes>bin/etcd</excludes>
+                      </path>
+                    </paths>
+                    <permissions>
+                      <permission>
+                        <file>/opt/kvorum/bin/kvorum</file>
+                        <mode>755</mode>
+                      </permission>
+                    </permissions>
+                  </extraDirectories>
+                  <outputPaths>
+                    <tar>${project.build.directory}/kvorum-native.tar</tar>
+                  </outputPaths>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <id>arm64</id>
       <activation>
         <os>

@@ -1,30 +1,33 @@
 #!/usr/bin/env bash
-# images.sh [VERSION=FEATURE_LEVEL ...]   (default: 0.1.0=2 0.2.0=3)
+# images.sh [native] [VERSION=FEATURE_LEVEL ...]   (default: 0.1.0=2 0.2.0=3)
 # Kvorum's images for the tests: $BIN/images/store-VERSION.tar and operator-VERSION.tar, one per version stamp, on this machine's C library; the discovery
-# library beside them; a client and an application.
+# library beside them; a client and an application. With "native" also native-VERSION.tar, which needs GraalVM.
 # The distribution in store/server/target/kvorum stays what it is; an archive that is newer than it is not made again.
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
 root=$(cd "$HERE/../.." && pwd)
 out=$BIN/images
 mkdir -p "$out"
+native=
+[ "${1:-}" != native ] || { native=native && shift; }
 [ $# -gt 0 ] || set -- 0.1.0=2 0.2.0=3
 [ -e "$out/base.tar" ] || "$HERE/base.sh" "$out/base.tar"
 for stamp in "$@"; do
 	version=${stamp%=*} level=${stamp#*=}
-	[ "$out/store-$version.tar" -nt "$root/store/server/target/kvorum/lib/kvorum.jar" ] && [ -e "$out/discovery.jar" ] && continue
+	[ "$out/${native:-store}-$version.tar" -nt "$root/store/server/target/kvorum/lib/kvorum.jar" ] && [ -e "$out/discovery.jar" ] && continue
 	s=$SECONDS
 	t=$(mktemp -d)
 	trap 'rm -rf "$t"' EXIT
-	nice -n "${BUILD_NICE:-10}" "$root/mvnw" -B --no-transfer-progress -Pimage -pl store/server,operator,images,discovery -am package -Dmaven.test.skip -Dkvorum.aot.skip -Dkvorum.dist="$t/kvorum" \
-		-Dkvorum.version="$version" -Dkvorum.featureLevel="$level" \
-		-Dkvorum.image.base="tar://$out/base.tar" -Dkvorum.image.store="localhost/kvorum:$version" \
+	nice -n "${BUILD_NICE:-10}" "$root/mvnw" -B --no-transfer-progress "-Pimage${native:+,native}" -pl "store/server,operator,images,discovery${native:+,store/native}" -am package -Dmaven.test.skip -Dkvorum.aot.skip -Dkvorum.dist="$t/kvorum" \
+		-Dkvorum.version="$version" -Dkvorum.featureLevel="$level" -Dkvorum.native.dist="$t/native" -Dkvorum.image.native="localhost/kvorum-native:$version" \
+		-Dkvorum.image.base="tar://$out/base.tar" -Dkvorum.image.native.base="tar://$out/base.tar" -Dkvorum.image.store="localhost/kvorum:$version" \
 		-Dkvorum.image.operator="localhost/kvorum-operator:$version" >"$out/$version.log" 2>&1 || {
 		tail -n 30 "$out/$version.log" >&2
 		exit 1
 	}
 	mv "$root/images/target/kvorum-operator.tar" "$out/operator-$version.tar"
 	mv "$root/images/target/kvorum-store.tar" "$out/store-$version.tar"
+	[ -z "$native" ] || mv "$root/images/target/kvorum-native.tar" "$out/native-$version.tar"
 	cp "$root"/discovery/target/kvorum-discovery-*[0-9T].jar "$out/discovery.jar"
 	rm -rf "$t"
 	echo "store-$version.tar $((SECONDS - s))s $(du -h "$out/store-$version.tar" | cut -f1)"

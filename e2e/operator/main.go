@@ -108,7 +108,7 @@ func choose(nodes int, only string) ([]scenario, error) {
 	var chosen []scenario
 	names := strings.Split(only, ",")
 	for _, s := range scenarios {
-		if only != "" && slices.Contains(names, s.name) || only == "" && s.nodes <= nodes {
+		if only != "" && slices.Contains(names, s.name) || only == "" && s.nodes <= nodes && !isNative(s) {
 			chosen = append(chosen, s)
 		}
 	}
@@ -127,6 +127,9 @@ func (w *world) up(chosen []scenario) error {
 		stamps := []string{oldVersion + "=2"}
 		if slices.ContainsFunc(chosen, func(s scenario) bool { return slices.Contains(rolling, s.name) }) {
 			stamps = append(stamps, newVersion+"=3")
+		}
+		if slices.ContainsFunc(chosen, isNative) {
+			stamps = append([]string{"native"}, stamps...)
 		}
 		if err := w.script("images.sh", stamps...); err != nil {
 			return err

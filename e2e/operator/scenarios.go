@@ -14,6 +14,7 @@ var scenarios = []scenario{
 	{"version", 1, version},
 	{"growth", 1, growth},
 	{"hibernate", 1, hibernate},
+	{"native", 1, native},
 	{"certificates", 1, certificates},
 	{"inject", 1, inject},
 	{"discovery", 1, discovery},

@@ -337,5 +337,8 @@ func gone(w *world) error {
 	if err != nil {
 		return err
 	}
+	if err := w.tool("kubectl", "delete", "kvorumbackups", "--all", "-A", "--timeout=3m"); err != nil {
+		return err
+	}
 	return w.tool("helm", "uninstall", "kvorum", "-n", operatorNamespace, "--wait")
 }

@@ -4,7 +4,7 @@ run.py FROM TO   (programs: .../kvorum/bin/kvorum)
 
 FROM says that it is etcd 3.6, TO that it is etcd 3.7. Checked on the way: the cluster version rises
 when the last member has risen, and falls for a downgrade; no acknowledged write is lost; members of
-both builds hold the same content.
+both builds hold the same content. When FROM is 3.7 too, as the JVM build beside the native one, no version changes.
 """
 
 import base64
@@ -176,23 +176,26 @@ def roll(older: str, newer: str, members: Members) -> int:
     for which in range(3):
         members.start(older, which)
     until("the cluster is there", lambda: all(ready(port) for port in CLIENT_PORTS))
-    expect("3.6.0", ["3.6"] * 3)
+    was = call(CLIENT_PORTS[0], "/version")["etcdserver"].rsplit(".", 1)[0]
+    said = [was] * 3
+    expect(f"{was}.0", said)
     load = Load()
-    said = ["3.6"] * 3
     for which in range(3):
         members.replace(newer, which)
         said[which] = "3.7"
-        expect("3.7.0" if which == 2 else "3.6.0", said)
+        expect("3.7.0" if which == 2 else f"{was}.0", said)
         same_content()
-    call(CLIENT_PORTS[1], "/v3/maintenance/downgrade", {"action": "ENABLE", "version": "3.6"})
-    expect("3.6.0", said)
+    if was != "3.7":
+        call(CLIENT_PORTS[1], "/v3/maintenance/downgrade", {"action": "ENABLE", "version": was})
+    expect(f"{was}.0", said)
     for which in range(3):
         members.replace(older, which)
-        said[which] = "3.6"
-        expect("3.6.0", said)
+        said[which] = was
+        expect(f"{was}.0", said)
         same_content()
-    call(CLIENT_PORTS[1], "/v3/maintenance/downgrade", {"action": "CANCEL"})
-    expect("3.6.0", said)
+    if was != "3.7":
+        call(CLIENT_PORTS[1], "/v3/maintenance/downgrade", {"action": "CANCEL"})
+    expect(f"{was}.0", said)
     return load.check()
 
 

@@ -9,6 +9,10 @@
   </parent>
   <artifactId>kvorum-mvcc</artifactId>
   <name>Kvorum mvcc</name>
+  <properties>
+    <!-- Long simulations, and races that only optimized code shows. -->
+    <test.compiler/>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>net.openhft</groupId>

@@ -9,6 +9,10 @@
   </parent>
   <artifactId>kvorum-raft</artifactId>
   <name>Kvorum raft</name>
+  <properties>
+    <!-- Long simulations, and races that only optimized code shows. -->
+    <test.compiler/>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -89,7 +89,7 @@ final class Processes implements AutoCloseable {
                 "--initial-cluster=" + initialCluster()));
     command.addAll(Arrays.asList(more));
     ProcessBuilder builder = command(log(member), command.toArray(String[]::new));
-    builder.environment().put("KVORUM_JVM_OPTIONS", jvmOptions);
+    builder.environment().put("KVORUM_JVM_OPTIONS", "-XX:TieredStopAtLevel=1 " + jvmOptions);
     Process process = builder.start();
     running.put(member, process);
     return process;

@@ -1,0 +1,21 @@
+package main
+
+import "time"
+
+// isNative tells the scenario that needs GraalVM, and runs only when it is named.
+func isNative(s scenario) bool { return s.name == "native" }
+
+// native rolls the cluster to the native image under writes. In the scenarios after it, members, agents and backup jobs run that image.
+func native(w *world) error {
+	d := w.the()
+	before, err := d.uids()
+	if err != nil {
+		return err
+	}
+	return d.underWrites("native", 1, func(*ledger) error {
+		if err := d.patch(`{"image": {"repository": "` + storeImage + `-native"}}`); err != nil {
+			return err
+		}
+		return d.rolled(before, 6*time.Minute)
+	})
+}

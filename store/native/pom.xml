@@ -1,0 +1,143 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.kvorum</groupId>
+    <artifactId>kvorum-parent</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+  <!-- The server as a native executable: `mvnw -Pnative package`. Without the profile, only what native-image would be given is made, for the tests. -->
+  <artifactId>kvorum-native</artifactId>
+  <name>Kvorum native executable</name>
+  <properties>
+    <quarkus.native.enabled>true</quarkus.native.enabled>
+    <quarkus.native.sources-only>true</quarkus.native.sources-only>
+    <quarkus.package.jar.enabled>false</quarkus.package.jar.enabled>
+    <!-- The level of native-image's -O; b builds quickly. -->
+    <kvorum.native.optimize>3</kvorum.native.optimize>
+    <quarkus.native.additional-build-args>-O${kvorum.native.optimize}</quarkus.native.additional-build-args>
+    <kvorum.native.dist>${project.basedir}/../server/target/kvorum-native</kvorum.native.dist>
+  </properties>
+  <dependencies>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-server</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <!-- Knows which of Netty's classes must not be initialized by the build. It changes Netty's allocator, so the JVM build does not have it. -->
+      <groupId>io.quarkus</groupId>
+      <artifactId>quarkus-netty</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.graalvm.sdk</groupId>
+      <artifactId>nativeimage</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.quarkus</groupId>
+      <artifactId>quarkus-core-deployment</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.assertj</groupId>
+      <artifactId>assertj-core</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+  <build>
+    <finalName>kvorum-native</finalName>
+    <plugins>
+      <plugin>
+        <groupId>io.quarkus</groupId>
+        <artifactId>quarkus-maven-plugin</artifactId>
+      </plugin>
+      <plugin>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>recorder</id>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+            <configuration>
+              <classifier>recorder</classifier>
+              <includes>
+                <include>io/kvorum/graal/recorder/*</include>
+              </includes>
+              <archive>
+                <manifestEntries>
+                  <Premain-Class>io.kvorum.graal.recorder.Agent</Premain-Class>
+                  <Can-Retransform-Classes>true</Can-Retransform-Classes>
+                </manifestEntries>
+              </archive>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <artifactId>maven-failsafe-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>integration-test</goal>
+              <goal>verify</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+  <profiles>
+    <profile>
+      <id>native</id>
+      <properties>
+        <quarkus.native.sources-only>false</quarkus.native.sources-only>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <configuration>
+              <excludes>
+                <exclude>SourcesIT</exclude>
+              </excludes>
+            </configuration>
+          </plugin>
+          <plugin>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <version>3.1.0</version>
+            <executions>
+              <execution>
+                <id>dist</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>run</goal>
+                </goals>
+                <configuration>
+                  <target>
+                    <delete dir="${kvorum.native.dist}"/>
+                    <copy file="${project.build.directory}/kvorum-runner" tofile="${kvorum.native.dist}/bin/kvorum"/>
+                    <chmod file="${kvorum.native.dist}/bin/kvorum" perm="755"/>
+                    <symlink link="${kvorum.native.dist}/bin/etcd" resource="kvorum" overwrite="true"/>
+                    <unzip dest="${kvorum.native.dist}/lib">
+                      <fileset dir="${project.build.directory}/kvorum-native-image-source-jar/lib" includes="*-native-epoll-*linux-${os.detected.arch}.jar"/>
+                      <patternset includes="META-INF/native/*.so"/>
+                      <mapper type="flatten"/>
+                    </unzip>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
+</project>

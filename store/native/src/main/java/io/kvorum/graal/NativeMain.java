@@ -1,0 +1,37 @@
+package io.kvorum.graal;
+
+import io.kvorum.server.process.Main;
+import io.quarkus.runtime.annotations.QuarkusMain;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.graalvm.nativeimage.ProcessProperties;
+import org.graalvm.nativeimage.RuntimeOptions;
+import org.graalvm.nativeimage.VMRuntime;
+
+/** Does for the executable what the launcher script does for the JVM, then runs the program. */
+@QuarkusMain(name = "native")
+public final class NativeMain {
+  NativeMain() {}
+
+  @SuppressWarnings("SystemOut")
+  public static void main(String... args) throws IOException {
+    String called = ProcessProperties.getArgumentVectorProgramName();
+    String name = called.substring(called.lastIndexOf('/') + 1);
+    System.setProperty("kvorum.name", name);
+    System.setProperty("chronicle.analytics.disable", "true");
+    // Without its library there, Netty unpacks one into the folder for temporary files.
+    Path bin = Path.of(ProcessProperties.getExecutableName()).getParent();
+    System.setProperty("java.library.path", bin.resolveSibling("lib").toString());
+    try {
+      Options options = Options.of(args.length > 0 && args[0].equals("agent"), System.getenv());
+      options.properties().forEach(System::setProperty);
+      options.runtime().forEach(RuntimeOptions::set);
+    } catch (IllegalArgumentException refused) {
+      System.err.println(name + ": " + refused.getMessage());
+      System.exit(1);
+    }
+    // Left to us, who read the options. Without it, a client that hangs up ends us by SIGPIPE.
+    VMRuntime.initialize();
+    Main.main(args);
+  }
+}

@@ -1,0 +1,76 @@
+package io.kvorum.graal;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.StringTokenizer;
+
+/**
+ * The options of a JVM that mean something to the executable. All others are skipped, so that one
+ * environment and one {@code spec.jvmOptions} serve both builds.
+ *
+ * @param properties system properties
+ * @param runtime options of GraalVM's runtime by their names there
+ */
+record Options(Map<String, String> properties, Map<String, Object> runtime) {
+  /** The later one wins, as on a JVM. */
+  private static final List<String> VARIABLES =
+      List.of("JAVA_TOOL_OPTIONS", "KVORUM_JVM_OPTIONS", "_JAVA_OPTIONS");
+
+  private static final String PERCENTAGE = "-XX:MaxRAMPercentage=";
+  private static final long MEMBER_YOUNG_BYTES = 32L << 20;
+  private static final long AGENT_YOUNG_BYTES = 4L << 20;
+
+  /** Reads the environment; an {@link IllegalArgumentException} tells the user what is wrong. */
+  static Options of(boolean agent, Map<String, String> environment) {
+    Options options = new Options(new HashMap<>(), new HashMap<>());
+    options.runtime.put("MaxNewSize", agent ? AGENT_YOUNG_BYTES : MEMBER_YOUNG_BYTES);
+    for (String variable : VARIABLES) {
+      StringTokenizer words = new StringTokenizer(environment.getOrDefault(variable, ""));
+      while (words.hasMoreTokens()) {
+        String option = words.nextToken();
+        try {
+          options.take(option);
+        } catch (NumberFormatException | ArithmeticException e) {
+          throw new IllegalArgumentException(
+              "%s in %s has no valid value; write it like -Xmx4g or %s40"
+                  .formatted(option, variable, PERCENTAGE),
+              e);
+        }
+      }
+    }
+    return options;
+  }
+
+  private void take(String option) {
+    if (option.startsWith("-D") && option.length() > 2) {
+      String[] pair = option.substring(2).split("=", 2);
+      properties.put(pair[0], pair.length == 2 ? pair[1] : "");
+    } else if (option.startsWith("-Xmx")) {
+      runtime.put("MaxHeapSize", bytes(option));
+    } else if (option.startsWith("-Xmn")) {
+      runtime.put("MaxNewSize", bytes(option));
+    } else if (option.startsWith(PERCENTAGE)) {
+      runtime.put("MaximumHeapSizePercent", percent(option.substring(PERCENTAGE.length())));
+    } else if (option.equals("-verbose:gc")) {
+      runtime.put("PrintGC", true);
+    }
+  }
+
+  private static int percent(String text) {
+    int percent = (int) Math.ceil(Double.parseDouble(text));
+    if (percent < 1 || percent > 100) {
+      throw new NumberFormatException(text);
+    }
+    return percent;
+  }
+
+  private static long bytes(String option) {
+    int unit = "kmgt".indexOf(Character.toLowerCase(option.charAt(option.length() - 1))) + 1;
+    long number = Long.parseLong(option.substring(4, option.length() - (unit > 0 ? 1 : 0)));
+    if (number <= 0) {
+      throw new NumberFormatException(option);
+    }
+    return Math.multiplyExact(number, 1L << (10 * unit));
+  }
+}
