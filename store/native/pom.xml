@@ -11,6 +11,7 @@
   <artifactId>kvorum-native</artifactId>
   <name>Kvorum native executable</name>
   <properties>
+    <log.manager>org.jboss.logmanager.LogManager</log.manager>
     <quarkus.native.enabled>true</quarkus.native.enabled>
     <quarkus.native.sources-only>true</quarkus.native.sources-only>
     <quarkus.package.jar.enabled>false</quarkus.package.jar.enabled>
@@ -83,6 +84,9 @@
       </plugin>
       <plugin>
         <artifactId>maven-failsafe-plugin</artifactId>
+        <configuration>
+          <argLine>@{argLine} -Djava.util.logging.manager=${log.manager}</argLine>
+        </configuration>
         <executions>
           <execution>
             <goals>

@@ -39,7 +39,7 @@ class RecorderIT {
                 System.getProperty("java.home") + "/bin/java",
                 "-agentlib:instrument=target/kvorum-native-recorder.jar=" + directory,
                 "-cp",
-                "target/test-classes",
+                "target/kvorum-native-recorder.jar:target/test-classes",
                 Curious.class.getName())
             .start();
     assertThat(process.waitFor(1, TimeUnit.MINUTES)).isTrue();
