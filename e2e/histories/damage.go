@@ -25,6 +25,11 @@ const (
 // flipBit stops a member, changes one bit in a copy of its files and starts that copy, which hears no other member. It may refuse to start, end, or refuse to answer.
 // What it does tell is judged as any other answer. Then the member goes on with its own files.
 func (w *world) flipBit(f fault, m *member) error {
+	if m.life.Load() > 0 { // what it told before a power cut, it has again only when it has found a quorum
+		if err := m.awaitReads(); err != nil {
+			return err
+		}
+	}
 	if err := m.Stop(stopLimit); err != nil {
 		return err
 	}

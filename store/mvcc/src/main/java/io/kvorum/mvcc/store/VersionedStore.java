@@ -78,7 +78,14 @@ public final class VersionedStore implements MvccStore {
    * @throws StoreCorruptException naming the file, when a segment or the manifest is damaged or missing
    */
   public static MvccStore open(Path directory, MvccOptions options) throws IOException {
-    return open(SegmentedRevisionLog.open(directory, options), directory);
+    SegmentedRevisionLog log = SegmentedRevisionLog.open(directory, options);
+    try {
+      log.verify(false); // reads compare no checksums
+    } catch (IOException | RuntimeException e) {
+      log.close();
+      throw e;
+    }
+    return open(log, directory);
   }
 
   /**

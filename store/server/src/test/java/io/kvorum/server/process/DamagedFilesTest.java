@@ -1,7 +1,9 @@
 package io.kvorum.server.process;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
@@ -140,6 +142,27 @@ class DamagedFilesTest {
                   });
       assertThat(refused).as(name).isPositive();
     }
+  }
+
+  /** What {@code histories -members 5 -window 200 -clients 4 -seed 501} does to a member. */
+  @Test
+  void a_flipped_bit_in_a_value_is_refused() throws Exception {
+    try (MvccStore store = VersionedStore.open(temp, MvccOptions.DEFAULT)) {
+      WriteTxn txn = store.begin();
+      txn.put("key".getBytes(UTF_8), "a thousand".getBytes(UTF_8), 0);
+      txn.end();
+      store.publish();
+      store.checkpoint(1, 1, new byte[0]);
+    }
+    Path segment =
+        files(temp).stream().filter(f -> f.toString().endsWith(".seg")).findFirst().orElseThrow();
+    byte[] bytes = Files.readAllBytes(segment);
+    bytes[new String(bytes, ISO_8859_1).indexOf("thousand")] ^= 1;
+    Files.write(segment, bytes);
+
+    assertThatThrownBy(() -> VersionedStore.open(temp, MvccOptions.DEFAULT).close())
+        .isInstanceOf(StoreCorruptException.class)
+        .hasMessageContainingAll(segment.getFileName().toString(), "revision 2");
   }
 
   @Test
