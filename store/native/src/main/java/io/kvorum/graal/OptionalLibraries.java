@@ -10,6 +10,7 @@ import io.quarkus.deployment.builditem.nativeimage.NativeImageAllowIncompleteCla
  */
 public final class OptionalLibraries {
   @BuildStep
+  @SuppressWarnings("deprecation") // Quarkus discourages it, and has no other way
   NativeImageAllowIncompleteClasspathBuildItem linkAtRunTime() {
     return new NativeImageAllowIncompleteClasspathBuildItem("kvorum");
   }
