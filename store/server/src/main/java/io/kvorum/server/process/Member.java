@@ -66,6 +66,7 @@ final class Member implements AutoCloseable {
   private static final int PEER_PING_MILLIS = 1_000;
 
   private final CurrentConfig current;
+  private LeaderDuties duties;
 
   /** As of the start, for what never changes. */
   private final ServerConfig config;
@@ -274,14 +275,21 @@ final class Member implements AutoCloseable {
     transport.start(node, genesis.contacts(), snapshots);
     replica.members().listen(transport);
     node.start();
-    LeaderDuties duties = new LeaderDuties(replica.members(), node::status, proposals, Version.CLUSTER);
+    duties = new LeaderDuties(replica.members(), node::status, proposals, Version.CLUSTER);
     threads.timer().scheduleWithFixedDelay(duties, DUTIES_FIRST_MILLIS, DUTIES_MILLIS, TimeUnit.MILLISECONDS);
     new PeriodicWork(current, kernel.with(new OwnProposals(proposals)), corruption(services.calls), threads).start();
   }
 
   /** Announces name and client URLs through the log; completes when they are there, then this member is up to date as of its start. */
   CompletableFuture<Void> publish(String name, List<String> clientUrls) {
-    return new Publisher(proposals, threads.timer()).publish(genesis.memberId(), name, clientUrls);
+    return new Publisher(proposals, threads.timer()).publish(genesis.memberId(), name, clientUrls).thenRun(this::setVersionIfAlone);
+  }
+
+  /** Before the first client is let in: a member that it adds at once would leave a new cluster with the oldest version. */
+  private void setVersionIfAlone() {
+    if (replica.members().view().members().size() == 1) {
+      duties.run();
+    }
   }
 
   /** Runs the task so long after all is applied that the log knew to be committed at the start. */

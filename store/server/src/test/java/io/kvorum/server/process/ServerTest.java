@@ -131,6 +131,14 @@ class ServerTest {
   }
 
   @Test
+  void a_new_sole_member_has_its_version_before_its_first_write() throws Exception {
+    start(0, 1);
+    kv(0).put(put("a", "1"));
+
+    assertThat(MaintenanceGrpc.newBlockingStub(channels.getFirst()).status(StatusRequest.getDefaultInstance()).getStorageVersion()).isEqualTo("3.7.0");
+  }
+
+  @Test
   void one_member_keeps_what_it_acknowledged_over_a_restart() throws Exception {
     Server first = start(0, 1);
     for (int i = 0; i < 50; i++) {
