@@ -267,6 +267,7 @@ public final class SegmentedRevisionLog implements RevisionLog {
       synchronized (appending) {
         checkpointer.requireSound();
         cut();
+        spares.shrink(nextSize());
       }
     }
     return checkpointer.sealed().thenCompose(sealed -> rewriter.request(liveness, all));

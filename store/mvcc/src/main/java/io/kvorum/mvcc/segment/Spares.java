@@ -46,6 +46,15 @@ final class Spares implements AutoCloseable {
     }
   }
 
+  /** When space is low, gives back a next file that was made for a larger store: no write would come to use it up. */
+  synchronized void shrink(SegmentSize wanted) {
+    ActiveSegment ready = space.low() ? await(next) : null;
+    if (ready != null && ready.size().chunks() > wanted.chunks()) {
+      next = null;
+      files.discard(ready);
+    }
+  }
+
   private static boolean absent(CompletableFuture<ActiveSegment> file) {
     return file == null || file.isCompletedExceptionally();
   }

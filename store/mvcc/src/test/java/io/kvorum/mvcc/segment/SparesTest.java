@@ -1,0 +1,25 @@
+package io.kvorum.mvcc.segment;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.mvcc.FailPoint;
+import java.nio.file.Path;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class SparesTest {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aFileForALargerStoreIsGivenBackWhenSpaceIsLow(boolean low, @TempDir Path directory) {
+    SegmentFiles files = new SegmentFiles(directory, FailPoint.NONE, false, 1, Runnable::run);
+    SpaceWatch space = new SpaceWatch(directory, low ? Long.MAX_VALUE : 0, () -> 0);
+    try (Spares spares = new Spares(files, space, Runnable::run, () -> 0)) {
+      spares.prepare(SegmentSize.next(2 << 20, 0, SegmentSize.CHUNKS_PER_RECORD_GUESS));
+
+      spares.shrink(SegmentSize.small());
+
+      assertThat(directory.toFile().listFiles(f -> f.length() > 1 << 20)).hasSize(low ? 0 : 1);
+    }
+  }
+}
