@@ -43,6 +43,7 @@ public final class Recorder {
   private static final String READS_ANNOTATIONS = "io.netty.channel.ChannelHandlerMask";
 
   private static final Set<String> SEEN = ConcurrentHashMap.newKeySet();
+  private static final Set<Object> ARRAYS = ConcurrentHashMap.newKeySet();
   private static final ThreadLocal<Boolean> BUSY = new ThreadLocal<>();
   private static volatile FileOutputStream out;
 
@@ -57,6 +58,10 @@ public final class Recorder {
   public static void called(
       String owner, String method, Object self, Object a, Object b, Object c) {
     if (out == null || BUSY.get() != null) {
+      return;
+    }
+    // Each copy of an array comes here; a type that the JDK has made once is in the executable.
+    if (owner.equals("Array") && !ARRAYS.add(a)) {
       return;
     }
     BUSY.set(true);
