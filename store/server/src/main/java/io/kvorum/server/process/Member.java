@@ -282,14 +282,16 @@ final class Member implements AutoCloseable {
 
   /** Announces name and client URLs through the log; completes when they are there, then this member is up to date as of its start. */
   CompletableFuture<Void> publish(String name, List<String> clientUrls) {
-    return new Publisher(proposals, threads.timer()).publish(genesis.memberId(), name, clientUrls).thenRun(this::setVersionIfAlone);
+    return new Publisher(proposals, threads.timer()).publish(genesis.memberId(), name, clientUrls).thenCompose(announced -> setVersionIfAlone());
   }
 
   /** Before the first client is let in: a member that it adds at once would leave a new cluster with the oldest version. */
-  private void setVersionIfAlone() {
-    if (replica.members().view().members().size() == 1) {
-      duties.run();
+  private CompletableFuture<Void> setVersionIfAlone() {
+    if (replica.members().view().members().size() != 1) {
+      return CompletableFuture.completedFuture(null);
     }
+    // The status says who leads only when the round that applied the announcement is over. A node that is too busy leaves it to the timer.
+    return node.atPosition(position -> position).thenRun(duties).exceptionally(busy -> null);
   }
 
   /** Runs the task so long after all is applied that the log knew to be committed at the start. */

@@ -42,6 +42,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -130,12 +131,12 @@ class ServerTest {
         .status(StatusRequest.getDefaultInstance());
   }
 
-  @Test
+  @RepeatedTest(20)
   void a_new_sole_member_has_its_version_before_its_first_write() throws Exception {
     start(0, 1);
     kv(0).put(put("a", "1"));
 
-    assertThat(MaintenanceGrpc.newBlockingStub(channels.getFirst()).status(StatusRequest.getDefaultInstance()).getStorageVersion()).isEqualTo("3.7.0");
+    assertThat(status(0).getStorageVersion()).isEqualTo("3.7.0");
   }
 
   @Test
