@@ -5,7 +5,7 @@ import "time"
 // isNative tells the scenario that needs GraalVM, and runs only when it is named.
 func isNative(s scenario) bool { return s.name == "native" }
 
-// native rolls the cluster to the native image under writes. In the scenarios after it, members, agents and backup jobs run that image.
+// native rolls the cluster to the native image under writes. In the scenarios after it, its members and agents run that image.
 func native(w *world) error {
 	d := w.the()
 	before, err := d.uids()
