@@ -1,6 +1,5 @@
 package io.kvorum.server.config;
 
-import io.kvorum.server.base.Version;
 import io.kvorum.server.config.Parsed.Notice;
 import io.kvorum.server.logging.LogSettings;
 import java.io.IOException;
@@ -49,7 +48,7 @@ public final class ConfigParser {
         throw new ConfigException(GoSyntax.quote(rest.getFirst()) + " is not a valid flag");
       }
       if (values.bool("version")) {
-        return new Parsed.Print(0, versionText(), "");
+        return new Parsed.Print(0, VersionText.text(), "");
       }
       Environment environment = new Environment(table, variables);
       String file = values.text("config-file").isEmpty() ? environment.get("ETCD_CONFIG_FILE") : values.text("config-file");
@@ -93,13 +92,5 @@ public final class ConfigParser {
       case FileSystemException told when told.getReason() != null -> told.getReason();
       default -> String.valueOf(e.getMessage());
     };
-  }
-
-  private static String versionText() {
-    return "etcd Version: " + Version.ETCD + "\n"
-        + "Git SHA: kvorum-" + Version.kvorum() + "\n"
-        + "Go Version: none (Java " + Runtime.version().feature() + ")\n"
-        + "Go OS/Arch: linux/" + (System.getProperty("os.arch").equals("aarch64") ? "arm64" : System.getProperty("os.arch")) + "\n"
-        + "Kvorum Version: " + Version.kvorum() + "\n";
   }
 }

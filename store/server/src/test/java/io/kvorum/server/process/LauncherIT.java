@@ -49,6 +49,18 @@ class LauncherIT {
   }
 
   @Test
+  void the_version_is_told_without_loading_a_server() throws Exception {
+    Path output = temp.resolve("version.txt");
+    Path classes = temp.resolve("classes.txt");
+    ProcessBuilder version = Processes.command(output, program("kvorum"), "--version");
+    version.environment().remove("KVORUM_JVM_OPTIONS");
+    version.environment().put("JAVA_TOOL_OPTIONS", "-Xlog:class+load:file=" + classes);
+    assertThat(version.start().waitFor(DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();
+    assertThat(Files.readString(output)).endsWith(run(program("kvorum"), "--version=true").output);
+    assertThat(Files.readString(classes)).contains("VersionText").doesNotContain("io.netty", "io.quarkus");
+  }
+
+  @Test
   void the_startup_cache_has_no_code_that_is_for_the_processor_that_made_it() throws Exception {
     Assumptions.assumeThat(Processes.DIST.resolve("lib/kvorum.aot")).as("a distribution with a start-up cache").exists();
     Path output = temp.resolve("out.txt");

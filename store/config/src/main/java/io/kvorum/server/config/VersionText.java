@@ -1,0 +1,29 @@
+package io.kvorum.server.config;
+
+import io.kvorum.server.base.Version;
+
+/** The answer to {@code --version}. */
+public final class VersionText {
+  private VersionText() {}
+
+  /** For the launcher: answers without loading the classes of a server. */
+  public static void main(String[] args) {
+    System.out.print(text());
+  }
+
+  static String text() {
+    return """
+    etcd Version: %s
+    Git SHA: kvorum-%s
+    Go Version: none (Java %s)
+    Go OS/Arch: linux/%s
+    Kvorum Version: %s
+    """
+        .formatted(
+            Version.ETCD,
+            Version.kvorum(),
+            Runtime.version().feature(),
+            System.getProperty("os.arch").replace("aarch64", "arm64"),
+            Version.kvorum());
+  }
+}
