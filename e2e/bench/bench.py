@@ -15,6 +15,7 @@ from cluster import BenchError, Cluster
 from results import Figure
 
 COMMAND_SECONDS_MAX = 900
+PACED_SECONDS_MAX = 7200
 
 
 @dataclass
@@ -53,7 +54,7 @@ class Bench:
     def first(self, cluster: Cluster, workload: str, scale: float) -> dict[str, float]:
         """The first operations of a kind: nothing is run before them."""
         arguments = ("run", "-endpoints", cluster.endpoints, "-workload", workload, "-warmup", "0", "-scale", str(scale * self.scale))
-        line: dict[str, float] = json.loads(self.run(self.tools / "peerbench", *arguments))
+        line: dict[str, float] = json.loads(self.run(self.tools / "peerbench", *arguments, f"-max-secs={COMMAND_SECONDS_MAX}"))
         return line
 
     def load(self, cluster: Cluster, keys: int) -> float:
@@ -67,7 +68,7 @@ class Bench:
     @contextmanager
     def paced(self, cluster: Cluster, server: str, work: str) -> Iterator[None]:
         """A hundred puts a second meanwhile, which feel each pause; notes the longest."""
-        arguments = ("-endpoints", cluster.endpoints, "-rate", "100", "-seconds", str(COMMAND_SECONDS_MAX))
+        arguments = ("-endpoints", cluster.endpoints, "-rate", "100", "-seconds", str(PACED_SECONDS_MAX))
         pace = subprocess.Popen([self.tools / "pace", *arguments], stdout=subprocess.PIPE, text=True)
         try:
             yield

@@ -6,7 +6,7 @@ import unittest
 import xml.etree.ElementTree as ElementTree
 
 import chart
-from results import Figure, advantage, WORKS, slower, table
+from results import Figure, advantage, SIZES, WORKS, slower, table
 
 START, PUTS = (next(w for w in WORKS if w.name == name) for name in ("start", "put1"))
 FIGURES = [
@@ -34,6 +34,13 @@ class ResultsTest(unittest.TestCase):
     def test_only_what_is_clearly_behind_the_older_build_is_told(self) -> None:
         found = slower(FIGURES, 0.92)
         self.assertEqual(found, ["start until healthy, members: 1: 0.8 s, before 0.6, ratio 0.75"])
+
+    def test_what_grows_as_the_keys_do_is_a_straight_rising_line(self) -> None:
+        svg = chart.growth([Figure(f"{keys}-memory", 1, "kvorum", keys / 5000) for keys in SIZES])
+        (line,) = ElementTree.fromstring(svg).findall("{*}polyline")
+        first, second, third = (int(point.split(",")[1]) for point in line.attrib["points"].split())
+        self.assertGreater(first, second)
+        self.assertAlmostEqual(first - second, second - third, delta=1)
 
     def test_charts_are_well_formed(self) -> None:
         curves = {"etcd": [(0.0, 10.0), (1.0, 50.0)], "<&>": []}

@@ -6,7 +6,7 @@ import math
 from collections.abc import Mapping, Sequence
 from html import escape
 
-from results import BASE, NATIVE, OLD, OURS, WORKS, Figure, advantage, middle
+from results import BASE, GROWTH, NATIVE, OLD, OURS, SIZES, WORKS, Figure, advantage, middle, number
 
 WIDTH = 860
 LEFT = 380
@@ -84,3 +84,29 @@ def memory(curves: Mapping[str, Sequence[tuple[float, float]]]) -> str:
             seconds, mib = curve[-1]
             body.append(_text(76 + seconds / last * wide, 44 + high - mib / most * high, server))
     return _frame(CURVE_HEIGHT, "Memory while keys are written at full speed and after it, files not counted", body)
+
+
+def growth(figures: Sequence[Figure]) -> str:
+    """A panel for each measure, with a line for each server over the number of keys."""
+    wide, high = 180, 130
+    step = wide / (len(SIZES) - 1)
+    body: list[str] = []
+    for at, work in enumerate(GROWTH):
+        left, top = 70 + at % 3 * 275, 70 + at // 3 * 200
+        lines = {
+            server: {i: value for i, keys in enumerate(SIZES) if (value := middle(figures, f"{keys}-{work.name}", 1, server))}
+            for server in COLORS
+        }
+        powers = [math.log10(value) for line in lines.values() for value in line.values()] or [0]
+        least, most = math.floor(min(powers)), math.floor(max(powers)) + 1
+        body += [
+            _text(left, top - 14, f"{work.label}, {work.unit}"),
+            f'<path d="M{left} {top}v{high}h{wide}" fill="none" stroke="#334155"/>',
+            *(_text(left - 6, top + 4 + high * (most - p) / (most - least), number(10.0**p), "end") for p in range(least, most + 1)),
+            *(_text(left + i * step, top + high + 18, f"{keys:,}", "middle") for i, keys in enumerate(SIZES)),
+        ]
+        for server, line in lines.items():
+            points = " ".join(f"{left + i * step:.0f},{top + high * (most - math.log10(v)) / (most - least):.0f}" for i, v in line.items())
+            if points:
+                body.append(f'<polyline points="{points}" fill="none" stroke="{COLORS[server]}" stroke-width="2"/>')
+    return _frame(440, "One member by its number of keys; orange: etcd, blue: JVM, green: native, grey: older build", body)

@@ -16,7 +16,7 @@ from pathlib import Path
 
 START_SECONDS_MAX = 300
 STOP_SECONDS_MAX = 15
-QUOTA = "--quota-backend-bytes=8589934592"
+QUOTA = f"--quota-backend-bytes={32 << 30}"
 TICKS = os.sysconf("SC_CLK_TCK")
 # Below the ports that Linux gives to outgoing connections.
 PORTS = range(20_000, 32_000, 40)

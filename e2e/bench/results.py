@@ -40,7 +40,7 @@ GROWTH = (
     Work("longest", "longest put meanwhile", "ms"),
     Work("memory", "memory, files not counted", "MiB"),
     Work("restart", "restart after kill -9", "s"),
-    Work("compaction", "compaction of a tenth", "s"),
+    Work("compaction", "compaction", "s"),
     Work("compaction-longest", "longest put meanwhile", "ms"),
 )
 WORKS = (

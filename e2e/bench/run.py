@@ -7,7 +7,7 @@
   e2e/bench/run.py -parts nodes,api           as the store of Kubernetes
   e2e/bench/run.py -parts growth -rounds 1    up to ten million keys
 
-Writes table.md, results.json, ratios.svg and memory.svg into target/bench, and prints the table. The load comes from
+Writes table.md, results.json, and three charts into target/bench, and prints the table. The load comes from
 ../peers (peerbench, baseline.sh, pace); `../peers/build.sh` makes them and etcd.
 """
 
@@ -129,7 +129,7 @@ def restart(bench: Bench, turn: int) -> None:
             bench.note(server, 1, replay=cluster.start().seconds)
 
 
-def measure(bench: Bench, rounds: int, part: str, sizes: list[int]) -> None:
+def measure(bench: Bench, rounds: int, part: str, sizes: list[int], writes: int) -> None:
     """All rounds of one part."""
     print(part, file=sys.stderr, flush=True)
     if part == "warm":
@@ -154,7 +154,7 @@ def measure(bench: Bench, rounds: int, part: str, sizes: list[int]) -> None:
             case "api":
                 density.api(bench, turn)
             case _:
-                growth.measure(bench, turn, sizes)
+                growth.measure(bench, turn, sizes, writes)
 
 
 def machine() -> dict[str, str | int]:
@@ -182,6 +182,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     parser.add_argument("-out", type=Path, default=HERE.parents[1] / "target/bench", metavar="DIR", help="for the results")
     parser.add_argument("-rounds", type=int, default=3, help="of each part (default: 3)")
     parser.add_argument("-sizes", type=int, nargs="+", choices=SIZES, default=SIZES, help="keys of the part growth")
+    parser.add_argument("-writes", type=int, choices=range(1, 6), default=1, help="of each of those keys (default: 1)")
     parser.add_argument("-keys", type=int, default=300_000, help="written at full speed (default: 300000)")
     parser.add_argument("-scale", type=float, default=1, help="multiplies the other operations, for a slow machine")
     parser.add_argument("-parts", default="cold,warm,memory,restart", help=f"some of {','.join(PARTS)}")
@@ -204,21 +205,26 @@ def main(arguments: list[str]) -> int:
     options.out.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(prefix="bench-") as work:
         bench = Bench(programs, options.peers.absolute(), Path(work), options.keys, options.scale)
-        try:
-            for part in parts:
-                measure(bench, options.rounds, part, options.sizes)
-        except (BenchError, subprocess.TimeoutExpired) as failed:
-            print(f"run.py: {failed}", file=sys.stderr)
-            return 2
+        whole = True
+        for part in parts:
+            try:
+                measure(bench, options.rounds, part, options.sizes, options.writes)
+            except (BenchError, subprocess.TimeoutExpired) as failed:
+                print(f"run.py: the part {part} is not whole: {failed}", file=sys.stderr)
+                whole = False
         versions = {server: version(program) for server, program in programs.items()}
     facts = {"machine": machine(), "versions": versions, "rounds": options.rounds, "keys": options.keys, "scale": options.scale}
+    facts |= {"writes": options.writes, "whole": whole}
     everything = facts | {"figures": [asdict(figure) for figure in bench.figures], "memory": bench.curves}
     (options.out / "results.json").write_text(json.dumps(everything, indent=1) + "\n")
     (options.out / "table.md").write_text(table(bench.figures))
     (options.out / "ratios.svg").write_text(chart.ratios(bench.figures))
     (options.out / "memory.svg").write_text(chart.memory(bench.curves))
+    (options.out / "growth.svg").write_text(chart.growth(bench.figures))
     print(table(bench.figures))
     print(json.dumps(facts))
+    if not whole:
+        return 2
     if not options.old:
         return 0
     behind = slower(bench.figures, LEAST)
