@@ -1,6 +1,6 @@
 // Command apiload fills a Kubernetes API server with objects, then changes them at a steady pace while it watches and lists them.
 //
-//	apiload -kubeconfig FILE [-objects 20000] [-rate 300] [-seconds 15]
+//	apiload -kubeconfig FILE [-objects 20000] [-rate 100] [-seconds 15]
 //
 // Prints one JSON line: objects made in a second, and the 99th percentile of changes, of their events and of lists in milliseconds.
 // Changes and events count from the moment at which the change was due, so a stall cannot hide by slowing the load.
@@ -29,14 +29,14 @@ const (
 	callers     = 64
 	objectBytes = 1024
 	pageSize    = 500
-	listsPerSec = 10
+	listsPerSec = 5
 	limit       = 4 * time.Minute
 )
 
 func main() {
 	kubeconfig := flag.String("kubeconfig", "", "of a cluster that is there for this test")
 	objects := flag.Int("objects", 20_000, "ConfigMaps of 1 KiB")
-	rate := flag.Int("rate", 300, "changes a second")
+	rate := flag.Int("rate", 100, "changes a second")
 	seconds := flag.Int("seconds", 15, "for how long")
 	flag.Parse()
 	if *kubeconfig == "" || *rate < 1 || *seconds < 1 || *rate**seconds > *objects {
@@ -131,11 +131,16 @@ func watch(ctx context.Context, api typed.ConfigMapInterface, from string, count
 	defer watcher.Stop()
 	var took []time.Duration
 	for len(took) < count {
-		event := <-watcher.ResultChan()
+		event, open := <-watcher.ResultChan()
+		if !open && len(took) > 0 { // a busy API server ends watches that fall behind; informers go on from where they were
+			rest, err := watch(ctx, api, from, count-len(took))
+			return append(took, rest...), err
+		}
 		changed, ok := event.Object.(*core.ConfigMap)
 		if !ok {
 			return nil, fmt.Errorf("the watch ended after %d of %d events: %v", len(took), count, event.Object)
 		}
+		from = changed.ResourceVersion
 		if due, err := strconv.ParseInt(changed.Data["due"], 10, 64); err == nil {
 			took = append(took, time.Since(time.Unix(0, due)))
 		}

@@ -3,11 +3,23 @@
 from __future__ import annotations
 
 import json
+import os
 from pathlib import Path
 
 from bench import Bench
 
 E2E = Path(__file__).resolve().parents[1]
+
+
+def written_mib(folder: Path) -> float:
+    """What the disk under a folder has written, or 0 where there is none.
+
+    Linux's count for a process will not do: it has a whole folio, up to megabytes, for each block that is written.
+    """
+    device = folder.stat().st_dev
+    stat = Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat")
+    os.sync()
+    return int(stat.read_text().split()[6]) / 2048 if stat.exists() else 0
 
 
 def nodes(bench: Bench, turn: int) -> None:
@@ -17,6 +29,7 @@ def nodes(bench: Bench, turn: int) -> None:
             with bench.cluster(server, members) as cluster:
                 cluster.start()
                 bench.first(cluster, "node-leases", 0.2)
+                before = written_mib(bench.work)
                 line = bench.first(cluster, "node-leases", 1)
                 bench.note(
                     server,
@@ -26,7 +39,7 @@ def nodes(bench: Bench, turn: int) -> None:
                     nodes_cpu=line["srv_cpu_us_op"],
                     nodes_load_cpu=line["load_cpu_s"] * 1e6 / line["ops"],
                     nodes_memory=cluster.anonymous_mib(),
-                    nodes_written=line["srv_write_mib"],
+                    nodes_written=written_mib(bench.work) - before,
                 )
 
 
