@@ -18,11 +18,13 @@ const (
 // explained tells the differences that are meant (the table in docs/compatibility.md), each as narrow as it is.
 func explained(s *step, theirs, ours answer, compactions map[int64]bool) bool {
 	if (theirs.code == codes.OK) != (ours.code == codes.OK) {
-		return lapsed(s, theirs, ours) || nestedRead(s, theirs) || ours.text == compactedText && keptHash(theirs, compactions)
+		return lapsed(s, theirs, ours) || nestedRead(s, theirs) || ours.text == compactedText && keptHash(theirs, compactions) ||
+			theirs.text == compactedText && keptHash(ours, compactions)
 	}
 	switch r := s.request.(type) {
 	case *pb.HashKVRequest:
-		return keptHash(theirs, compactions)
+		// Each side keeps it in its own time, or not at all when compactions overlap. If both have it, it is the same.
+		return theirs.code == codes.OK && keptHash(theirs, compactions) != keptHash(ours, compactions)
 	case *pb.MemberAddRequest:
 		// Here permission comes before the look at the URLs.
 		return theirs.text == badURLsText && refusesCaller(ours) || sameSecond(theirs, ours)
@@ -50,9 +52,9 @@ func nestedRead(s *step, theirs answer) bool {
 	return does.nested && !does.puts && !does.deletes
 }
 
-// keptHash tells what etcd worked out when it compacted at that revision, over what was there before, and keeps.
-func keptHash(theirs answer, compactions map[int64]bool) bool {
-	kept, ok := theirs.response.(*pb.HashKVResponse)
+// keptHash tells what a server worked out when it compacted at that revision, over what was there before, and keeps.
+func keptHash(a answer, compactions map[int64]bool) bool {
+	kept, ok := a.response.(*pb.HashKVResponse)
 	return ok && compactions[kept.HashRevision] && kept.CompactRevision < kept.HashRevision
 }
 

@@ -69,7 +69,7 @@ func observe(c *local.Cluster, m *local.Member, at []int64) (*content, error) {
 		if err != nil {
 			return nil, fmt.Errorf("hash at %d: %w", r, err)
 		}
-		// An etcd that did the compaction itself answers at that revision from memory, as of before it.
+		// A server that did the compaction itself answers at that revision from memory, as of before it.
 		if hash.CompactRevision == seen.compacted {
 			seen.hashes[r] = hash.Hash
 		}

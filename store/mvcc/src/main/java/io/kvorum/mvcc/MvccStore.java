@@ -3,6 +3,7 @@ package io.kvorum.mvcc;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
@@ -36,6 +37,11 @@ public interface MvccStore extends AutoCloseable {
 
   /** Completes when the records that the floor made dead are out of the segments in use; their files go with the next {@link #checkpoint}. */
   CompletableFuture<Void> physicalCompaction();
+
+  /** The hash of the history that a recent compaction at this revision found, if it is kept. */
+  default Optional<ReadView.HashResult> compactionHash(long revision) {
+    return Optional.empty();
+  }
 
   /** Full rewrite now; completes when done. Nothing stops meanwhile. */
   CompletableFuture<Void> defragment();

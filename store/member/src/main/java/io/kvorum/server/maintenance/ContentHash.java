@@ -34,17 +34,26 @@ public final class ContentHash {
     }
   }
 
+  /** For clients: as in etcd, a recent compaction's revision keeps its hash. The newest revision is always read, so that comparing idle members finds damage. */
+  void keptOrHash(long revision, Completion<HashKVResponse> completion) {
+    long newest = kernel.store().revision();
+    kernel.store().compactionHash(revision).filter(kept -> revision < newest)
+        .ifPresentOrElse(kept -> completion.done(answer(newest, kept)), () -> hash(revision, completion));
+  }
+
+  private HashKVResponse answer(long newest, ReadView.HashResult result) {
+    return HashKVResponse.newBuilder()
+        .setHeader(kernel.header(newest))
+        .setHash(result.hash())
+        .setCompactRevision(result.compactRevision())
+        .setHashRevision(result.hashRevision())
+        .build();
+  }
+
   private void compute(long revision, Completion<HashKVResponse> completion) {
     HashKVResponse answer;
     try (ReadView view = kernel.store().view()) {
-      ReadView.HashResult result = view.hash(revision);
-      answer =
-          HashKVResponse.newBuilder()
-              .setHeader(kernel.header(view.revision()))
-              .setHash(result.hash())
-              .setCompactRevision(result.compactRevision())
-              .setHashRevision(result.hashRevision())
-              .build();
+      answer = answer(view.revision(), view.hash(revision));
     } catch (RevisionException e) {
       completion.failed(refusal(e));
       return;

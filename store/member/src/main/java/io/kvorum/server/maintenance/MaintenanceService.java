@@ -146,7 +146,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
   @Override
   public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> observer) {
-    hash.hash(request.getRevision(), answer(observer, r -> r));
+    hash.keptOrHash(request.getRevision(), answer(observer, r -> r));
   }
 
   @Override

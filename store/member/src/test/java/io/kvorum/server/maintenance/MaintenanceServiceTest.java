@@ -156,6 +156,34 @@ class MaintenanceServiceTest {
   }
 
   @Test
+  void theLastTenCompactionsKeepTheirHashesButTheNewestRevisionIsRead() {
+    put("stays", "1");
+    for (int i = 3; i <= 26; i++) {
+      put("a", "" + i);
+    }
+    for (int at = 4; at <= 24; at += 2) {
+      HashKVResponse before = hashAt(at);
+      compactAt(at);
+      assertThat(hashAt(at)).isEqualTo(before);
+    }
+
+    assertThat(hashAt(6).getCompactRevision()).isEqualTo(4);
+    assertRefused(refusal(() -> hashAt(4)), EtcdError.COMPACTED);
+    compactAt(26);
+    assertThat(hashAt(26)).isEqualTo(hashAt(0));
+  }
+
+  private HashKVResponse hashAt(long revision) {
+    return client.hashKV(HashKVRequest.newBuilder().setRevision(revision).build());
+  }
+
+  private void compactAt(long revision) {
+    store.compact(revision);
+    store.publish();
+    store.physicalCompaction().join();
+  }
+
+  @Test
   void alarmsGoThroughTheLog() {
     AlarmRequest request = AlarmRequest.newBuilder().setAction(AlarmRequest.AlarmAction.ACTIVATE).setMemberID(2).setAlarm(AlarmType.CORRUPT).build();
 

@@ -15,6 +15,7 @@ import java.util.concurrent.locks.LockSupport;
  * Removes in the background what the floor has made dead. The floor itself moves at once, so this only reclaims space.
  *
  * <ol>
+ *   <li>Keep the hash of the history as it is found.
  *   <li>Take the index through slices of some thousand keys, each under the writer's lock (a fraction of a millisecond), with a pause as long as the slice
  *       between two: the apply thread never waits for more than one.
  *   <li>Count off the bytes of what was dropped.
@@ -30,6 +31,7 @@ final class Compactor implements AutoCloseable {
   private static final long CLOSE_SECONDS = 10;
 
   private final VersionedStore store;
+  private final CompactionHashes hashes;
   private final ExecutorService worker =
       Executors.newSingleThreadExecutor(
           task -> {
@@ -46,8 +48,9 @@ final class Compactor implements AutoCloseable {
 
   private volatile boolean closed;
 
-  Compactor(VersionedStore store) {
+  Compactor(VersionedStore store, CompactionHashes hashes) {
     this.store = store;
+    this.hashes = hashes;
   }
 
   /** Asks for a pass; it begins with the next {@link #start}, not earlier: before, it would not see what it was asked for. */
@@ -134,6 +137,7 @@ final class Compactor implements AutoCloseable {
     long removed = 0;
     long generation = store.generation();
     try {
+      hashes.take(pinned, () -> closed || generation != store.generation());
       Dropped dropped = new Dropped();
       byte[] next = null;
       do {

@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.zip.CRC32C;
 
 /**
@@ -54,6 +55,22 @@ final class Hasher {
               });
     }
     return new ReadView.HashResult((int) crc.getValue(), view.floor(), revision);
+  }
+
+  /** The hash that etcd takes while it compacts from an earlier floor to the view's. Its keep is never empty: it has the tombstones of that revision too. */
+  ReadView.HashResult beforeCompaction(long earlierFloor, BooleanSupplier stopped) {
+    crc.update(BUCKET);
+    view.log()
+        .forEach(
+            0,
+            view.floor(),
+            record -> {
+              if (record.main() > earlierFloor || isNewest(record, view.floor())) {
+                feed(record);
+              }
+              return !stopped.getAsBoolean();
+            });
+    return new ReadView.HashResult((int) crc.getValue(), earlierFloor, view.floor());
   }
 
   /** The keys that exist at this revision although it deleted them. */

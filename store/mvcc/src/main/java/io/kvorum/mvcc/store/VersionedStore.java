@@ -18,6 +18,7 @@ import io.kvorum.mvcc.segment.SegmentedRevisionLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
@@ -37,6 +38,7 @@ public final class VersionedStore implements MvccStore {
   private final RevisionLog log;
   private final AppendedRecords records;
   private final Compactor compactor;
+  private final CompactionHashes hashes = new CompactionHashes();
   private final ReentrantLock writer = new ReentrantLock();
   private final AtomicLong inUseBytes = new AtomicLong();
 
@@ -69,7 +71,7 @@ public final class VersionedStore implements MvccStore {
   private VersionedStore(RevisionLog log) {
     this.log = log;
     this.records = new AppendedRecords(log);
-    this.compactor = new Compactor(this);
+    this.compactor = new Compactor(this, hashes);
   }
 
   /**
@@ -109,6 +111,7 @@ public final class VersionedStore implements MvccStore {
     revision = manifest == null ? FIRST_REVISION : manifest.revision();
     floor = manifest == null ? NEVER_COMPACTED : manifest.compactRevision();
     indexedFloor = floor;
+    hashes.clear();
     checkpoint =
         manifest == null ? Checkpoint.NONE : new Checkpoint(manifest.index(), manifest.term(), manifest.revision(), manifest.machineState());
     Compactor.Dropped dead = new Compactor.Dropped();
@@ -179,6 +182,7 @@ public final class VersionedStore implements MvccStore {
     }
     writer.lock();
     try {
+      hashes.floorMoved(floor, at);
       floor = at;
       unpublished = true;
       compactor.request();
@@ -267,6 +271,11 @@ public final class VersionedStore implements MvccStore {
   @Override
   public CompletableFuture<Void> physicalCompaction() {
     return compactor.physical();
+  }
+
+  @Override
+  public Optional<ReadView.HashResult> compactionHash(long at) {
+    return hashes.at(at);
   }
 
   @Override
