@@ -9,6 +9,7 @@ import io.kvorum.server.front.AccessRules;
 import io.kvorum.server.front.Entrance;
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.front.GrpcPort;
+import io.kvorum.server.front.HeaderTrace;
 import io.kvorum.server.front.HealthEndpoints;
 import io.kvorum.server.front.HttpHandler;
 import io.kvorum.server.front.HttpPort;
@@ -106,10 +107,12 @@ final class ClientPorts implements AutoCloseable {
     HttpHandler client = new AccessRules(config.http().cors(), config.http().hostWhitelist(), all);
     boolean split = !config.listen().clientHttpUrls().isEmpty();
     EventLoops held = loops.behind(content.entrance());
+    List<ServerInterceptor> interceptors = new ArrayList<>(content.interceptors());
+    HeaderTrace.of(System.getenv(), System.err::println).ifPresent(interceptors::add);
     List<String> urls = config.listen().clientUrls();
     for (String url : ServerTls.addresses(urls)) {
       PortTls security = ServerTls.of(url, urls, tls);
-      grpc.add(GrpcPort.open(Urls.bindAddress(url), held, content.services(), content.interceptors(), content.meter(), split ? null : client, security, bounds(), content.outbound(), content.inbound(), null));
+      grpc.add(GrpcPort.open(Urls.bindAddress(url), held, content.services(), interceptors, content.meter(), split ? null : client, security, bounds(), content.outbound(), content.inbound(), null));
     }
     for (String url : config.listen().clientHttpUrls()) {
       http.add(HttpPort.open(Urls.bindAddress(url), held, client, httpTls(url), bounds().maxBodyBytes(), content.outbound(), content.inbound()));
