@@ -93,6 +93,18 @@ public record TxnPath(boolean succeeded, List<RequestOp> ops, List<TxnPath> nest
     return range.getRevision() < floor ? EtcdError.COMPACTED : null;
   }
 
+  /** The highest revision that a range on this path names; 0 for none. */
+  public long newestRevision() {
+    long newest = 0;
+    for (RequestOp op : ops) {
+      newest = Math.max(newest, op.getRequestRange().getRevision());
+    }
+    for (TxnPath inner : nested) {
+      newest = Math.max(newest, inner.newestRevision());
+    }
+    return newest;
+  }
+
   /** Runs the operations and builds the response without a header. */
   public TxnResponse.Builder run(Leaf leaf) {
     TxnResponse.Builder response = TxnResponse.newBuilder().setSucceeded(succeeded);

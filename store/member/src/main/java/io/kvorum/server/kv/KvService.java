@@ -35,6 +35,7 @@ import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.LongPredicate;
+import java.util.function.Supplier;
 
 /**
  * The KV service. Writes are checked here as far as they can be without the store, and go through the log. Reads go to the newest published view: serializable ones at once
@@ -137,7 +138,7 @@ public final class KvService {
     } catch (RevisionException.Compacted compacted) {
       Reply.fail(observer, EtcdError.COMPACTED);
     } catch (RevisionException.Future future) {
-      if (!mayWait || !mayCome() || !waits.await(request.getRevision(), store::revision, () -> read(caller, request, observer, false, called))) {
+      if (!mayWait || !awaits(request.getRevision(), () -> read(caller, request, observer, false, called))) {
         Reply.fail(observer, EtcdError.FUTURE_REVISION);
       }
     } catch (RuntimeException broken) {
@@ -176,19 +177,28 @@ public final class KvService {
       Reply.fail(observer, refusal);
       return;
     }
-    RangeStream stream =
-        new RangeStream(kernel, meter, () -> access.read(caller, request.getKey(), request.getRangeEnd()), request, (ServerCallStreamObserver<RangeReply>) observer);
-    if (request.getSerializable()) {
-      stream.begin();
-    } else {
+    Supplier<EtcdError> permission = () -> access.read(caller, request.getKey(), request.getRangeEnd());
+    RangeStream stream = new RangeStream(kernel, meter, permission, request, (ServerCallStreamObserver<RangeReply>) observer);
+    if (!request.getSerializable()) {
       kernel.reads().await(new WhenReadable(observer, false, stream::begin));
+      return;
+    }
+    boolean early = request.getRevision() > 0 && request.getRevision() > store.revision() && permission.get() == null;
+    if (!early || !awaits(request.getRevision(), stream::begin)) {
+      stream.begin();
     }
   }
 
-  /** Whether this member may be behind others. */
-  private boolean mayCome() {
+  /**
+   * Puts a serializable read off until its revision is here, if another member may have shown it. That holds for a leader with any entry that it has not applied: followers
+   * hear of the commit before its own status does. The status is read first, so that a revision which came meanwhile is seen in the store.
+   *
+   * @return false when the read will not be run
+   */
+  private boolean awaits(long revision, Runnable read) {
     RaftStatus status = kernel.raft().get();
-    return !status.isLeader() || status.commit() > status.applied();
+    boolean mayCome = !status.isLeader() || status.lastIndex() > status.applied() || store.revision() >= revision;
+    return mayCome && waits.await(revision, store::revision, read);
   }
 
   /** Put. */
@@ -234,12 +244,12 @@ public final class KvService {
               .propose(
                   LogRequest.newBuilder().setTxn(request),
                   new Reply<TxnResponse>(observer, answer -> answer.toBuilder().setHeader(kernel.header(answer.getHeader().getRevision())).build()));
-      case LINEARIZABLE_READ -> kernel.reads().await(new WhenReadable(observer, TxnKind.isSmall(request), () -> readTxn(caller, request, observer)));
-      case SERIALIZABLE_READ -> readTxn(caller, request, observer);
+      case LINEARIZABLE_READ -> kernel.reads().await(new WhenReadable(observer, TxnKind.isSmall(request), () -> readTxn(caller, request, observer, false)));
+      case SERIALIZABLE_READ -> readTxn(caller, request, observer, true);
     }
   }
 
-  private void readTxn(Caller caller, TxnRequest request, StreamObserver<TxnResponse> observer) {
+  private void readTxn(Caller caller, TxnRequest request, StreamObserver<TxnResponse> observer, boolean mayWait) {
     TxnResponse response;
     long began = System.nanoTime();
     try (ReadView view = store.view()) {
@@ -248,6 +258,9 @@ public final class KvService {
       EtcdError refusal = access.readTxn(caller, request);
       if (refusal == null) {
         refusal = path.refusal(reader, NO_LEASES, view.compactRevision());
+      }
+      if (refusal == EtcdError.FUTURE_REVISION && mayWait && awaits(path.newestRevision(), () -> readTxn(caller, request, observer, false))) {
+        return;
       }
       if (refusal != null) {
         meter.requests().readTxns().record(false, System.nanoTime() - began);

@@ -26,12 +26,15 @@ import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.protocol.etcdserverpb.TxnResponse;
 import io.kvorum.protocol.mvccpb.KeyValue;
+import io.kvorum.raft.RaftStatus;
 import io.kvorum.raft.Role;
 import io.kvorum.server.apply.ModelStore;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -136,14 +139,33 @@ class KvServiceTest {
   @Test
   void aSerializableReadOnAFollowerWaitsForARevisionThatIsOnItsWay() throws Exception {
     server.status = KvServer.status(Role.FOLLOWER, 6, List.of(5L, 6L), List.of());
-    CompletableFuture<RangeResponse> read =
-        CompletableFuture.supplyAsync(() -> server.kv().range(range("a").setRevision(2).setSerializable(true).build()));
+    assertWaitsForTheNextPut(range -> server.kv().range(range.build()));
+  }
+
+  @Test
+  void soDoesATransactionAndAStream() throws Exception {
+    server.status = KvServer.status(Role.FOLLOWER, 6, List.of(5L, 6L), List.of());
+    assertWaitsForTheNextPut(range -> server.kv().txn(then(op(range)).build()).getResponses(0).getResponseRange());
+    assertWaitsForTheNextPut(range -> server.kv().txn(then(op(then(op(range)))).build()).getResponses(0).getResponseTxn().getResponses(0).getResponseRange());
+    assertWaitsForTheNextPut(range -> server.kv().rangeStream(range.build()).next().getRangeResponse());
+  }
+
+  @Test
+  void soDoesALeaderThatHasNotHeardOfItsOwnCommit() throws Exception {
+    RaftStatus was = server.status;
+    server.status = new RaftStatus(was.id(), Role.LEADER, was.term(), was.id(), 8, 7, 7, was.membership(), 0, Map.of());
+    assertWaitsForTheNextPut(range -> server.kv().range(range.build()));
+  }
+
+  private void assertWaitsForTheNextPut(Function<RangeRequest.Builder, RangeResponse> reader) throws Exception {
+    long next = store.revision() + 1;
+    CompletableFuture<RangeResponse> read = CompletableFuture.supplyAsync(() -> reader.apply(range("a").setRevision(next).setSerializable(true)));
     while (server.waits.size() == 0 && !read.isDone()) {
       Thread.onSpinWait();
     }
-    server.kv().put(put("a", "1").build());
-    assertThat(read.get(30, TimeUnit.SECONDS).getKvs(0).getValue()).isEqualTo(bytes("1"));
-    assertRefused(() -> server.kv().range(range("a").setRevision(9).setSerializable(true).build()), EtcdError.FUTURE_REVISION);
+    server.kv().put(put("a", "at " + next).build());
+    assertThat(read.get(30, TimeUnit.SECONDS).getKvs(0).getValue()).isEqualTo(bytes("at " + next));
+    assertRefused(() -> reader.apply(range("a").setRevision(next + 7).setSerializable(true)), EtcdError.FUTURE_REVISION);
   }
 
   @Test
