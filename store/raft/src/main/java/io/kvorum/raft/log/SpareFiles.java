@@ -24,6 +24,10 @@ final class SpareFiles implements Closeable {
 
   private static final Logger LOG = System.getLogger(SpareFiles.class.getName());
   private static final int CHUNK_BYTES = 1 << 20;
+
+  /** Linux caches a file in folios as large as the writes that filled it, and each append and each force goes through all blocks of its folio. */
+  private static final int WRITE_BYTES = 32 << 10;
+
   private static final long RETRY_MILLIS = 1000;
 
   /** A file full of zeros, or of records of an earlier use. */
@@ -194,12 +198,15 @@ final class SpareFiles implements Closeable {
     Path path = newPath();
     DiskFile file = disk.create(path);
     try {
-      ByteBuffer zeros = ByteBuffer.allocateDirect(Math.min(bytes, CHUNK_BYTES));
-      for (int at = 0; at < bytes; at += CHUNK_BYTES) {
-        zeros.position(0).limit(Math.min(CHUNK_BYTES, bytes - at));
-        file.write(zeros, at);
+      ByteBuffer zeros = ByteBuffer.allocateDirect(WRITE_BYTES);
+      for (int at = 0; at < bytes; ) {
+        int length = Math.min(WRITE_BYTES, bytes - at);
+        file.write(zeros.position(0).limit(length), at);
+        at += length;
         // In pieces, so that a commit that comes in between does not wait for the whole file.
-        file.force();
+        if (at % CHUNK_BYTES == 0 || at == bytes) {
+          file.force();
+        }
       }
       return new Spare(path, file, bytes);
     } catch (IOException e) {
