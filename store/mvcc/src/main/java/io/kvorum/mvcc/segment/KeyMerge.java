@@ -2,7 +2,6 @@ package io.kvorum.mvcc.segment;
 
 import io.kvorum.mvcc.RevisionLog;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
 
@@ -12,8 +11,7 @@ final class KeyMerge {
 
   /** @param segments in revision order */
   KeyMerge(List<Segment> segments) {
-    Comparator<Source> byKey = (left, right) -> Arrays.compareUnsigned(left.key, right.key);
-    heads = new PriorityQueue<>(Math.max(1, segments.size()), byKey.thenComparingInt(source -> source.place));
+    heads = new PriorityQueue<>(Math.max(1, segments.size()));
     for (int place = 0; place < segments.size(); place++) {
       Source source = new Source(place, segments.get(place));
       if (source.advance()) {
@@ -23,16 +21,25 @@ final class KeyMerge {
   }
 
   void forEach(RevisionLog.KeyVisitor visitor) {
-    while (!heads.isEmpty()) {
-      Source head = heads.poll();
+    Source head = heads.poll();
+    while (head != null) {
       head.show(visitor);
-      if (head.advance()) {
-        heads.add(head);
-      }
+      head = after(head);
     }
   }
 
-  private static final class Source {
+  /** Neighbouring keys are often written together: a segment that has the next key too stays out of the queue. */
+  private Source after(Source shown) {
+    if (shown.advance()) {
+      if (heads.isEmpty() || shown.compareTo(heads.peek()) < 0) {
+        return shown;
+      }
+      heads.add(shown);
+    }
+    return heads.poll();
+  }
+
+  private static final class Source implements Comparable<Source> {
     private final int place;
     private final OffsetTable table;
     private final KeyCursor cursor;
@@ -42,6 +49,12 @@ final class KeyMerge {
       this.place = place;
       this.table = segment.table();
       this.cursor = segment.keys();
+    }
+
+    @Override
+    public int compareTo(Source other) {
+      int order = Arrays.compareUnsigned(key, other.key);
+      return order != 0 ? order : Integer.compare(place, other.place);
     }
 
     boolean advance() {
