@@ -168,7 +168,7 @@ func run(server, dir, only string, seed int64) (passed, failed int, err error) {
 	if err != nil {
 		return 0, 0, err
 	}
-	c.Env = append(c.Env, "KVORUM_JVM_OPTIONS="+heap)
+	c.Env = append(c.Env, "KVORUM_JVM_OPTIONS="+heap+" -Dio.netty.leakDetection.level=simple")
 	defer c.StopAll()
 	if err := c.StartAll(startLimit); err != nil {
 		return 0, 0, err

@@ -7,6 +7,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.protocol.etcdserverpb.ClusterGrpc;
 import io.kvorum.protocol.etcdserverpb.CompactionRequest;
+import io.kvorum.protocol.etcdserverpb.CompactionResponse;
 import io.kvorum.protocol.etcdserverpb.Compare;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeResponse;
@@ -21,12 +22,17 @@ import io.kvorum.protocol.etcdserverpb.LeaseRevokeResponse;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.protocol.etcdserverpb.MemberListRequest;
 import io.kvorum.protocol.etcdserverpb.MemberListResponse;
+import io.kvorum.protocol.etcdserverpb.MoveLeaderRequest;
+import io.kvorum.protocol.etcdserverpb.MoveLeaderResponse;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.PutResponse;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
+import io.kvorum.protocol.etcdserverpb.SnapshotRequest;
+import io.kvorum.protocol.etcdserverpb.SnapshotResponse;
 import io.kvorum.protocol.etcdserverpb.StatusRequest;
+import io.kvorum.protocol.etcdserverpb.StatusResponse;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.protocol.etcdserverpb.TxnResponse;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
@@ -44,6 +50,8 @@ import java.util.function.BiConsumer;
 /** The load of a training run: what clients do most, often enough to be worth compiling, each kind for a bounded number of calls and a bounded time. */
 final class TrainingLoad implements AutoCloseable {
   private static final int IN_FLIGHT = 64;
+  private static final int FEW_IN_FLIGHT = 4;
+  private static final int BATCH = 100;
   private static final int KEYS = 5_000;
   private static final int PUTS = 60_000;
   private static final int READS = 25_000;
@@ -64,7 +72,6 @@ final class TrainingLoad implements AutoCloseable {
   }
 
   void run() throws InterruptedException, IOException {
-    awaitLeader();
     http("/health");
     StreamObserver<WatchRequest> watch = watch();
     KVGrpc.KVStub kv = KVGrpc.newStub(channel);
@@ -74,8 +81,11 @@ final class TrainingLoad implements AutoCloseable {
     this.<RangeResponse>many(PAGES, (i, done) -> kv.range(RangeRequest.newBuilder().setKey(key(0)).setRangeEnd(key(KEYS)).setLimit(1_000).build(), done));
     this.<TxnResponse>many(OTHERS, (i, done) -> kv.txn(txn(i), done));
     this.<DeleteRangeResponse>many(OTHERS, (i, done) -> kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(key(i % KEYS)).build(), done));
+    this.<TxnResponse>many(PAGES, (i, done) -> kv.txn(batch(i), done));
     leases();
-    kv.compact(CompactionRequest.newBuilder().setRevision(PUTS / 2).build(), new Ignoring<>());
+    this.<SnapshotResponse>many(2, (i, done) -> MaintenanceGrpc.newStub(channel).snapshot(SnapshotRequest.getDefaultInstance(), done));
+    CompactionRequest all = CompactionRequest.newBuilder().setRevision(awaitLeader().getHeader().getRevision()).setPhysical(true).build();
+    this.<CompactionResponse>many(1, (i, done) -> kv.compact(all, done));
     this.<MemberListResponse>many(10, (i, done) -> ClusterGrpc.newStub(channel).memberList(MemberListRequest.newBuilder().setLinearizable(true).build(), done));
     for (String path : new String[] {"/metrics", "/version", "/livez", "/readyz?verbose", "/debug/vars", "/none"}) {
       http(path);
@@ -87,17 +97,51 @@ final class TrainingLoad implements AutoCloseable {
     watch.onCompleted();
   }
 
+  /** An election, if this member leads. */
+  void handLeadershipTo(TrainingLoad other) throws InterruptedException {
+    awaitLeader();
+    MoveLeaderRequest move = MoveLeaderRequest.newBuilder().setTargetID(other.awaitLeader().getHeader().getMemberId()).build();
+    this.<MoveLeaderResponse>many(1, (i, done) -> MaintenanceGrpc.newStub(channel).moveLeader(move, done));
+  }
+
+  /** Guarded writes and reads with deadlines, under a watch of all keys; few at a time, so that what runs once for a batch runs often. */
+  void asKubernetes() throws InterruptedException {
+    StreamObserver<WatchRequest> watch = WatchGrpc.newStub(channel).watch(new Ignoring<WatchResponse>());
+    watch.onNext(WatchRequest.newBuilder().setCreateRequest(WatchCreateRequest.newBuilder().setKey(key(0)).setRangeEnd(key(KEYS)).setPrevKv(true)).build());
+    KVGrpc.KVStub kv = KVGrpc.newStub(channel).withDeadlineAfter(READY_SECONDS, TimeUnit.SECONDS);
+    this.<TxnResponse>many(OTHERS, FEW_IN_FLIGHT, (i, done) -> kv.txn(creation(i), done));
+    this.<RangeResponse>many(OTHERS / 3, FEW_IN_FLIGHT, (i, done) -> kv.range(RangeRequest.newBuilder().setKey(key(i)).build(), done));
+    watch.onCompleted();
+  }
+
+  private TxnRequest creation(int i) {
+    return TxnRequest.newBuilder()
+        .addCompare(Compare.newBuilder().setKey(key(i)).setTarget(Compare.CompareTarget.MOD).setModRevision(0))
+        .addSuccess(RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(key(i)).setValue(value)))
+        .addFailure(RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(key(i))))
+        .build();
+  }
+
+  private TxnRequest batch(int i) {
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    for (int k = 0; k < BATCH; k++) {
+      txn.addSuccess(RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(key(i * BATCH + k)).setValue(value)));
+    }
+    return txn.build();
+  }
+
   private ByteString key(int i) {
     return ByteString.copyFromUtf8(String.format("/registry/training/%08d", i));
   }
 
-  private void awaitLeader() throws InterruptedException {
+  private StatusResponse awaitLeader() throws InterruptedException {
     MaintenanceGrpc.MaintenanceBlockingStub maintenance = MaintenanceGrpc.newBlockingStub(channel);
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(READY_SECONDS);
     while (System.nanoTime() < deadline) {
       try {
-        if (maintenance.withDeadlineAfter(1, TimeUnit.SECONDS).status(StatusRequest.getDefaultInstance()).getLeader() != 0) {
-          return;
+        StatusResponse status = maintenance.withDeadlineAfter(1, TimeUnit.SECONDS).status(StatusRequest.getDefaultInstance());
+        if (status.getLeader() != 0) {
+          return status;
         }
       } catch (StatusRuntimeException notYet) {
         channel.resetConnectBackoff();
@@ -151,7 +195,11 @@ final class TrainingLoad implements AutoCloseable {
 
   /** Calls {@code call} {@code times} times with a bounded number under way, but no longer than a phase may last. */
   private <T> void many(int times, BiConsumer<Integer, StreamObserver<T>> call) throws InterruptedException {
-    Semaphore room = new Semaphore(IN_FLIGHT);
+    many(times, IN_FLIGHT, call);
+  }
+
+  private <T> void many(int times, int inFlight, BiConsumer<Integer, StreamObserver<T>> call) throws InterruptedException {
+    Semaphore room = new Semaphore(inFlight);
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PHASE_SECONDS);
     for (int i = 0; i < times && System.nanoTime() < deadline; i++) {
       room.acquire();
@@ -169,7 +217,7 @@ final class TrainingLoad implements AutoCloseable {
             }
           });
     }
-    room.tryAcquire(IN_FLIGHT, PHASE_SECONDS, TimeUnit.SECONDS);
+    room.tryAcquire(inFlight, PHASE_SECONDS, TimeUnit.SECONDS);
   }
 
   private void http(String path) throws IOException {

@@ -23,8 +23,8 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 
 /**
- * Makes the ahead-of-time cache of a laid out distribution, as a step of the build: starts a cluster of two whose first member records, puts load on it through its
- * port, and stops it; its JVM then writes {@code lib/kvorum.aot}. Classes come loaded and linked out of the cache, and the recorded profiles of the load let the compiler
+ * Makes the ahead-of-time cache of a laid out distribution, as a step of the build: starts a cluster of two whose first member records, puts load on it as follower and as
+ * leader, and stops it; its JVM then writes {@code lib/kvorum.aot}. Classes come loaded and linked out of the cache, and the recorded profiles of the load let the compiler
  * begin with what matters. Two members, because one alone never uses what carries messages between members. Compiled code stays out of it: that is for the processor of
  * the machine that records, and another one of the same architecture may lack some of its instructions.
  *
@@ -35,6 +35,9 @@ public final class TrainingRun {
   private static final int MEMBERS = 2;
   private static final int HANDSHAKES = 50;
   private static final long CALL_SECONDS = 10;
+
+  /** The JVM's own values in place of those of jvm.options, with which so short a run would leave few profiles. */
+  private static final String EARLY_PROFILES = "-XX:Tier2InvokeNotifyFreqLog=11 -XX:Tier2BackedgeNotifyFreqLog=14 -XX:Tier3DelayOn=5 -XX:Tier3DelayOff=2";
 
   private final Path dist;
   private final Path data;
@@ -70,9 +73,13 @@ public final class TrainingRun {
     new TrainingCertificates(data).write();
     Process helper = start(1, "");
     try {
-      Process recorded = start(0, "-Dkvorum.exit.plain=true -XX:-AOTAdapterCaching -XX:AOTCacheOutput=" + cache.getFileName());
+      Process recorded = start(0, EARLY_PROFILES + " -Dkvorum.exit.plain=true -XX:-AOTAdapterCaching -XX:AOTCacheOutput=" + cache.getFileName());
       try {
-        try (TrainingLoad load = new TrainingLoad(ports.get(0))) {
+        try (TrainingLoad load = new TrainingLoad(ports.get(0)); TrainingLoad other = new TrainingLoad(ports.get(1))) {
+          load.handLeadershipTo(other);
+          load.asKubernetes();
+          other.handLeadershipTo(load);
+          other.asKubernetes();
           load.run();
         }
         handshakes();
