@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -202,7 +203,7 @@ func (n *names) normal(s *step, response message, err error, founders map[uint64
 	switch r := response.(type) {
 	case *pb.LeaseLeasesResponse:
 		// By remaining time, which nobody can tell apart here.
-		slices.SortFunc(r.Leases, func(a, b *pb.LeaseStatus) int { return int(min(max(a.ID-b.ID, -1), 1)) })
+		slices.SortFunc(r.Leases, func(a, b *pb.LeaseStatus) int { return cmp.Compare(a.ID, b.ID) })
 	case *pb.LeaseTimeToLiveResponse:
 		slices.SortFunc(r.Keys, bytes.Compare)
 		if r.TTL > 0 {
@@ -259,6 +260,6 @@ func (n *names) learn(s *step, response message) {
 
 func others(members []*pb.Member, founders map[uint64]bool) []*pb.Member {
 	rest := slices.DeleteFunc(members, func(m *pb.Member) bool { return founders[m.ID] })
-	slices.SortFunc(rest, func(a, b *pb.Member) int { return int(a.ID) - int(b.ID) })
+	slices.SortFunc(rest, func(a, b *pb.Member) int { return cmp.Compare(a.ID, b.ID) })
 	return rest
 }
