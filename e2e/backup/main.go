@@ -1,6 +1,6 @@
 // Command backup backs up a three-member cluster under load, into a folder and into object storage, and compares what is restored with what was there.
 //
-//	backup -server PROGRAM [-dir DIR]
+//	backup -server PROGRAM [-dir DIR] [-measure]
 //
 // With S3_ENDPOINT, S3_BUCKET, S3_OBJECTS (the folder in which the server keeps the bucket's objects), credentials and S3_CA_FILE in the environment, as
 // s3.sh writes them, object storage takes part; run.sh does that. The last line is "backup: ok" or the first thing that differs.
@@ -67,6 +67,7 @@ type result struct {
 func main() {
 	server := flag.String("server", "", "the server under test")
 	dir := flag.String("dir", "", "work folder (default: a temporary one)")
+	measure := flag.Bool("measure", false, "also print what a running backup does to the latency of puts")
 	flag.Parse()
 	s := &suite{server: *server, dir: *dir}
 	if s.dir == "" {
@@ -77,7 +78,7 @@ func main() {
 		defer os.RemoveAll(made)
 		s.dir = made
 	}
-	if err := s.run(); err != nil {
+	if err := s.run(*measure); err != nil {
 		fail(err)
 	}
 	fmt.Println("backup: ok")
@@ -102,7 +103,7 @@ func (s *suite) places() []place {
 	return places
 }
 
-func (s *suite) run() error {
+func (s *suite) run(measure bool) error {
 	source, err := local.New(s.server, filepath.Join(s.dir, "source"), 3)
 	if err != nil {
 		return err
@@ -137,6 +138,9 @@ func (s *suite) run() error {
 			}
 			fmt.Printf("ok   %s: %s (%.1f s)\n", p.name, step.name, time.Since(begin).Seconds())
 		}
+	}
+	if !measure {
+		return nil
 	}
 	return s.latency(s.places()[0])
 }

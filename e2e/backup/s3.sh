@@ -24,7 +24,8 @@ build)
 	out=${2:-$bin}
 	mkdir -p "$out"
 	out=$(cd "$out" && pwd)
-	[ -x "$out/versitygw" ] || (cd "$here/versitygw" && go build -trimpath -o "$out/versitygw" github.com/versity/versitygw/cmd/versitygw)
+	exec 9>"$out/.versitygw.lock" && flock 9 # one at a time
+	[ -x "$out/versitygw" ] || (cd "$here/versitygw" && CGO_ENABLED=0 go build -trimpath -o "$out/versitygw" github.com/versity/versitygw/cmd/versitygw)
 	;;
 start)
 	dir=$2 tls=() see=() scheme=http
