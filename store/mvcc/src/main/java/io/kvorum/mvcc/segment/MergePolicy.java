@@ -8,14 +8,15 @@ import java.util.List;
  *
  * <p>Reclaiming: segments with enough dead bytes, together with neighbours that are small beside them. Merging, if there is nothing to reclaim: tiers of factor
  * {@link #FACTOR}; a run of segments of one tier or below that holds {@link #FACTOR} of exactly that tier becomes one of the next, so that a record is written about
- * once per tier that it passes through, at most four times from the 64 MiB class up. Beyond {@link #SEGMENTS_MAX} the cheapest neighbours are merged, whatever
- * their tiers.
+ * once per tier that it passes through. Segments above {@link #SMALL_BYTES} stay as they are: a reader finds its segment by bisection, and a merge would take the
+ * processor from requests and keep compactions waiting. Beyond {@link #SEGMENTS_MAX} the cheapest neighbours are merged, whatever their tiers.
  */
 final class MergePolicy {
   static final int FACTOR = 8;
-  static final int SEGMENTS_MAX = 56;
+  static final int SEGMENTS_MAX = 512;
   static final long MERGED_BYTES_MAX = 1L << 30;
 
+  private static final long SMALL_BYTES = 4 << 20;
   private static final long TIER_BYTES = 64 << 10;
   private static final double DEAD_SHARE = 0.4;
 
@@ -80,8 +81,7 @@ final class MergePolicy {
   }
 
   private static List<Group> merge(List<Part> parts) {
-    int tiers = tier(MERGED_BYTES_MAX);
-    for (int tier = 0; tier < tiers; tier++) {
+    for (int tier = 0; tier <= tier(SMALL_BYTES); tier++) {
       for (int from = 0; from < parts.size(); from++) {
         int to = endOfRun(parts, from, tier);
         int exact = tier;

@@ -15,11 +15,18 @@ final class SegmentSet {
   /** First main revision of each segment; not known of one that is still empty. */
   private final long[] firstMains;
 
+  /** The quota asks for the size at each write, and sealed segments keep theirs. */
+  private final long sealedBytes;
+
+  private final Segment[] unsealed;
+
   /** Takes a reference to each segment of its own. */
   SegmentSet(List<Segment> segments) {
     this.segments = List.copyOf(segments);
     this.segments.forEach(Segment::retain);
     this.firstMains = this.segments.stream().mapToLong(segment -> segment.table().count() == 0 ? UNKNOWN : segment.table().main(0)).toArray();
+    this.sealedBytes = this.segments.stream().filter(Segment::sealed).mapToLong(Segment::payloadBytes).sum();
+    this.unsealed = this.segments.stream().filter(segment -> !segment.sealed()).toArray(Segment[]::new);
   }
 
   List<Segment> segments() {
@@ -43,8 +50,8 @@ final class SegmentSet {
 
   /** Bytes of all encodings. */
   long payloadBytes() {
-    long sum = 0;
-    for (Segment segment : segments) {
+    long sum = sealedBytes;
+    for (Segment segment : unsealed) {
       sum += segment.payloadBytes();
     }
     return sum;

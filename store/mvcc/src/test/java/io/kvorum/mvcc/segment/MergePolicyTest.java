@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.mvcc.segment.MergePolicy.Group;
 import io.kvorum.mvcc.segment.MergePolicy.Part;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -71,7 +72,13 @@ class MergePolicyTest {
     }
   }
 
-  /** Seals of all sizes, a merge after each: few segments, and each byte is written a few times only. */
+  @Test
+  void largeSegmentsAreNotWrittenAgainWhileTheyAreFew() {
+    assertThat(MergePolicy.plan(Collections.nCopies(MergePolicy.SEGMENTS_MAX, part(5 * MIB, 0)), false)).isEmpty();
+    assertThat(MergePolicy.plan(Collections.nCopies(MergePolicy.SEGMENTS_MAX + 1, part(5 * MIB, 0)), false)).containsExactly(new Group(0, 8));
+  }
+
+  /** Seals of all sizes, a merge after each: a bounded number of segments, and each byte is written less than twice. */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5})
   void segmentsStayFewAndWritesStayBounded(long seed) {
@@ -80,7 +87,7 @@ class MergePolicyTest {
     long appended = 0;
     long written = 0;
     int most = 0;
-    while (appended < 6L << 30) {
+    while (appended < 40L << 30) {
       long bytes = random.nextInt(3) == 0 ? random.nextLong(64 * MIB) + 1 : random.nextInt(10) == 0 ? random.nextLong(4 * MIB) + 1 : 64 * MIB;
       chain.add(part(bytes, 0));
       appended += bytes;
@@ -95,7 +102,7 @@ class MergePolicyTest {
       }
       most = Math.max(most, chain.size());
     }
-    assertThat(most).isLessThanOrEqualTo(64);
-    assertThat((double) written / appended).as("write amplification").isLessThan(4);
+    assertThat(most).isEqualTo(MergePolicy.SEGMENTS_MAX);
+    assertThat((double) written / appended).as("write amplification").isLessThan(2);
   }
 }
