@@ -24,15 +24,6 @@ import java.util.List;
  * </ol>
  */
 final class Applier {
-  /** Behind a checkpoint: what is applied again faster than a process starts needs none. */
-  private static final long WORTHWHILE_BYTES = 1 << 20;
-
-  private static final int QUIET_TICKS = 5;
-  private static final long INTERVAL_NANOS = 5_000_000_000L;
-
-  /** Of the time that checkpoints may take under load: one in so many parts. */
-  private static final long INTERVAL_SHARE = 200;
-
   private final long id;
   private final RaftCore core;
   private final SegmentedLog log;
@@ -40,13 +31,9 @@ final class Applier {
   private final TimeSource time;
   private final FailPoint failPoint;
   private final Snapshots snapshots;
+  private final CheckpointTimer timer;
   private long applied;
   private long appliedTerm;
-  private long bytesSinceCheckpoint;
-  private long checkpointAt;
-  private long checkpointNanos;
-  private long appliedAtTick;
-  private int quietTicks;
 
   /** Checkpoint that the log was last cut behind, and what was applied since. */
   private long cut;
@@ -79,7 +66,7 @@ final class Applier {
     this.applied = start.index();
     this.appliedTerm = start.term();
     this.cut = start.index();
-    this.checkpointAt = time.nanoTime();
+    this.timer = new CheckpointTimer(time.nanoTime());
   }
 
   long applied() {
@@ -110,7 +97,7 @@ final class Applier {
       }
       applied = entry.index();
       appliedTerm = entry.term();
-      bytesSinceCheckpoint += entry.sizeBytes();
+      timer.applied(entry.sizeBytes());
       bytesSinceCut += entry.sizeBytes();
     }
     log.committed(applied, appliedTerm);
@@ -129,15 +116,9 @@ final class Applier {
     removed |= accepted && change.kind() == MembershipChange.Kind.REMOVE && change.memberId() == id;
   }
 
-  /**
-   * Called once a tick. A restart has to apply again what lies behind the checkpoint, so one is taken as soon as it is in nobody's way, and under load as often as costs next to nothing. The log
-   * is not cut by it: those who lag go on getting entries for as long as before.
-   */
+  /** Called once a tick. Such a checkpoint does not cut the log: those who lag go on getting entries for as long as before. */
   void rest() throws IOException {
-    quietTicks = applied == appliedAtTick ? quietTicks + 1 : 0;
-    appliedAtTick = applied;
-    boolean due = quietTicks >= QUIET_TICKS || time.nanoTime() - checkpointAt >= Math.max(INTERVAL_NANOS, checkpointNanos * INTERVAL_SHARE);
-    if (bytesSinceCheckpoint >= WORTHWHILE_BYTES && due && machine.wantsCheckpoint(Long.MAX_VALUE)) {
+    if (timer.tick(time.nanoTime()) && machine.wantsCheckpoint(Long.MAX_VALUE)) {
       take();
     }
   }
@@ -163,9 +144,7 @@ final class Applier {
     failPoint.reached("raft.node.before-checkpoint");
     SnapshotMeta taken = machine.checkpoint(new SnapshotMeta(applied, appliedTerm, core.status().membership()));
     failPoint.reached("raft.node.after-checkpoint");
-    bytesSinceCheckpoint = 0;
-    checkpointAt = time.nanoTime();
-    checkpointNanos = checkpointAt - began;
+    timer.taken(began, time.nanoTime());
     snapshots.newest = taken;
   }
 
@@ -176,7 +155,8 @@ final class Applier {
     log.reset(meta.index(), meta.term());
     applied = meta.index();
     appliedTerm = meta.term();
-    bytesSinceCheckpoint = 0;
+    long now = time.nanoTime();
+    timer.taken(now, now);
     bytesSinceCut = 0;
     snapshots.newest = meta;
     cut = meta.index();
