@@ -10,12 +10,20 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import Any
 
 from cluster import BenchError, Cluster
 from results import Figure
 
 COMMAND_SECONDS_MAX = 900
 PACED_SECONDS_MAX = 7200
+
+
+def without_errors(line: dict[str, Any], server: object) -> dict[str, Any]:
+    """A line of peerbench. Operations that fail are quick, so their rate says nothing."""
+    if line["errors"]:
+        raise BenchError(f"{line['errors']} operations of {line['workload']} failed on {server}")
+    return line
 
 
 @dataclass
@@ -54,16 +62,14 @@ class Bench:
     def first(self, cluster: Cluster, workload: str, scale: float) -> dict[str, float]:
         """The first operations of a kind: nothing is run before them."""
         arguments = ("run", "-endpoints", cluster.endpoints, "-workload", workload, "-warmup", "0", "-scale", str(scale * self.scale))
-        line: dict[str, float] = json.loads(self.run(self.tools / "peerbench", *arguments, f"-max-secs={COMMAND_SECONDS_MAX}"))
-        return line
+        line = json.loads(self.run(self.tools / "peerbench", *arguments, f"-max-secs={COMMAND_SECONDS_MAX}"))
+        return without_errors(line, cluster.program)
 
     def load(self, cluster: Cluster, keys: int) -> float:
         """Writes new keys at full speed; keys a second."""
         arguments = ("run", "-endpoints", cluster.endpoints, "-workload", "load1m", "-scale", str(keys / 1e6))
         line = json.loads(self.run(self.tools / "peerbench", *arguments))
-        if line["errors"]:
-            raise BenchError(f"{cluster.program} refused {line['errors']} transactions of the load")
-        return float(line["ops_s"])
+        return float(without_errors(line, cluster.program)["ops_s"])
 
     @contextmanager
     def paced(self, cluster: Cluster, server: str, work: str) -> Iterator[None]:

@@ -6,6 +6,8 @@ import unittest
 import xml.etree.ElementTree as ElementTree
 
 import chart
+from bench import without_errors
+from cluster import BenchError
 from results import Figure, advantage, SIZES, WORKS, slower, table
 
 START, PUTS = (next(w for w in WORKS if w.name == name) for name in ("start", "put1"))
@@ -20,6 +22,12 @@ FIGURES = [
 
 
 class ResultsTest(unittest.TestCase):
+    def test_a_load_with_failed_operations_is_no_result(self) -> None:
+        line = {"workload": "stm", "errors": 0}
+        self.assertEqual(without_errors(line, "kvorum"), line)
+        with self.assertRaisesRegex(BenchError, "46 operations of stm failed on kvorum"):
+            without_errors(line | {"errors": 46}, "kvorum")
+
     def test_better_is_above_one_for_times_and_for_rates(self) -> None:
         self.assertEqual(advantage(START, 1.0, 2.0), 2.0)
         self.assertEqual(advantage(PUTS, 2.0, 1.0), 2.0)

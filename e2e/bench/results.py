@@ -60,6 +60,7 @@ WORKS = (
     Work("lease-grant", "lease grants with revocation", "/s", more=True),
     Work("stm", "compare-and-swap loops", "/s", more=True),
     Work("stm-cpu", "processor time of one of them", "us"),
+    Work("stm-failed", "those of them that failed", "%"),
     Work("lease-keepalive", "lease renewals", "/s", more=True),
     Work("lease-keepalive-cpu", "processor time of one of them", "us"),
     Work("watch-fanout", "events to 1,000 watchers", "/s", more=True),

@@ -6,6 +6,8 @@
   e2e/bench/run.py -rounds 9 -keys 1000000    more rounds, more keys
   e2e/bench/run.py -parts nodes,api           as the store of Kubernetes
   e2e/bench/run.py -parts growth -rounds 1    up to ten million keys
+  e2e/bench/run.py -parts growth -rounds 1 -sizes 10000000 -writes 5 -alone
+                                              fifty million revisions, without etcd
 
 Writes table.md, results.json, and three charts into target/bench, and prints the table. The load comes from
 ../peers (peerbench, baseline.sh, pace); `../peers/build.sh` makes them and etcd.
@@ -28,7 +30,7 @@ from pathlib import Path
 import chart
 import density
 import growth
-from bench import Bench
+from bench import Bench, without_errors
 from cluster import BenchError, MemoryCurve
 from results import BASE, NATIVE, OLD, OURS, SIZES, slower, table
 
@@ -80,7 +82,10 @@ class Warm:
                 PEERS_BIN=str(self.bench.tools), OUT=str(out), ROUNDS="1", WORKLOADS=workload, SCALE=str(scale * self.bench.scale),
             )  # fmt: skip
             for line in map(json.loads, out.read_text().splitlines() if kept else ()):
+                if workload != "stm" or line["name"] not in (BASE, OLD):  # there, some of these loops fail
+                    without_errors(line, line["name"])
                 values = {workload: line["ops_s"], f"{workload}-cpu": line["srv_cpu_us_op"], f"{workload}-p99": line["p99_ms"]}
+                values[f"{workload}-failed"] = 100 * line["errors"] / line["ops"]
                 values["resident"] = line["srv_rss_mib"]
                 self.bench.note(line["name"], self.members, **values)
 
@@ -178,6 +183,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     parser.add_argument("-kvorum", type=Path, default=kvorum, metavar="PROGRAM", help="default: the build of this tree")
     parser.add_argument("-old", type=Path, metavar="PROGRAM", help="an older build to compare with")
     parser.add_argument("-native", type=Path, metavar="PROGRAM", help="the native executable, to measure it too")
+    parser.add_argument("-alone", action="store_true", help="without etcd, for sizes at which it takes hours")
     parser.add_argument("-peers", type=Path, default=PEERS / "bin", metavar="DIR", help="etcd and the load tools")
     parser.add_argument("-out", type=Path, default=HERE.parents[1] / "target/bench", metavar="DIR", help="for the results")
     parser.add_argument("-rounds", type=int, default=3, help="of each part (default: 3)")
@@ -197,6 +203,8 @@ def main(arguments: list[str]) -> int:
         return 2
     programs = {BASE: options.peers / "etcd", OURS: options.kvorum} | ({OLD: options.old} if options.old else {})
     programs |= {NATIVE: options.native} if options.native else {}
+    if options.alone:
+        del programs[BASE]
     for needed in {*programs.values(), *(options.peers / tool for tool in TOOLS)}:
         if not os.access(needed, os.X_OK):
             print(f"run.py: no program {needed}; build Kvorum, and the others with e2e/peers/build.sh", file=sys.stderr)
