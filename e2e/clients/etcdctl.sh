@@ -1,7 +1,7 @@
 #!/bin/bash
 # Every etcdctl command that the server supports, against the running three-member cluster of ENDPOINTS (host:port,...), with etcdctl from PEERS_BIN.
 # Members in other states are started here, from KVORUM (default: the built server). With the argument "states" only they are asked.
-# The last line is "N passed, N failed".
+# QUICK=1 leaves out `check perf`, which takes a minute. The last line is "N passed, N failed".
 set -uo pipefail
 : "${PEERS_BIN:?}"
 here=$(dirname "$0")
@@ -148,6 +148,6 @@ is "member promote, not caught up" '.*can only promote a learner member which is
 is "member remove" "Member +$extra removed from cluster +[0-9a-f]+" "$(ctl member remove "$extra")"
 is "defrag" '(Finished defragmenting etcd member\[127.0.0.1:[0-9]+\].*\s*){3}' "$(ctl defrag)"
 # No write failed, and they kept their pace; how long the slowest took is a figure of the machine too.
-is "check perf" '[^E]*PASS: Throughput is 1[0-9]{2} writes/s.*Slowest request took.*Stddev.*' "$(ctl check perf --load=s 2>&1 | tr '\r\n' '  ')"
+[ -n "${QUICK:-}" ] || is "check perf" '[^E]*PASS: Throughput is 1[0-9]{2} writes/s.*Slowest request took.*Stddev.*' "$(ctl check perf --load=s 2>&1 | tr '\r\n' '  ')"
 is "version" '.*etcdctl version: 3\.7\.4.*' "$(ctl version)"
 finish

@@ -13,7 +13,7 @@ trap '"$root/e2e/k8s/down.sh"; rm -rf "$t"' EXIT
 
 check() { # arguments of check.py
 	local port
-	[ -x "${K8S_BIN:-$root/e2e/k8s/bin}/kubectl" ] || "$root/e2e/k8s/build.sh" control # kubectl is built last
+	"$root/e2e/k8s/build.sh" control
 	port=$("$root/e2e/clients/free_ports.py" 3)
 	K8S_PORT=$port K8S_ETCD_PORT=$((port + 1)) "$root/e2e/k8s/up.sh"
 	"$root/e2e/release/check.py" --etcdctl "${PEERS_BIN:-$root/e2e/peers/bin}/etcdctl" --install-into "$K8S_RUN/admin.conf" "$@"
