@@ -173,5 +173,18 @@ func (d *disk) fill() (undo func() error, err error) {
 			piece /= 2
 		}
 	}
-	return func() error { return os.Remove(path) }, nil
+	return func() error { return removeDurably(path) }, nil
+}
+
+// removeDurably removes a file so that no power cut brings it back.
+func removeDurably(path string) error {
+	if err := os.Remove(path); err != nil {
+		return err
+	}
+	folder, err := os.Open(filepath.Dir(path))
+	if err != nil {
+		return err
+	}
+	defer folder.Close()
+	return folder.Sync()
 }
