@@ -19,7 +19,6 @@ metadata:
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.1.0"
     app.kubernetes.io/managed-by: kubectl
-
 ---
 # Source: kvorum/templates/aggregated-roles.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -43,7 +42,6 @@ rules:
 - apiGroups: [kvorum.io]
   resources: [kvorummembers]
   verbs: [delete]
-
 ---
 # Source: kvorum/templates/aggregated-roles.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -60,7 +58,6 @@ rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters, kvorummembers, kvorumoperations, kvorumbackups, kvorumbackupschedules]
   verbs: [get, list, watch]
-
 ---
 # Source: kvorum/templates/rbac.yaml
 # What has no namespace: nodes, to see where members are; storage classes, to know whether volumes can be copied; the operator's own kinds.
@@ -84,7 +81,6 @@ rules:
   resources: [customresourcedefinitions]
   resourceNames: [kvorumclusters.kvorum.io, kvorummembers.kvorum.io, kvorumoperations.kvorum.io, kvorumbackups.kvorum.io, kvorumbackupschedules.kvorum.io]
   verbs: [get, list, watch, create, patch]
-
 ---
 # Source: kvorum/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -154,7 +150,6 @@ rules:
 - apiGroups: [cert-manager.io]
   resources: [certificates]
   verbs: [get, create, patch, delete]
-
 ---
 # Source: kvorum/templates/webhook.yaml
 # The authority's bundle of this very configuration.
@@ -172,7 +167,6 @@ rules:
   resources: [mutatingwebhookconfigurations]
   resourceNames: ["kvorum-operator-kvorum-system"]
   verbs: [get, patch]
-
 ---
 # Source: kvorum/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -192,7 +186,6 @@ subjects:
 - kind: ServiceAccount
   name: "kvorum-operator"
   namespace: "kvorum-system"
-
 ---
 # Source: kvorum/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -212,7 +205,6 @@ subjects:
 - kind: ServiceAccount
   name: "kvorum-operator"
   namespace: "kvorum-system"
-
 ---
 # Source: kvorum/templates/webhook.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -232,7 +224,6 @@ subjects:
 - kind: ServiceAccount
   name: "kvorum-operator"
   namespace: "kvorum-system"
-
 ---
 # Source: kvorum/templates/rbac.yaml
 # The lease that says which instance works.
@@ -250,7 +241,6 @@ rules:
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
   verbs: [get, create, update, patch]
-
 ---
 # Source: kvorum/templates/webhook.yaml
 # The Secret with the webhook's certificate.
@@ -272,7 +262,6 @@ rules:
   resources: [secrets]
   resourceNames: ["kvorum-operator-webhook"]
   verbs: [get, patch]
-
 ---
 # Source: kvorum/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -293,7 +282,6 @@ subjects:
 - kind: ServiceAccount
   name: "kvorum-operator"
   namespace: "kvorum-system"
-
 ---
 # Source: kvorum/templates/webhook.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -314,7 +302,6 @@ subjects:
 - kind: ServiceAccount
   name: "kvorum-operator"
   namespace: "kvorum-system"
-
 ---
 # Source: kvorum/templates/service.yaml
 apiVersion: v1
@@ -338,7 +325,6 @@ spec:
   - name: webhook
     port: 443
     targetPort: webhook
-
 ---
 # Source: kvorum/templates/deployment.yaml
 apiVersion: apps/v1
@@ -445,7 +431,6 @@ spec:
           sizeLimit: 64Mi
       nodeSelector:
         kubernetes.io/arch: amd64
-
 ---
 # Source: kvorum/templates/webhook.yaml
 # Pods with the label kvorum.io/inject get an agent. The operator puts its own authority into caBundle; until then, and whenever it does not answer, pods are made as they are.

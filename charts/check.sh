@@ -18,7 +18,10 @@ compare() { # file, what it should be
 		failed=1
 	fi
 }
-render() { "$helm" template kvorum kvorum -n kvorum-system "$@" 2>"$t/err" || { cat "$t/err" >&2; exit 1; }; }
+template() { # chart settings...: without the empty line at the end of a document, which Helm 4.3 writes and 4.2 does not
+	"$helm" template kvorum "$@" -n kvorum-system 2>"$t/err" | sed -z 's/\n\n*\n---\n/\n---\n/g; s/\n*$/\n/' || { cat "$t/err" >&2; exit 1; }
+}
+render() { template kvorum "$@"; }
 refused() { # settings that the schema must not let pass
 	if "$helm" template kvorum kvorum "$@" >/dev/null 2>&1; then
 		echo "check.sh: accepted: $*" >&2
@@ -54,7 +57,7 @@ cp -r kvorum "$t/reused"
 tar -xzOf ../e2e/operator/testdata/kvorum-0.1.0.tgz kvorum/values.yaml >"$t/reused/values.yaml"
 for settings in replicas=1 console.enabled=true,dashboards.enabled=true,serviceMonitor.enabled=true,prometheusRule.enabled=true updateKinds=false; do
 	render --api-versions security.openshift.io/v1 --set "$settings" --set architecture= >"$t/out"
-	"$helm" template kvorum "$t/reused" -n kvorum-system --api-versions security.openshift.io/v1 --set "$settings" | diff -u "$t/out" - || {
+	template "$t/reused" --api-versions security.openshift.io/v1 --set "$settings" | diff -u "$t/out" - || {
 		echo "check.sh: --reuse-values --set $settings does not work with the values of the first release" >&2
 		failed=1
 	}

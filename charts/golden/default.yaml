@@ -11,7 +11,6 @@ metadata:
     app.kubernetes.io/version: "0.1.0"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: "kvorum-0.1.0"
-
 ---
 # Source: kvorum/templates/aggregated-roles.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -36,7 +35,6 @@ rules:
 - apiGroups: [kvorum.io]
   resources: [kvorummembers]
   verbs: [delete]
-
 ---
 # Source: kvorum/templates/aggregated-roles.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -54,7 +52,6 @@ rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters, kvorummembers, kvorumoperations, kvorumbackups, kvorumbackupschedules]
   verbs: [get, list, watch]
-
 ---
 # Source: kvorum/templates/rbac.yaml
 # What has no namespace: nodes, to see where members are; storage classes, to know whether volumes can be copied; the operator's own kinds.
@@ -79,7 +76,6 @@ rules:
   resources: [customresourcedefinitions]
   resourceNames: [kvorumclusters.kvorum.io, kvorummembers.kvorum.io, kvorumoperations.kvorum.io, kvorumbackups.kvorum.io, kvorumbackupschedules.kvorum.io]
   verbs: [get, list, watch, create, patch]
-
 ---
 # Source: kvorum/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -150,7 +146,6 @@ rules:
 - apiGroups: [cert-manager.io]
   resources: [certificates]
   verbs: [get, create, patch, delete]
-
 ---
 # Source: kvorum/templates/webhook.yaml
 # The authority's bundle of this very configuration.
@@ -169,7 +164,6 @@ rules:
   resources: [mutatingwebhookconfigurations]
   resourceNames: ["kvorum-operator-kvorum-system"]
   verbs: [get, patch]
-
 ---
 # Source: kvorum/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -190,7 +184,6 @@ subjects:
 - kind: ServiceAccount
   name: "kvorum-operator"
   namespace: "kvorum-system"
-
 ---
 # Source: kvorum/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -211,7 +204,6 @@ subjects:
 - kind: ServiceAccount
   name: "kvorum-operator"
   namespace: "kvorum-system"
-
 ---
 # Source: kvorum/templates/webhook.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -232,7 +224,6 @@ subjects:
 - kind: ServiceAccount
   name: "kvorum-operator"
   namespace: "kvorum-system"
-
 ---
 # Source: kvorum/templates/rbac.yaml
 # The lease that says which instance works.
@@ -251,7 +242,6 @@ rules:
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
   verbs: [get, create, update, patch]
-
 ---
 # Source: kvorum/templates/webhook.yaml
 # The Secret with the webhook's certificate.
@@ -274,7 +264,6 @@ rules:
   resources: [secrets]
   resourceNames: ["kvorum-operator-webhook"]
   verbs: [get, patch]
-
 ---
 # Source: kvorum/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -296,7 +285,6 @@ subjects:
 - kind: ServiceAccount
   name: "kvorum-operator"
   namespace: "kvorum-system"
-
 ---
 # Source: kvorum/templates/webhook.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -318,7 +306,6 @@ subjects:
 - kind: ServiceAccount
   name: "kvorum-operator"
   namespace: "kvorum-system"
-
 ---
 # Source: kvorum/templates/service.yaml
 apiVersion: v1
@@ -343,7 +330,6 @@ spec:
   - name: webhook
     port: 443
     targetPort: webhook
-
 ---
 # Source: kvorum/templates/deployment.yaml
 apiVersion: apps/v1
@@ -452,7 +438,6 @@ spec:
           sizeLimit: 64Mi
       nodeSelector:
         kubernetes.io/arch: amd64
-
 ---
 # Source: kvorum/templates/webhook.yaml
 # Pods with the label kvorum.io/inject get an agent. The operator puts its own authority into caBundle; until then, and whenever it does not answer, pods are made as they are.
@@ -539,4 +524,3 @@ spec:
   - name: tmp
     emptyDir:
       sizeLimit: 64Mi
-

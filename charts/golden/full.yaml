@@ -13,7 +13,6 @@ metadata:
     helm.sh/chart: "kvorum-0.1.0"
   annotations:
     a: b
-
 ---
 # Source: kvorum/templates/console.yaml
 # The operator asks who a caller of the console is, and what it may do.
@@ -34,7 +33,6 @@ rules:
 - apiGroups: [authorization.k8s.io]
   resources: [subjectaccessreviews]
   verbs: [create]
-
 ---
 # Source: kvorum/templates/console.yaml
 # For people: clusters, their backups and Events. Bind it in a namespace, or for all.
@@ -55,7 +53,6 @@ rules:
 - apiGroups: [""]
   resources: [events]
   verbs: [get, list, watch]
-
 ---
 # Source: kvorum/templates/console.yaml
 # For people who may read the keys and values in a cluster, too.
@@ -73,7 +70,6 @@ rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters/keys]
   verbs: [get]
-
 ---
 # Source: kvorum/templates/rbac.yaml
 # What has no namespace: nodes, to see where members are; storage classes, to know whether volumes can be copied; the operator's own kinds.
@@ -94,7 +90,6 @@ rules:
 - apiGroups: [storage.k8s.io]
   resources: [storageclasses, csidrivers]
   verbs: [get]
-
 ---
 # Source: kvorum/templates/webhook.yaml
 # The authority's bundle of this very configuration.
@@ -113,7 +108,6 @@ rules:
   resources: [mutatingwebhookconfigurations]
   resourceNames: ["kvorum-operator-kvorum-system"]
   verbs: [get, patch]
-
 ---
 # Source: kvorum/templates/console.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -134,7 +128,6 @@ subjects:
 - kind: ServiceAccount
   name: "own"
   namespace: "kvorum-system"
-
 ---
 # Source: kvorum/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -155,7 +148,6 @@ subjects:
 - kind: ServiceAccount
   name: "own"
   namespace: "kvorum-system"
-
 ---
 # Source: kvorum/templates/webhook.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -176,7 +168,6 @@ subjects:
 - kind: ServiceAccount
   name: "own"
   namespace: "kvorum-system"
-
 ---
 # Source: kvorum/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -248,7 +239,6 @@ rules:
 - apiGroups: [cert-manager.io]
   resources: [certificates]
   verbs: [get, create, patch, delete]
-
 ---
 # Source: kvorum/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -320,7 +310,6 @@ rules:
 - apiGroups: [cert-manager.io]
   resources: [certificates]
   verbs: [get, create, patch, delete]
-
 ---
 # Source: kvorum/templates/rbac.yaml
 # The lease that says which instance works.
@@ -339,7 +328,6 @@ rules:
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
   verbs: [get, create, update, patch]
-
 ---
 # Source: kvorum/templates/webhook.yaml
 # The Secret with the webhook's certificate.
@@ -362,7 +350,6 @@ rules:
   resources: [secrets]
   resourceNames: ["kvorum-operator-webhook"]
   verbs: [get, patch]
-
 ---
 # Source: kvorum/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -384,7 +371,6 @@ subjects:
 - kind: ServiceAccount
   name: "own"
   namespace: "kvorum-system"
-
 ---
 # Source: kvorum/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -406,7 +392,6 @@ subjects:
 - kind: ServiceAccount
   name: "own"
   namespace: "kvorum-system"
-
 ---
 # Source: kvorum/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -428,7 +413,6 @@ subjects:
 - kind: ServiceAccount
   name: "own"
   namespace: "kvorum-system"
-
 ---
 # Source: kvorum/templates/webhook.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -450,7 +434,6 @@ subjects:
 - kind: ServiceAccount
   name: "own"
   namespace: "kvorum-system"
-
 ---
 # Source: kvorum/templates/service.yaml
 apiVersion: v1
@@ -478,7 +461,6 @@ spec:
   - name: console
     port: 9443
     targetPort: console
-
 ---
 # Source: kvorum/templates/deployment.yaml
 apiVersion: apps/v1
@@ -624,7 +606,6 @@ spec:
           operator: Exists
       affinity:
         nodeAffinity: {}
-
 ---
 # Source: kvorum/templates/webhook.yaml
 # Pods with the label kvorum.io/inject get an agent. The operator puts its own authority into caBundle; until then, and whenever it does not answer, pods are made as they are.
@@ -672,7 +653,6 @@ webhooks:
       values:
         - shop
         - bank
-
 ---
 # Source: kvorum/templates/prometheusrule.yaml
 apiVersion: monitoring.coreos.com/v1
@@ -732,7 +712,6 @@ spec:
         severity: warning
       annotations:
         summary: "A guard holds back a change of {{ $labels.namespace }}/{{ $labels.cluster }} for an hour: see the condition Progressing."
-
 ---
 # Source: kvorum/templates/service.yaml
 apiVersion: monitoring.coreos.com/v1
@@ -807,4 +786,3 @@ spec:
   - name: tmp
     emptyDir:
       sizeLimit: 64Mi
-
