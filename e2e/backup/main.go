@@ -1,6 +1,6 @@
 // Command backup backs up a three-member cluster under load, into a folder and into object storage, and compares what is restored with what was there.
 //
-//	backup -server PROGRAM [-dir DIR] [-measure]
+//	backup -server PROGRAM [-dir DIR] [-measure] [-short]
 //
 // With S3_ENDPOINT, S3_BUCKET, S3_OBJECTS (the folder in which the server keeps the bucket's objects), credentials and S3_CA_FILE in the environment, as
 // s3.sh writes them, object storage takes part; run.sh does that. The last line is "backup: ok" or the first thing that differs.
@@ -15,6 +15,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -26,6 +27,9 @@ const (
 	requestLimit = 60 * time.Second
 	keys         = 3000
 	valueBytes   = 4096
+
+	inFolder        = "folder"
+	inObjectStorage = "object storage"
 )
 
 // suite is the program under test, the work folder and the cluster that is backed up.
@@ -68,6 +72,7 @@ func main() {
 	server := flag.String("server", "", "the server under test")
 	dir := flag.String("dir", "", "work folder (default: a temporary one)")
 	measure := flag.Bool("measure", false, "also print what a running backup does to the latency of puts")
+	short := flag.Bool("short", false, "leave out what BackupIT proves, and what the other place does")
 	flag.Parse()
 	s := &suite{server: *server, dir: *dir}
 	if s.dir == "" {
@@ -78,7 +83,7 @@ func main() {
 		defer os.RemoveAll(made)
 		s.dir = made
 	}
-	if err := s.run(*measure); err != nil {
+	if err := s.run(*measure, *short); err != nil {
 		fail(err)
 	}
 	fmt.Println("backup: ok")
@@ -90,20 +95,20 @@ func fail(err error) {
 }
 
 func (s *suite) places() []place {
-	folder := place{name: "folder", location: filepath.Join(s.dir, "repository"), objects: filepath.Join(s.dir, "repository")}
+	folder := place{name: inFolder, location: filepath.Join(s.dir, "repository"), objects: filepath.Join(s.dir, "repository")}
 	places := []place{folder}
 	if endpoint := os.Getenv("S3_ENDPOINT"); endpoint != "" {
 		options := []string{"--s3-endpoint=" + endpoint, "--s3-path-style"}
 		if ca := os.Getenv("S3_CA_FILE"); ca != "" {
 			options = append(options, "--s3-ca-file="+ca)
 		}
-		places = append(places, place{name: "object storage", location: "s3://" + os.Getenv("S3_BUCKET") + "/shop", options: options,
+		places = append(places, place{name: inObjectStorage, location: "s3://" + os.Getenv("S3_BUCKET") + "/shop", options: options,
 			objects: filepath.Join(os.Getenv("S3_OBJECTS"), "shop")})
 	}
 	return places
 }
 
-func (s *suite) run(measure bool) error {
+func (s *suite) run(measure, short bool) error {
 	source, err := local.New(s.server, filepath.Join(s.dir, "source"), 3)
 	if err != nil {
 		return err
@@ -113,25 +118,11 @@ func (s *suite) run(measure bool) error {
 	if err := s.fill(); err != nil {
 		return fmt.Errorf("filling: %w", err)
 	}
-	s.load = startLoad(source)
-	defer s.load.stop()
-	places := s.places()
-	for i, p := range places {
-		steps := []struct {
-			name string
-			run  func(place) error
-		}{
-			{"backups under load", s.backups},
-			{"killed and run again", s.killed},
-			{"restored as one member that another joins", func(p place) error { return s.restored(p, 1) }},
-			{"restored as three members", func(p place) error { return s.restored(p, 3) }},
-			{"a corrupted object is found", s.corrupted},
-		}
-		if len(places) > 1 {
-			// Each way of founding a cluster once is enough.
-			steps = append(steps[:3-i], steps[4-i:]...)
-		}
-		for _, step := range steps {
+	for _, p := range s.places() {
+		for _, step := range s.steps() {
+			if short && !slices.Contains(step.shortIn, p.name) {
+				continue
+			}
 			begin := time.Now()
 			if err := step.run(p); err != nil {
 				return fmt.Errorf("%s, %s: %w", p.name, step.name, err)
@@ -142,7 +133,33 @@ func (s *suite) run(measure bool) error {
 	if !measure {
 		return nil
 	}
-	return s.latency(s.places()[0])
+	return s.underLoad(s.latency)(s.places()[0])
+}
+
+// step is one thing to prove; a short run takes it in the places of shortIn.
+type step struct {
+	name    string
+	run     func(place) error
+	shortIn []string
+}
+
+func (s *suite) steps() []step {
+	return []step{
+		{"backups under load", s.underLoad(s.backups), []string{inFolder, inObjectStorage}},
+		{"killed and run again", s.underLoad(s.killed), []string{inObjectStorage}},
+		{"restored as one member that another joins", func(p place) error { return s.restored(p, 1) }, []string{inObjectStorage}},
+		{"restored as three members", func(p place) error { return s.restored(p, 3) }, nil},
+		{"a corrupted object is found", s.corrupted, []string{inFolder}},
+	}
+}
+
+// underLoad has clients write for as long as a step runs.
+func (s *suite) underLoad(run func(place) error) func(place) error {
+	return func(p place) error {
+		s.load = startLoad(s.source)
+		defer s.load.stop()
+		return run(p)
+	}
 }
 
 // fill writes keys and stops each member once, which leaves its history in sealed segments.

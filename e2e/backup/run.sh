@@ -1,6 +1,6 @@
 #!/bin/bash
 # Backups of a cluster under load, into a folder and into a real S3-compatible server with TLS (s3.sh), and what is restored from them.
-#   run.sh PROGRAM [-measure]
+#   run.sh PROGRAM [-measure] [-short]
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 dir=$(mktemp -d)
