@@ -184,6 +184,10 @@
           <includes>
             <include>${kvorum.its}</include>
           </includes>
+          <environmentVariables>
+            <!-- For the members and operators that the tests start. -->
+            <JAVA_TOOL_OPTIONS>${test.compiler}</JAVA_TOOL_OPTIONS>
+          </environmentVariables>
           <systemPropertyVariables>
             <kubernetes.certs.client.key.algo>EC</kubernetes.certs.client.key.algo>
             <kvorum.store>${project.basedir}/../store/server/target/kvorum/bin/kvorum</kvorum.store>

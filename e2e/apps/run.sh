@@ -2,6 +2,7 @@
 # Applications and clients as their users install them, unmodified, each on a fresh cluster.
 #   run.sh APP [PROGRAM]    APP: patroni, coredns, rust (etcd-client's own tests), node (etcd3)
 #                           PROGRAM: a server that takes etcd's flags (default: the built distribution)
+#   run.sh APP install      only installs
 # Installs what the application needs: Debian's packages as root, the rest from its registry into e2e/apps/bin (APPS_BIN), where it stays.
 # As root everything runs in a network namespace of its own; else ports 2379 to 2400 must be free.
 set -euo pipefail
@@ -62,6 +63,7 @@ if [ -z "${APP_WORK:-}" ]; then
 	*) echo "run.sh: no application $app" >&2; exit 2 ;;
 	esac
 	exec {lock}>&-
+	[ "${2:-}" != install ] || exit 0
 	APP_WORK=$(mktemp -d)
 	export APP_WORK
 	chmod 755 "$APP_WORK"

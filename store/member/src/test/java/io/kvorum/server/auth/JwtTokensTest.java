@@ -21,6 +21,7 @@ import javax.crypto.spec.SecretKeySpec;
 import org.bouncycastle.asn1.ASN1BitString;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,7 +31,19 @@ class JwtTokensTest {
   @TempDir Path directory;
   private final AtomicLong clock = new AtomicLong(1_000_000);
 
+  /** Making one takes seconds. */
+  private static KeyPair rsa;
+
+  @BeforeAll
+  static void makeRsaPair() throws GeneralSecurityException {
+    rsa = newPair("RS256");
+  }
+
   private static KeyPair pair(String method) throws GeneralSecurityException {
+    return method.startsWith("E") ? newPair(method) : rsa;
+  }
+
+  private static KeyPair newPair(String method) throws GeneralSecurityException {
     if (method.startsWith("ES")) {
       KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
       generator.initialize(new ECGenParameterSpec("secp" + (method.equals("ES512") ? "521" : method.substring(2)) + "r1"));
@@ -95,7 +108,7 @@ class JwtTokensTest {
 
     assertThat(alone.resolve(token, 9)).isEqualTo(Caller.of("bob", 7));
     assertThat(verifying.resolve(token, 9)).isEqualTo(Caller.of("bob", 7));
-    Path other = pem("other", "PUBLIC KEY", pair(method).getPublic().getEncoded());
+    Path other = pem("other", "PUBLIC KEY", newPair(method).getPublic().getEncoded());
     assertThatThrownBy(() -> tokens("jwt,pub-key=" + other + ",priv-key=" + secret + ",sign-method=" + method)).hasMessage("auth: public and private keys don't match");
   }
 
