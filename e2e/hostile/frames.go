@@ -122,7 +122,7 @@ func peerPort(_ context.Context, t *target) error {
 		return err
 	}
 	strangers := []string{"kvorum-cluster-id", "5", "kvorum-from", "6", "kvorum-to", "7"}
-	for _, path := range []string{"Messages", "Snapshot", "LeaseRenew", "LeaseTimeToLive", "LeaseLeases", "MemberPromote", "HashKV"} {
+	for _, path := range []string{"Messages", "Snapshot", "LeaseRenew", "LeaseRenewMany", "LeaseTimeToLive", "LeaseLeases", "MemberPromote", "HashKV"} {
 		for _, more := range [][]string{nil, strangers, {"kvorum-cluster-id", "none", "kvorum-from", "", "kvorum-to", "-1"}} {
 			code, text, err := raw(t.peer(), call("/kvorum.internal.Peer/"+path, more...), message(t.bytes(100)))
 			if err != nil {

@@ -13,7 +13,11 @@ import io.kvorum.server.base.Completion;
  * whatever status came back; the caller decides what to try again.
  */
 public interface LeaseForwarder {
-  /** @param leader member id of the leader as last known */
+  /**
+   * The answer may lack its header.
+   *
+   * @param leader member id of the leader as last known
+   */
   void renew(long leader, LeaseKeepAliveRequest request, Completion<LeaseKeepAliveResponse> completion);
 
   void timeToLive(long leader, LeaseTimeToLiveRequest request, Completion<LeaseTimeToLiveResponse> completion);

@@ -2,6 +2,7 @@ package io.kvorum.server.peer;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -18,6 +19,8 @@ import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveResponse;
 import io.kvorum.protocol.etcdserverpb.MemberPromoteRequest;
 import io.kvorum.protocol.etcdserverpb.MemberPromoteResponse;
 import io.kvorum.protocol.internal.KeepLogRequest;
+import io.kvorum.protocol.internal.LeaseRenewals;
+import io.kvorum.protocol.internal.LeaseRenewed;
 import io.kvorum.protocol.internal.PeerGrpc;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.Limits;
@@ -25,6 +28,7 @@ import io.kvorum.server.cluster.PromoteForwarder;
 import io.kvorum.server.lease.LeaseForwarder;
 import io.kvorum.server.maintenance.PeerHashes;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /**
  * Single calls to other members, over the connections of the transport. One attempt each, bounded by the request limit; answers come on the
@@ -33,15 +37,17 @@ import java.util.concurrent.TimeUnit;
 public final class PeerCalls implements LeaseForwarder, PromoteForwarder, PeerHashes {
   private final PeerTransport transport;
   private final Limits limits;
+  private final RenewalBatches renewals;
 
   public PeerCalls(PeerTransport transport, Limits limits) {
     this.transport = transport;
     this.limits = limits;
+    this.renewals = new RenewalBatches(new RenewalCalls(), transport.loop());
   }
 
   @Override
   public void renew(long leader, LeaseKeepAliveRequest request, Completion<LeaseKeepAliveResponse> completion) {
-    call(leader, PeerGrpc.getLeaseRenewMethod(), request, completion);
+    renewals.renew(leader, request, completion);
   }
 
   @Override
@@ -70,13 +76,29 @@ public final class PeerCalls implements LeaseForwarder, PromoteForwarder, PeerHa
   }
 
   private <Q, A> void call(long member, MethodDescriptor<Q, A> method, Q request, Completion<A> completion) {
+    Single<A> answer = new Single<>(completion);
+    start(member, method, answer, call -> ClientCalls.asyncUnaryCall(call, request, answer));
+  }
+
+  private <Q, A> void start(long member, MethodDescriptor<Q, A> method, StreamObserver<A> answers, Consumer<ClientCall<Q, A>> send) {
     Channel channel = transport.channel(member);
     if (channel == null) {
-      completion.failed(Status.UNAVAILABLE.withDescription("no connection to the member").asRuntimeException());
+      answers.onError(Status.UNAVAILABLE.withDescription("no connection to the member").asRuntimeException());
       return;
     }
-    CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(limits.requestMillis(), TimeUnit.MILLISECONDS);
-    ClientCalls.asyncUnaryCall(channel.newCall(method, options), request, new Single<>(completion));
+    send.accept(channel.newCall(method, CallOptions.DEFAULT.withDeadlineAfter(limits.requestMillis(), TimeUnit.MILLISECONDS)));
+  }
+
+  private final class RenewalCalls implements RenewalBatches.Calls {
+    @Override
+    public void one(long leader, LeaseKeepAliveRequest request, Completion<LeaseKeepAliveResponse> done) {
+      call(leader, PeerGrpc.getLeaseRenewMethod(), request, done);
+    }
+
+    @Override
+    public void many(long leader, LeaseRenewals request, StreamObserver<LeaseRenewed> answers) {
+      start(leader, PeerGrpc.getLeaseRenewManyMethod(), answers, call -> ClientCalls.asyncServerStreamingCall(call, request, answers));
+    }
   }
 
   private static final class Single<A> implements StreamObserver<A> {

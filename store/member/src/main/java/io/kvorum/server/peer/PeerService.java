@@ -3,6 +3,7 @@ package io.kvorum.server.peer;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.protocol.etcdserverpb.HashKVRequest;
 import io.kvorum.protocol.etcdserverpb.HashKVResponse;
@@ -16,6 +17,8 @@ import io.kvorum.protocol.etcdserverpb.MemberPromoteRequest;
 import io.kvorum.protocol.etcdserverpb.MemberPromoteResponse;
 import io.kvorum.protocol.internal.KeepLogRequest;
 import io.kvorum.protocol.internal.KeepLogResponse;
+import io.kvorum.protocol.internal.LeaseRenewals;
+import io.kvorum.protocol.internal.LeaseRenewed;
 import io.kvorum.protocol.internal.MembersRequest;
 import io.kvorum.protocol.internal.MembersResponse;
 import io.kvorum.protocol.internal.PeerGrpc;
@@ -100,6 +103,11 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
   @Override
   public void leaseRenew(LeaseKeepAliveRequest request, StreamObserver<LeaseKeepAliveResponse> observer) {
     leases.renew(request, answer(observer));
+  }
+
+  @Override
+  public void leaseRenewMany(LeaseRenewals request, StreamObserver<LeaseRenewed> observer) {
+    RenewalAnswers.serve(leases, request, (ServerCallStreamObserver<LeaseRenewed>) observer);
   }
 
   @Override

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -84,6 +85,10 @@ public final class PeerTransport implements Transport, Connectivity, Members.Lis
   /** What is counted of the traffic with other members. */
   public MetricSource metrics() {
     return meter;
+  }
+
+  Executor loop() {
+    return loop;
   }
 
   PeerMeter meter() {

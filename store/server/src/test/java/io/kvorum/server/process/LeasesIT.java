@@ -3,10 +3,15 @@ package io.kvorum.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.BlockingClientCall;
+import io.grpc.stub.ClientCalls;
 import io.kvorum.protocol.etcdserverpb.HashKVRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
+import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveRequest;
+import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveResponse;
 import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveRequest;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
@@ -19,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntToLongFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -66,6 +72,25 @@ class LeasesIT {
     }
   }
 
+  /** Many streams ask at the same time, for these leases and for one that is unknown. */
+  private static void assertRenewedAtOnce(Processes processes, int member, List<PutWithLeaseResponse> granted) throws Exception {
+    List<BlockingClientCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse>> streams = new ArrayList<>();
+    for (int i = 0; i < 10 * (granted.size() + 1); i++) {
+      streams.add(ClientCalls.blockingBidiStreamingCall(processes.channel(member), LeaseGrpc.getLeaseKeepAliveMethod(), CallOptions.DEFAULT));
+    }
+    IntToLongFunction id = stream -> stream / 10 < granted.size() ? granted.get(stream / 10).getLease() : 1;
+    for (int i = 0; i < streams.size(); i++) {
+      streams.get(i).write(LeaseKeepAliveRequest.newBuilder().setID(id.applyAsLong(i)).build(), DEADLINE_SECONDS, TimeUnit.SECONDS);
+    }
+    for (int i = 0; i < streams.size(); i++) {
+      LeaseKeepAliveResponse answer = streams.get(i).read(DEADLINE_SECONDS, TimeUnit.SECONDS);
+      assertThat(answer.getID()).isEqualTo(id.applyAsLong(i));
+      assertThat(answer.getTTL()).isEqualTo(i / 10 < granted.size() ? 600 + i / 10 : 0);
+      assertThat(answer.getHeader().getMemberId()).isNotZero();
+      streams.get(i).halfClose();
+    }
+  }
+
   @Test
   void what_was_acknowledged_survives_a_kill_as_a_whole() throws Exception {
     try (Processes processes = new Processes(temp, 1)) {
@@ -91,11 +116,13 @@ class LeasesIT {
       int leader = processes.awaitLeader();
       List<PutWithLeaseResponse> acknowledged = new ArrayList<>();
       for (int i = 0; i < 9; i++) {
-        acknowledged.add(putWithLease(processes, i % 3, "key" + i, 600));
+        acknowledged.add(putWithLease(processes, i % 3, "key" + i, 600 + i));
       }
+      int other = (leader + 1) % 3;
+      assertRenewedAtOnce(processes, other, acknowledged);
       putWithLease(processes, leader, "short", 2);
       processes.kill(leader);
-      int other = (leader + 1) % 3;
+      assertRenewedAtOnce(processes, other, acknowledged);
       acknowledged.add(putWithLease(processes, other, "key9", 600));
       processes.start(leader);
       processes.awaitReady(leader);
