@@ -117,21 +117,32 @@ class ServicesTest {
     get(elections.resign(second.join().getLeader()));
   }
 
+  /** jetcd asks any member for its own list. After a linearizable read a member has all changes that were acknowledged. */
+  private List<Member> members() throws Exception {
+    for (String endpoint : Clients.endpoints()) {
+      try (Client one = Clients.at(endpoint)) {
+        get(one.getKVClient().get(key("none")));
+      }
+    }
+    return get(client.getClusterClient().listMember()).getMembers();
+  }
+
   @Test
   void membersComeChangeAndGo() throws Exception {
     var cluster = client.getClusterClient();
-    int before = get(cluster.listMember()).getMembers().size();
+    int before = members().size();
     Member added = get(cluster.addMember(List.of(URI.create("http://127.0.0.1:9")), true)).getMember();
     assertThat(added.isLearner()).isTrue();
+    assertThat(members()).hasSize(before + 1);
     assertThatThrownBy(() -> get(cluster.addMember(List.of(URI.create("http://127.0.0.1:9")), true))).hasMessageContaining("already exist");
     get(cluster.updateMember(added.getId(), List.of(URI.create("http://127.0.0.1:10"))));
-    assertThat(get(cluster.listMember()).getMembers())
+    assertThat(members())
         .hasSize(before + 1)
         .filteredOn(member -> member.getId() == added.getId())
         .singleElement()
         .satisfies(member -> assertThat(member.getPeerURIs()).containsExactly(URI.create("http://127.0.0.1:10")));
     get(cluster.removeMember(added.getId()));
-    assertThat(get(cluster.listMember()).getMembers()).hasSize(before);
+    assertThat(members()).hasSize(before);
     assertThatThrownBy(() -> get(cluster.removeMember(added.getId()))).hasMessageContaining("member not found");
   }
 
