@@ -4,27 +4,35 @@ import io.kvorum.client.EtcdError;
 import io.kvorum.raft.RaftStatus;
 
 /**
- * When this member last gained or lost sight of a leader, to tell a caller why its write timed out. Written by the raft thread, read by the timer.
+ * When this member last gained or lost sight of a leader, to tell a caller why its write timed out. Written by the raft thread, read by others.
  */
 final class LeadershipHistory {
   /**
    * @param leader 0 for none
    * @param sinceNanos when it became so
+   * @param lastLeader the last one that was not 0
+   * @param changes how often that was another one than before
    */
-  private record Sight(long leader, long sinceNanos) {}
+  private record Sight(long leader, long sinceNanos, long lastLeader, long changes) {}
 
   private final long electionNanos;
   private volatile Sight sight;
 
   LeadershipHistory(long nowNanos, long electionNanos) {
     this.electionNanos = electionNanos;
-    this.sight = new Sight(0, nowNanos);
+    this.sight = new Sight(0, nowNanos, 0, 0);
   }
 
   void changed(RaftStatus status, long nowNanos) {
-    if (status.leader() != sight.leader()) {
-      sight = new Sight(status.leader(), nowNanos);
+    Sight before = sight;
+    if (status.leader() != before.leader()) {
+      long last = status.leader() == 0 ? before.lastLeader() : status.leader();
+      sight = new Sight(status.leader(), nowNanos, last, before.changes() + (last == before.lastLeader() ? 0 : 1));
     }
+  }
+
+  long changes() {
+    return sight.changes();
   }
 
   /**

@@ -105,6 +105,11 @@ public final class PendingCalls implements WaitingCalls {
     leadership.changed(status, nanoTime.getAsLong());
   }
 
+  /** How often this member saw another leader than before. */
+  public long leaderChanges() {
+    return leadership.changes();
+  }
+
   /** Calls that wait at present; looks at all slots. */
   int waiting() {
     int count = 0;

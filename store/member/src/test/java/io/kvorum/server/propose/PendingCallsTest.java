@@ -99,6 +99,14 @@ class PendingCallsTest {
     }
   }
 
+  @Test
+  void countsEachOtherLeaderHoweverShortItsTime() {
+    for (long leader : new long[] {0, 1, 1, 0, 1, 2, 1, 0}) {
+      calls.leadershipChanged(FakeNode.status(Role.FOLLOWER, leader, 0, 0, Map.of()));
+    }
+    assertThat(calls.leaderChanges()).isEqualTo(3);
+  }
+
   private void sweep(CountDownLatch registered, RaftStatus status) {
     while (registered.getCount() > 0) {
       now.addAndGet(TimeUnit.SECONDS.toNanos(3));

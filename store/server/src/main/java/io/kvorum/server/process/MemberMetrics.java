@@ -13,7 +13,7 @@ import io.kvorum.server.metrics.MetricsText;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /** Consensus and history of a member as they are when asked: serving pays nothing for them. */
 final class MemberMetrics implements MetricSource {
@@ -24,24 +24,16 @@ final class MemberMetrics implements MetricSource {
   private final Kernel kernel;
   private final Members members;
   private final Map<String, Boolean> features;
-  private final AtomicLong leaderChanges = new AtomicLong();
-  private long lastLeader;
+  private final LongSupplier leaderChanges;
 
   /**
    * @param features whether each of etcd's features is on
    */
-  MemberMetrics(Kernel kernel, Members members, Map<String, Boolean> features) {
+  MemberMetrics(Kernel kernel, Members members, Map<String, Boolean> features, LongSupplier leaderChanges) {
     this.kernel = kernel;
     this.members = members;
     this.features = new TreeMap<>(features);
-  }
-
-  /** Counts how often the member saw another leader than before; called regularly by one timer, because nothing else remembers. */
-  void look(long leader) {
-    if (leader != 0 && leader != lastLeader) {
-      lastLeader = leader;
-      leaderChanges.incrementAndGet();
-    }
+    this.leaderChanges = leaderChanges;
   }
 
   @Override
@@ -61,7 +53,7 @@ final class MemberMetrics implements MetricSource {
     out.gauge("etcd_server_has_leader", "Whether or not a leader exists. 1 is existence, 0 is not.", raft.leader() == 0 ? 0 : 1)
         .gauge("etcd_server_is_leader", "Whether or not this member is a leader. 1 if is, 0 otherwise.", raft.isLeader() ? 1 : 0)
         .gauge("etcd_server_is_learner", "Whether or not this member is a learner. 1 if is, 0 otherwise.", members.isLocalLearner() ? 1 : 0)
-        .counter("etcd_server_leader_changes_seen_total", "The number of leader changes seen.", leaderChanges.get())
+        .counter("etcd_server_leader_changes_seen_total", "The number of leader changes seen.", leaderChanges.getAsLong())
         .gauge("etcd_server_proposals_committed_total", "The total number of consensus proposals committed.", raft.commit())
         .gauge("etcd_server_proposals_applied_total", "The total number of consensus proposals applied.", raft.applied())
         .gauge("kvorum_raft_term", "Current Raft term.", raft.term())

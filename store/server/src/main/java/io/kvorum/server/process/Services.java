@@ -59,7 +59,6 @@ import java.util.random.RandomGenerator;
 
 /** What clients call, and what answers other members' forwarded calls. */
 final class Services {
-  private static final long LOOK_MILLIS = 100;
   private static final long SWEEP_MILLIS = 1_000;
   private static final double SNAPSHOT_FIRST_SECONDS = 0.01;
   private static final int SNAPSHOT_BOUNDS = 17;
@@ -157,8 +156,7 @@ final class Services {
     LeaderlessStreams streams = new LeaderlessStreams(node::status).start(threads.timer(), kernel.limits().electionMillis());
     Entrance entrance = new Entrance();
     HealthEndpoints health = new HealthEndpoints(new MemberHealth(kernel, replica.members(), replica.alarms(), entrance::isOpen));
-    MemberMetrics member = new MemberMetrics(kernel, replica.members(), config.featureGates());
-    threads.timer().scheduleWithFixedDelay(() -> member.look(node.status().leader()), LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+    MemberMetrics member = new MemberMetrics(kernel, replica.members(), config.featureGates(), replica.calls()::leaderChanges);
     CallRules callRules = new CallRules(node::status, streams);
     CallMeter meter =
         new CallMeter(services, config.http().extensiveMetrics(), config.maintenance().warningUnaryRequestDuration().toNanos(), SlowCallLog.INSTANCE);
