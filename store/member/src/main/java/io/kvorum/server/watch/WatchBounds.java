@@ -9,10 +9,11 @@ package io.kvorum.server.watch;
  * @param sliceBytes bytes of records in one slice of history, at least one revision
  * @param cohort watchers that share a slice
  * @param fragmentBytes responses of this size or more are split for clients that ask for it
+ * @param unmergedResponses responses that wait before a {@link Backlog} merges; as many as in etcd before it treats a watcher as slow
  */
-record WatchBounds(int streamResponses, long streamBytes, int sliceRevisions, long sliceBytes, int cohort, long fragmentBytes) {
+record WatchBounds(int streamResponses, long streamBytes, int sliceRevisions, long sliceBytes, int cohort, long fragmentBytes, int unmergedResponses) {
   /** A slice stays below the 4 MiB that some clients accept by default, also with previous pairs. */
   static WatchBounds standard(long fragmentBytes) {
-    return new WatchBounds(4_096, 1 << 20, 1_000, 1 << 20, 512, fragmentBytes);
+    return new WatchBounds(4_096, 1 << 20, 1_000, 1 << 20, 512, fragmentBytes, 128);
   }
 }

@@ -89,6 +89,17 @@ public final class WatchMessage {
     return new WatchMessage(response.toByteArray(), NO_EVENTS);
   }
 
+  /** This response with the events of an earlier one before its own. */
+  WatchMessage after(WatchMessage earlier) {
+    byte[][] both = Arrays.copyOf(earlier.events, earlier.events.length + events.length);
+    System.arraycopy(events, 0, both, earlier.events.length, events.length);
+    return new WatchMessage(head, both);
+  }
+
+  int eventCount() {
+    return events.length;
+  }
+
   /** Bytes of the encoding. */
   public int length() {
     return length;

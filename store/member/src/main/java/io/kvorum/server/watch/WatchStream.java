@@ -1,9 +1,7 @@
 package io.kvorum.server.watch;
 
 import io.grpc.Status;
-import java.util.ArrayDeque;
 import java.util.Collection;
-import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,8 +19,7 @@ final class WatchStream {
   private final WatchSink sink;
   private final WatchBounds bounds;
   private final Map<Long, Watcher> watchers = new LinkedHashMap<>();
-  private final Deque<WatchMessage> backlog = new ArrayDeque<>();
-  private long backlogBytes;
+  private final Backlog backlog;
   private int requestsOwed;
   private long nextId;
   private boolean closed;
@@ -38,6 +35,7 @@ final class WatchStream {
   WatchStream(WatchSink sink, WatchBounds bounds) {
     this.sink = sink;
     this.bounds = bounds;
+    this.backlog = new Backlog(bounds.unmergedResponses());
   }
 
   Collection<Watcher> watchers() {
@@ -83,16 +81,31 @@ final class WatchStream {
     if (closed) {
       return false;
     }
-    if (!backlog.isEmpty()) {
-      long bytes = 0;
-      for (WatchMessage message : messages) {
-        bytes += message.length();
-      }
-      if (backlog.size() + messages.size() > bounds.streamResponses() || backlogBytes + bytes > bounds.streamBytes()) {
-        return false;
-      }
+    long bytes = 0;
+    for (WatchMessage message : messages) {
+      bytes += message.length();
+    }
+    if (!hasRoom(messages.size(), bytes)) {
+      return false;
     }
     messages.forEach(this::force);
+    return true;
+  }
+
+  private boolean hasRoom(int responses, long bytes) {
+    return backlog.isEmpty() || (backlog.size() + responses <= bounds.streamResponses() && backlog.bytes() + bytes <= bounds.streamBytes());
+  }
+
+  /** Takes whole revisions of one watcher, which the {@link Backlog} may merge with its earlier ones; see {@link #offer(List)}. */
+  boolean offerEvents(Watcher watcher, WatchMessage message) {
+    if (keepsUp()) {
+      sink.send(message);
+      return true;
+    }
+    if (closed || !hasRoom(1, message.length())) {
+      return false;
+    }
+    backlog.addEvents(watcher, message);
     return true;
   }
 
@@ -114,16 +127,13 @@ final class WatchStream {
       sink.send(message);
     } else {
       backlog.add(message);
-      backlogBytes += message.length();
     }
   }
 
   /** The transport may want more: hands over what waited. */
   void drain() {
     while (!closed && !backlog.isEmpty() && sink.isReady()) {
-      WatchMessage message = backlog.remove();
-      backlogBytes -= message.length();
-      sink.send(message);
+      sink.send(backlog.remove());
     }
     if (requestsOwed > 0 && !closed && backlog.size() < bounds.streamResponses() / 2) {
       sink.request(requestsOwed);
@@ -148,7 +158,7 @@ final class WatchStream {
   }
 
   long backlogBytes() {
-    return backlogBytes;
+    return backlog.bytes();
   }
 
   /** The call is over, or is ended now with this status. */
@@ -158,7 +168,6 @@ final class WatchStream {
     }
     closed = true;
     backlog.clear();
-    backlogBytes = 0;
     watchers.clear();
     if (status != null) {
       sink.close(status);

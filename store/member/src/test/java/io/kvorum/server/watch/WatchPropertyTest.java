@@ -105,7 +105,7 @@ class WatchPropertyTest {
 
   private static final class Run {
     private final SplittableRandom random;
-    private final CoreRig rig = new CoreRig(new WatchBounds(6, 600, 5, 500, 3, 300), Long.MAX_VALUE / 4);
+    private final CoreRig rig = new CoreRig(new WatchBounds(6, 600, 5, 500, 3, 300, 2), Long.MAX_VALUE / 4);
     private final List<Written> written = new ArrayList<>();
     private final Map<ByteString, TreeMap<Long, ByteString>> versions = new HashMap<>();
     private final List<Client> clients = new ArrayList<>();
