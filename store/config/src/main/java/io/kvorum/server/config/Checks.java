@@ -29,6 +29,9 @@ final class Checks {
   private static final int MAX_BCRYPT_COST = 31;
   private static final int SAMPLES_MAX = 1_000_000;
 
+  /** Well below the time after which the operator gives a member that is not ready a new pod. */
+  private static final Duration WARM_UP_MAX = Duration.ofMinutes(2);
+
   /** Of Linux, without the zero behind it. */
   private static final int SOCKET_PATH_BYTES_MAX = 107;
 
@@ -219,6 +222,10 @@ final class Checks {
   }
 
   private void timing() throws ConfigException {
+    Duration warmUp = values.duration("warm-up-time");
+    if (warmUp.isNegative() || warmUp.compareTo(WARM_UP_MAX) > 0) {
+      throw new ConfigException("--warm-up-time must be between 0s and " + GoSyntax.text(WARM_UP_MAX) + " (set to " + GoSyntax.text(warmUp) + ")");
+    }
     long heartbeat = values.number("heartbeat-interval");
     long election = values.number("election-timeout");
     if (heartbeat == 0) {

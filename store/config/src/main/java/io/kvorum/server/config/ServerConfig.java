@@ -41,6 +41,11 @@ public record ServerConfig(
     Map<String, Boolean> featureGates,
     LogSettings log,
     Options options) {
+  /** Zero for none. */
+  public Duration warmUpTime() {
+    return GoSyntax.duration(options.given().getOrDefault("warm-up-time", "0s"));
+  }
+
   /**
    * URLs to listen on.
    *

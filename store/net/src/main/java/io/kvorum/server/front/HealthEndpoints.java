@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -17,13 +18,21 @@ public final class HealthEndpoints implements MetricSource {
   private static final Log LOG = Log.of(HealthEndpoints.class);
   private static final int UNAVAILABLE = 503;
 
+  private static final String WARMING = "this member is warming up";
+
   private final HealthSource source;
   private final LongAdder successes = new LongAdder();
   private final LongAdder failures = new LongAdder();
   private final Map<String, CheckCount> counts = new ConcurrentHashMap<>();
+  private BooleanSupplier warm;
 
   public HealthEndpoints(HealthSource source) {
     this.source = source;
+  }
+
+  /** Gives {@code /readyz} one more check; before {@link #install}. */
+  public void awaitWarmUp(BooleanSupplier over) {
+    warm = over;
   }
 
   /** A check tells null, or why it failed. */
@@ -42,6 +51,9 @@ public final class HealthEndpoints implements MetricSource {
     ready.put("serializable_read", now(source::serializableRead));
     ready.put("linearizable_read", source::linearizableRead);
     ready.put("non_learner", now(() -> source.isLearner() ? "not supported for learner" : null));
+    if (warm != null) {
+      ready.put("warm_up", now(() -> warm.getAsBoolean() ? null : WARMING));
+    }
     install(routes, "readyz", ready);
   }
 
@@ -88,7 +100,9 @@ public final class HealthEndpoints implements MetricSource {
 
   private static HttpResponse answer(HttpRequest request, String lines, boolean failed) {
     if (failed) {
-      LOG.error("Health check error", "path", request.path(), "reason", lines, "status-code", UNAVAILABLE);
+      if (lines.lines().anyMatch(line -> line.startsWith("[-]") && !line.endsWith(WARMING))) {
+        LOG.error("Health check error", "path", request.path(), "reason", lines, "status-code", UNAVAILABLE);
+      }
       return HttpResponse.error(UNAVAILABLE, lines);
     }
     String body = request.query().containsKey("verbose") ? lines + "ok\n" : "ok\n";

@@ -338,6 +338,11 @@ final class DataDirectory implements AutoCloseable {
     return member().resolve("store");
   }
 
+  /** Where a warm-up keeps its scratch members. */
+  Path warmUp() {
+    return member().resolve("warm-up");
+  }
+
   /** Where a received snapshot's files are collected. */
   Path received() {
     return member().resolve("received");

@@ -13,7 +13,6 @@ import io.kvorum.server.config.Discovery;
 import io.kvorum.server.config.Parsed;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.front.BindException;
-import io.kvorum.server.front.NotifySocket;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.peer.GrpcPeerDirectory;
 import java.io.IOException;
@@ -37,7 +36,8 @@ import java.util.concurrent.TimeoutException;
  *   <li>the ports are bound: a taken one refuses the start before anything was said to anybody;
  *   <li>consensus and the connections to the other members begin;
  *   <li>the member's name and client URLs are published through the log; then it has all that the cluster had when it started, is ready and lets clients in, who have waited in front of
- *       its ports until now.
+ *       its ports until now;
+ *   <li>beside that runs a {@link WarmUp}, if one is wanted.
  * </ol>
  *
  * <p>A member that finds no quorum lets clients in all the same, {@value #PATIENCE_ELECTIONS} election timeouts after it has applied all that its log knows to be committed. One that has
@@ -54,12 +54,15 @@ final class Server implements AutoCloseable {
   private final DataDirectory directory;
   private final Member member;
   private final ClientPorts ports;
+  private final WarmUp warmUp;
+  private final CompletableFuture<Void> serving = new CompletableFuture<>();
 
-  private Server(ServerConfig config, DataDirectory directory, Member member, ClientPorts ports) {
+  private Server(ServerConfig config, DataDirectory directory, Member member, ClientPorts ports, WarmUp warmUp) {
     this.config = config;
     this.directory = directory;
     this.member = member;
     this.ports = ports;
+    this.warmUp = warmUp;
   }
 
   /** Starts a member whose options never change. */
@@ -105,8 +108,12 @@ final class Server implements AutoCloseable {
       member = Member.open(current, directory, genesis, network);
       member.compareContent(directory.isNew());
       member.listen();
+      WarmUp warmUp = new WarmUp(config, directory.warmUp());
+      if (!config.warmUpTime().isZero()) {
+        member.content().health().awaitWarmUp(warmUp::isOver);
+      }
       ClientPorts ports = ClientPorts.open(config, tls.client(), member.content());
-      Server server = new Server(config, directory, member, ports);
+      Server server = new Server(config, directory, member, ports, warmUp);
       server.begin();
       return server;
     } catch (BindException taken) {
@@ -183,6 +190,7 @@ final class Server implements AutoCloseable {
         "listen-client-urls", config.listen().clientUrls(), "listen-metrics-urls", config.listen().metricsUrls());
     member.afterReplay(0, () -> member.publish(config.name(), config.cluster().advertiseClientUrls()).thenRun(this::ready));
     member.afterReplay(PATIENCE_ELECTIONS * (long) config.limits().electionMillis(), this::letInWithoutQuorum);
+    warmUp.start();
   }
 
   private void letInWithoutQuorum() {
@@ -195,24 +203,12 @@ final class Server implements AutoCloseable {
   private void ready() {
     member.content().entrance().open();
     ports.announceReady();
-    Thread.ofPlatform().daemon().name("notify").start(() -> notifyServiceManager(System.getenv("NOTIFY_SOCKET")));
+    serving.complete(null);
   }
 
-  /**
-   * Tells the service manager that the server is ready, as etcd does.
-   *
-   * @param socket null or empty when there is none to tell
-   */
-  private static void notifyServiceManager(String socket) {
-    LOG.info("notifying init daemon");
-    try {
-      if (socket != null && !socket.isEmpty()) {
-        NotifySocket.send(socket, "READY=1");
-      }
-      LOG.info("successfully notified init daemon");
-    } catch (IOException e) {
-      LOG.error("failed to notify systemd for readiness", "error", e.getMessage());
-    }
+  /** Completes when this member has been published and lets clients in. */
+  CompletableFuture<Void> serving() {
+    return serving;
   }
 
   long memberId() {
@@ -234,6 +230,7 @@ final class Server implements AutoCloseable {
     handOver();
     ports.close();
     member.close();
+    warmUp.close();
     try {
       directory.close();
     } catch (IOException e) {

@@ -2,8 +2,10 @@ package io.kvorum.server.process;
 
 import io.kvorum.server.base.HeapKeeper;
 import io.kvorum.server.config.CurrentConfig;
+import io.kvorum.server.front.NotifySocket;
 import io.kvorum.server.logging.Log;
 import jakarta.inject.Singleton;
+import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -67,6 +69,7 @@ public class ServerProcess {
       Server server = Server.start(config);
       HeapKeeper.start(HEAP_GROWTH_BYTES);
       started.complete(server);
+      server.serving().thenRun(() -> Thread.ofPlatform().daemon().name("notify").start(() -> notifyServiceManager(System.getenv("NOTIFY_SOCKET"))));
       server.failure().thenAccept(cause -> end.complete(ended(server, cause)));
     } catch (StartException refused) {
       LOG.fatal(refused.event(), "error", refused.getMessage());
@@ -75,6 +78,23 @@ public class ServerProcess {
       LOG.error("failed to start", unexpected);
       LOG.fatal("failed to start", "error", String.valueOf(unexpected.getMessage()));
       end.complete(new End.Failed(unexpected));
+    }
+  }
+
+  /**
+   * Tells the service manager that the server is ready, as etcd does.
+   *
+   * @param socket null or empty when there is none to tell
+   */
+  private static void notifyServiceManager(String socket) {
+    LOG.info("notifying init daemon");
+    try {
+      if (socket != null && !socket.isEmpty()) {
+        NotifySocket.send(socket, "READY=1");
+      }
+      LOG.info("successfully notified init daemon");
+    } catch (IOException e) {
+      LOG.error("failed to notify systemd for readiness", "error", e.getMessage());
     }
   }
 

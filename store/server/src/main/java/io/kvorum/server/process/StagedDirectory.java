@@ -58,7 +58,7 @@ final class StagedDirectory implements AutoCloseable {
     return new StagedDirectory(whole, staging, DataDirectory.open(staging, null));
   }
 
-  private static void delete(Path root) throws IOException {
+  static void delete(Path root) throws IOException {
     try (Stream<Path> files = Files.walk(root)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(file);

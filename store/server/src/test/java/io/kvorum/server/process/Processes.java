@@ -78,7 +78,7 @@ final class Processes implements AutoCloseable {
     return start(program, "", member, more);
   }
 
-  private Process start(Path program, String jvmOptions, int member, String... more) throws IOException {
+  Process start(Path program, String jvmOptions, int member, String... more) throws IOException {
     String client = "http://127.0.0.1:" + ports.get(member);
     String peer = peerUrl(member);
     List<String> command =

@@ -1,6 +1,7 @@
 package io.kvorum.server.process.training;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
@@ -46,33 +47,72 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 
-/** The load of a training run: what clients do most, often enough to be worth compiling, each kind for a bounded number of calls and a bounded time. */
-final class TrainingLoad implements AutoCloseable {
+/** The load of a training run or a warm-up: what clients do most, often enough to be worth compiling, each kind for a bounded number of calls and a bounded time. */
+public final class TrainingLoad implements AutoCloseable {
   private static final int IN_FLIGHT = 64;
   private static final int FEW_IN_FLIGHT = 4;
   private static final int BATCH = 100;
   private static final int KEYS = 5_000;
+
+  /** Gives all keys as many digits. */
+  private static final int KEY_DIGITS = 10_000_000;
+
   private static final int PUTS = 60_000;
   private static final int READS = 25_000;
   private static final int PAGES = 300;
   private static final int OTHERS = 3_000;
+  private static final int ROUND = 300;
   private static final int GATEWAY_CALLS = 100;
   private static final int WATCHERS = 20;
   private static final long READY_SECONDS = 60;
   private static final long PHASE_SECONDS = 6;
 
-  private final int port;
   private final ManagedChannel channel;
+  private final BooleanSupplier goOn;
   private final ByteString value = ByteString.copyFrom(new byte[256]);
 
   TrainingLoad(int port) {
-    this.port = port;
-    this.channel = NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
+    this(NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build(), () -> true);
   }
 
-  void run() throws InterruptedException, IOException {
-    http("/health");
+  /**
+   * @param channel closed with this load
+   * @param goOn asked before each call of a kind
+   */
+  public TrainingLoad(ManagedChannel channel, BooleanSupplier goOn) {
+    this.channel = channel;
+    this.goOn = goOn;
+  }
+
+  /**
+   * A little of each kind, mostly few at a time, so that what runs once for a batch runs often.
+   *
+   * @return revisions that it made
+   */
+  public long round() throws InterruptedException {
+    long before = awaitLeader().getHeader().getRevision();
+    KVGrpc.KVStub kv = KVGrpc.newStub(channel);
+    KVGrpc.KVStub timed = kv.withDeadlineAfter(READY_SECONDS, TimeUnit.SECONDS);
+    BiConsumer<Integer, StreamObserver<PutResponse>> put = (i, done) -> kv.put(PutRequest.newBuilder().setKey(key(i)).setValue(value).build(), done);
+    many(ROUND, 1, put);
+    many(4 * ROUND, IN_FLIGHT, put);
+    try (Context.CancellableContext watching = Context.current().withCancellation()) {
+      watching.run(this::watch);
+      this.<TxnResponse>many(ROUND, FEW_IN_FLIGHT, (i, done) -> timed.txn(i % 2 == 0 ? txn(i) : creation(i), done));
+      this.<DeleteRangeResponse>many(ROUND / 10, (i, done) -> kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(key(i)).build(), done));
+    }
+    this.<RangeResponse>many(ROUND, FEW_IN_FLIGHT, (i, done) -> timed.range(RangeRequest.newBuilder().setKey(key(i)).build(), done));
+    this.<RangeResponse>many(2, (i, done) -> kv.range(RangeRequest.newBuilder().setKey(key(0)).setRangeEnd(key(KEYS)).setLimit(ROUND).build(), done));
+    this.<TxnResponse>many(2, (i, done) -> kv.txn(batch(i), done));
+    leases(ROUND / 10);
+    return awaitLeader().getHeader().getRevision() - before;
+  }
+
+  /** @param port of the same member, for HTTP */
+  void run(int port) throws InterruptedException, IOException {
+    http(port, "/health");
     StreamObserver<WatchRequest> watch = watch();
     KVGrpc.KVStub kv = KVGrpc.newStub(channel);
     this.<PutResponse>many(PUTS, (i, done) -> kv.put(PutRequest.newBuilder().setKey(key(i % KEYS)).setValue(value).build(), done));
@@ -82,17 +122,17 @@ final class TrainingLoad implements AutoCloseable {
     this.<TxnResponse>many(OTHERS, (i, done) -> kv.txn(txn(i), done));
     this.<DeleteRangeResponse>many(OTHERS, (i, done) -> kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(key(i % KEYS)).build(), done));
     this.<TxnResponse>many(PAGES, (i, done) -> kv.txn(batch(i), done));
-    leases();
+    leases(OTHERS);
     this.<SnapshotResponse>many(2, (i, done) -> MaintenanceGrpc.newStub(channel).snapshot(SnapshotRequest.getDefaultInstance(), done));
     CompactionRequest all = CompactionRequest.newBuilder().setRevision(awaitLeader().getHeader().getRevision()).setPhysical(true).build();
     this.<CompactionResponse>many(1, (i, done) -> kv.compact(all, done));
     this.<MemberListResponse>many(10, (i, done) -> ClusterGrpc.newStub(channel).memberList(MemberListRequest.newBuilder().setLinearizable(true).build(), done));
     for (String path : new String[] {"/metrics", "/version", "/livez", "/readyz?verbose", "/debug/vars", "/none"}) {
-      http(path);
+      http(port, path);
     }
     for (int i = 0; i < GATEWAY_CALLS; i++) {
-      post("/v3/kv/put", "{\"key\":\"YQ==\",\"value\":\"Yg==\"}");
-      post("/v3/kv/range", "{\"key\":\"YQ==\"}");
+      post(port, "/v3/kv/put", "{\"key\":\"YQ==\",\"value\":\"Yg==\"}");
+      post(port, "/v3/kv/range", "{\"key\":\"YQ==\"}");
     }
     watch.onCompleted();
   }
@@ -131,7 +171,7 @@ final class TrainingLoad implements AutoCloseable {
   }
 
   private ByteString key(int i) {
-    return ByteString.copyFromUtf8(String.format("/registry/training/%08d", i));
+    return ByteString.copyFromUtf8("/registry/training/" + (KEY_DIGITS + i));
   }
 
   private StatusResponse awaitLeader() throws InterruptedException {
@@ -173,9 +213,9 @@ final class TrainingLoad implements AutoCloseable {
     return watch;
   }
 
-  private void leases() throws InterruptedException {
+  private void leases(int count) throws InterruptedException {
     LeaseGrpc.LeaseStub leases = LeaseGrpc.newStub(channel);
-    this.<LeaseGrantResponse>many(OTHERS, (i, done) -> leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(i + 1).setTTL(60).build(), done));
+    this.<LeaseGrantResponse>many(count, (i, done) -> leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(i + 1).setTTL(60).build(), done));
     Semaphore answers = new Semaphore(0);
     StreamObserver<LeaseKeepAliveRequest> renewals =
         leases.leaseKeepAlive(
@@ -185,12 +225,12 @@ final class TrainingLoad implements AutoCloseable {
                 answers.release();
               }
             });
-    for (int i = 0; i < 2 * OTHERS; i++) {
-      renewals.onNext(LeaseKeepAliveRequest.newBuilder().setID(i % OTHERS + 1).build());
+    for (int i = 0; i < 2 * count; i++) {
+      renewals.onNext(LeaseKeepAliveRequest.newBuilder().setID(i % count + 1).build());
     }
-    answers.tryAcquire(2 * OTHERS, PHASE_SECONDS, TimeUnit.SECONDS);
+    answers.tryAcquire(2 * count, PHASE_SECONDS, TimeUnit.SECONDS);
     renewals.onCompleted();
-    this.<LeaseRevokeResponse>many(OTHERS, (i, done) -> leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(i + 1).build(), done));
+    this.<LeaseRevokeResponse>many(count, (i, done) -> leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(i + 1).build(), done));
   }
 
   /** Calls {@code call} {@code times} times with a bounded number under way, but no longer than a phase may last. */
@@ -201,7 +241,7 @@ final class TrainingLoad implements AutoCloseable {
   private <T> void many(int times, int inFlight, BiConsumer<Integer, StreamObserver<T>> call) throws InterruptedException {
     Semaphore room = new Semaphore(inFlight);
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PHASE_SECONDS);
-    for (int i = 0; i < times && System.nanoTime() < deadline; i++) {
+    for (int i = 0; i < times && goOn.getAsBoolean() && System.nanoTime() < deadline; i++) {
       room.acquire();
       call.accept(
           i,
@@ -220,15 +260,15 @@ final class TrainingLoad implements AutoCloseable {
     room.tryAcquire(inFlight, PHASE_SECONDS, TimeUnit.SECONDS);
   }
 
-  private void http(String path) throws IOException {
-    send("GET " + path + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
+  private void http(int port, String path) throws IOException {
+    send(port, "GET " + path + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
   }
 
-  private void post(String path, String body) throws IOException {
-    send("POST " + path + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: " + body.length() + "\r\n\r\n" + body);
+  private void post(int port, String path, String body) throws IOException {
+    send(port, "POST " + path + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: " + body.length() + "\r\n\r\n" + body);
   }
 
-  private void send(String request) throws IOException {
+  private void send(int port, String request) throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       socket.setSoTimeout((int) TimeUnit.SECONDS.toMillis(READY_SECONDS));
       socket.getOutputStream().write(request.getBytes(StandardCharsets.ISO_8859_1));
@@ -237,8 +277,8 @@ final class TrainingLoad implements AutoCloseable {
   }
 
   @Override
-  public void close() throws InterruptedException {
-    channel.shutdownNow().awaitTermination(PHASE_SECONDS, TimeUnit.SECONDS);
+  public void close() {
+    channel.shutdownNow();
   }
 
   private static class Ignoring<T> implements StreamObserver<T> {

@@ -80,7 +80,7 @@ public final class TrainingRun {
           load.asKubernetes();
           other.handLeadershipTo(load);
           other.asKubernetes();
-          load.run();
+          load.run(ports.get(0));
         }
         handshakes();
         recorded.destroy();
