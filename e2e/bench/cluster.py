@@ -55,6 +55,14 @@ def healthy(port: int) -> bool:
         return False
 
 
+def ready(port: int) -> bool:
+    try:
+        with urllib.request.urlopen(f"http://127.0.0.1:{port}/readyz", timeout=5):
+            return True
+    except OSError:
+        return False
+
+
 class Cluster:
     """One or more members; a context that ends them and deletes their data."""
 
@@ -63,6 +71,7 @@ class Cluster:
         self.directory = directory
         self.base = 0
         self.members = members
+        self.flags: dict[str, str] = {}
         self.processes: list[subprocess.Popen[bytes]] = []
 
     def __enter__(self) -> Cluster:
@@ -89,6 +98,14 @@ class Cluster:
                 time.sleep(0.005)
         return Started(time.monotonic() - began, self.cpu_seconds())
 
+    def await_ready(self) -> None:
+        """Until /readyz of all members is true."""
+        began = time.monotonic()
+        while not all(ready(self.base + 10 * i) for i in range(self.members)):
+            if time.monotonic() - began > START_SECONDS_MAX:
+                raise BenchError(f"{self.program} is not ready: {self._log(0).read_text()[-1000:]}")
+            time.sleep(0.25)
+
     def _log(self, i: int) -> Path:
         return self.directory / f"m{i}.log"
 
@@ -104,6 +121,7 @@ class Cluster:
             "initial-advertise-peer-urls": peers[i],
             "initial-cluster": ",".join(f"m{m}={url}" for m, url in enumerate(peers)),
             "log-level": "warn",
+            **self.flags,
         }
         with self._log(i).open("ab") as log:
             return subprocess.Popen(

@@ -4,6 +4,7 @@
   e2e/bench/run.py                            three rounds
   e2e/bench/run.py -old DIR/bin/kvorum        and beside an older build: exit code 1 when this one is slower
   e2e/bench/run.py -rounds 9 -keys 1000000    more rounds, more keys
+  e2e/bench/run.py -parts warm-up             the first writes after --warm-up-time
   e2e/bench/run.py -parts nodes,api           as the store of Kubernetes
   e2e/bench/run.py -parts growth -rounds 1    up to ten million keys
   e2e/bench/run.py -parts growth -rounds 1 -sizes 10000000 -writes 5 -alone
@@ -37,8 +38,10 @@ from results import BASE, NATIVE, OLD, OURS, SIZES, slower, table
 HERE = Path(__file__).resolve().parent
 PEERS = HERE.parent / "peers"
 TOOLS = ("etcd", "etcdctl", "benchmark", "peerbench", "pace")
-PARTS = ("cold", "warm", "memory", "restart", "nodes", "api", "growth")
-IDLE_SECONDS = 4
+PARTS = ("cold", "warm-up", "warm", "memory", "restart", "nodes", "api", "growth")
+IDLE_SECONDS = 10
+# For each member, because all of them share the cores.
+WARM_UP_SECONDS = 30
 REST_SECONDS = 8
 RESTART_KEYS = 100_000
 # Below it a row counts as slower than the older build: two runs of one build differ by a few percent.
@@ -54,6 +57,22 @@ def cold(bench: Bench, turn: int, members: int) -> None:
             one = bench.first(cluster, "put1", 0.5)
             bench.note(server, members, first_put1=one["ops_s"], first_put1_cpu=one["srv_cpu_us_op"])
             bench.note(server, members, first_put100=bench.first(cluster, "put100", 0.1)["ops_s"])
+
+
+def warm_up(bench: Bench, turn: int, members: int) -> None:
+    """The first writes again, when members that were given --warm-up-time have said that they are ready."""
+    for server in bench.turns(turn):
+        if server not in (BASE, OURS):
+            continue
+        with bench.cluster(server, members) as cluster:
+            cluster.flags = {"warm-up-time": f"{WARM_UP_SECONDS * members}s"} if server == OURS else {}
+            began = time.monotonic()
+            cluster.start()
+            cluster.await_ready()
+            bench.note(server, members, warmed_start=time.monotonic() - began, warmed_fresh=cluster.resident_mib())
+            one = bench.first(cluster, "put1", 0.5)
+            bench.note(server, members, warmed_put1=one["ops_s"], warmed_put1_cpu=one["srv_cpu_us_op"])
+            bench.note(server, members, warmed_put100=bench.first(cluster, "put100", 0.1)["ops_s"])
 
 
 class Warm:
@@ -91,7 +110,7 @@ class Warm:
 
     def idle(self) -> None:
         """All of them at the same time, for nobody asks anything."""
-        time.sleep(1)
+        time.sleep(REST_SECONDS)
         before = {server: cluster.cpu_seconds() for server, cluster in self.clusters.items()}
         time.sleep(IDLE_SECONDS)
         for server, cluster in self.clusters.items():
@@ -150,6 +169,9 @@ def measure(bench: Bench, rounds: int, part: str, sizes: list[int], writes: int)
             case "cold":
                 cold(bench, turn, 1)
                 cold(bench, turn, 3)
+            case "warm-up":
+                warm_up(bench, turn, 1)
+                warm_up(bench, turn, 3)
             case "memory":
                 memory(bench, turn)
             case "restart":
