@@ -1,6 +1,6 @@
 // Command operator runs Kvorum on a real Kubernetes (e2e/k8s) and does to it what users and machines do.
 //
-//	operator [-nodes N] [-short] [-scenarios NAME,…] [-keep]
+//	operator [-nodes N] [-short] [-scenarios NAME,…] [-keep] [-as-is]
 //
 // It builds what is missing (binaries, images), starts a cluster of its own, runs the scenarios, and takes the cluster down, also after a signal. The last line is
 // "N passed, N failed". A failure prints statuses and the ends of the logs; everything else is in K8S_BIN/failed/SCENARIO. Needs root, except for -nodes 0.
@@ -43,8 +43,9 @@ func main() {
 	short := flag.Bool("short", false, "run the scenarios of CI, with released Kubernetes programs and images of the distributions that are already built")
 	only := flag.String("scenarios", "", "comma-separated names; default: all that the nodes allow, or those of -short")
 	keep := flag.Bool("keep", false, "leave the cluster up at the end; a cluster that is up is used")
+	asIs := flag.Bool("as-is", false, "use the cluster that is up as it is: build and load nothing, and leave it up")
 	flag.Parse()
-	if err := run(untilStopped(), *nodes, *short, *only, *keep); err != nil {
+	if err := run(untilStopped(), *nodes, *short, *only, *keep || *asIs, *asIs); err != nil {
 		fmt.Println(err)
 		os.Exit(1)
 	}
@@ -65,7 +66,7 @@ func untilStopped() context.Context {
 	return ctx
 }
 
-func run(ctx context.Context, nodes int, short bool, only string, keep bool) error {
+func run(ctx context.Context, nodes int, short bool, only string, keep, asIs bool) error {
 	w, err := newWorld(nodes, short)
 	if err != nil {
 		return err
@@ -86,7 +87,12 @@ func run(ctx context.Context, nodes int, short bool, only string, keep bool) err
 			_ = w.script("down.sh") // It prints its own errors.
 		}
 	}
-	if err := w.up(ctx, chosen); err != nil {
+	if asIs {
+		err = w.connect()
+	} else {
+		err = w.up(ctx, chosen)
+	}
+	if err != nil {
 		down()
 		return err
 	}
