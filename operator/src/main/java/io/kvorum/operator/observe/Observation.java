@@ -53,10 +53,22 @@ public record Observation(
    * @param servesClients it carries the label that puts it behind the client Service
    * @param ended it was evicted, was refused by its node or has finished, and never runs again
    * @param waitingWord why it does not run, in one word for programs, e.g. ImagePullBackOff
+   * @param lastTermination how the member's container last ended in this pod; empty if it never did
+   * @param memoryLimitBytes memory limit of the member's container, 0 for none
    */
   public record PodState(
       String member, String uid, Instant createdAt, String templateHash, String version, boolean ready, boolean started, boolean terminating,
-      String node, String waitingReason, int restarts, boolean servesClients, boolean ended, String waitingWord) {
+      String node, String waitingReason, int restarts, boolean servesClients, boolean ended, String waitingWord, Optional<Termination> lastTermination,
+      long memoryLimitBytes) {
+    /** Of one whose container never ended. */
+    public PodState(
+        String member, String uid, Instant createdAt, String templateHash, String version, boolean ready, boolean started, boolean terminating,
+        String node, String waitingReason, int restarts, boolean servesClients, boolean ended, String waitingWord) {
+      this(
+          member, uid, createdAt, templateHash, version, ready, started, terminating, node, waitingReason, restarts, servesClients, ended, waitingWord,
+          Optional.empty(), 0);
+    }
+
     /** Of one whose reason is one word. */
     public PodState(
         String member, String uid, Instant createdAt, String templateHash, String version, boolean ready, boolean started, boolean terminating,
@@ -72,6 +84,15 @@ public record Observation(
       this(member, uid, createdAt, templateHash, version, ready, started, terminating, node, waitingReason, restarts, servesClients, false);
     }
   }
+
+  /**
+   * How a member's container ended: its current state if that is terminated, or else its last state.
+   *
+   * @param reason the kubelet's, e.g. OOMKilled or Error
+   * @param message the end of the termination message, or empty
+   * @param finishedAt the epoch if the kubelet does not know
+   */
+  public record Termination(String reason, int exitCode, String message, Instant finishedAt) {}
 
   /**
    * A member's volume claim.

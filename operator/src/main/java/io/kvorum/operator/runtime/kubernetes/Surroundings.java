@@ -22,6 +22,7 @@ import io.kvorum.operator.observe.Observation.ClaimState;
 import io.kvorum.operator.observe.Observation.NodeState;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.Observation.ResizeProblem;
+import io.kvorum.operator.observe.Observation.Termination;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -74,7 +75,32 @@ final class Surroundings {
         container == null || container.getRestartCount() == null ? 0 : container.getRestartCount(),
         "true".equals(pod.getMetadata().getLabels().get(Names.SERVING)),
         ended(pod),
-        waiting.word());
+        waiting.word(),
+        lastTermination(container),
+        memoryLimit(pod));
+  }
+
+  private static Optional<Termination> lastTermination(ContainerStatus container) {
+    if (container == null) {
+      return Optional.empty();
+    }
+    return Stream.of(container.getState(), container.getLastState())
+        .filter(state -> state != null && state.getTerminated() != null)
+        .findFirst()
+        .map(ContainerState::getTerminated)
+        .map(ended -> new Termination(
+            Objects.requireNonNullElse(ended.getReason(), ""),
+            Objects.requireNonNullElse(ended.getExitCode(), 0),
+            Text.shown(tail(Objects.requireNonNullElse(ended.getMessage(), "").strip())),
+            ended.getFinishedAt() == null ? Instant.EPOCH : Instant.parse(ended.getFinishedAt())));
+  }
+
+  private static long memoryLimit(Pod pod) {
+    return pod.getSpec().getContainers().stream()
+        .filter(one -> one.getName().equals(MemberPod.CONTAINER) && one.getResources() != null && one.getResources().getLimits().containsKey("memory"))
+        .mapToLong(one -> one.getResources().getLimits().get("memory").getNumericalAmount().longValue())
+        .findFirst()
+        .orElse(0);
   }
 
   /** It serves, and stays. */
@@ -165,8 +191,11 @@ final class Surroundings {
   private static String why(ContainerStateTerminated ended) {
     String left = ended.getMessage() == null ? "" : ended.getMessage().strip();
     String said = JobResult.parse(left).map(result -> result.reason() + ": " + result.message()).orElse(left);
-    String why = said.isEmpty() ? "exit code " + ended.getExitCode() : said;
-    // Of what a process printed, the end says what ended it.
+    return tail(said.isEmpty() ? "exit code " + ended.getExitCode() : said);
+  }
+
+  /** Of what a process printed, the end says what ended it. */
+  private static String tail(String why) {
     return why.length() > WHY ? why.substring(why.length() - WHY) : why;
   }
 

@@ -67,6 +67,16 @@ class SurroundingsTest {
     assertThat(pod("{phase: Running, containerStatuses: [{name: kvorum, state: {running: {startedAt: t}}}]}").waitingWord()).isEmpty();
   }
 
+  @Test
+  void theLastTerminationIsTheCurrentStateOrElseTheOneBefore() {
+    String killed = "lastState: {terminated: {reason: OOMKilled, exitCode: 137, finishedAt: '2026-01-01T00:01:00Z'}}";
+    assertThat(pod("{containerStatuses: [{name: kvorum, state: {running: {startedAt: t}}, " + killed + "}]}").lastTermination())
+        .contains(new Observation.Termination("OOMKilled", 137, "", Instant.parse("2026-01-01T00:01:00Z")));
+    assertThat(pod("{containerStatuses: [{name: kvorum, state: {terminated: {reason: Error, exitCode: 3, message: damaged}}, " + killed + "}]}").lastTermination())
+        .contains(new Observation.Termination("Error", 3, "damaged", Instant.EPOCH));
+    assertThat(pod("{containerStatuses: [{name: sidecar, " + killed + "}, {name: kvorum}]}").lastTermination()).isEmpty();
+  }
+
   private static boolean waitsForRestart(Instant now) {
     PersistentVolumeClaim claim =
         Serialization.unmarshal(
