@@ -248,6 +248,10 @@ spec:
               attempts:
                 description: "Jobs of the present step that were begun."
                 type: "integer"
+              clusterUID:
+                description: "UID of the KvorumCluster object that it was taken of."
+                maxLength: 64
+                type: "string"
               completedAt:
                 description: "When it was stored or given up."
                 maxLength: 64

@@ -100,6 +100,13 @@ spec:
                 description: "Where backups go, and deltas that are taken by themselves.\
                   \ Full backups on a schedule are a KvorumBackupSchedule."
                 properties:
+                  allowSharedRepository:
+                    default: false
+                    description: "Whether this cluster may write to, and prune, a\
+                      \ repository that holds another cluster's backups. Without it\
+                      \ such a backup fails with ForeignRepository, unless this cluster\
+                      \ was restored from that repository. Default: false."
+                    type: "boolean"
                   allowedDestinations:
                     default: "Any"
                     description: "Where KvorumBackups of this cluster may go: Any\
@@ -479,6 +486,13 @@ spec:
                       \ or hibernated cluster stops. It needs backup.destination.\
                       \ Default: false."
                     type: "boolean"
+                  protect:
+                    default: false
+                    description: "Deletion protection. While it is true, requests\
+                      \ to delete the cluster, its members' PVCs or its CAs are refused.\
+                      \ If the cluster is deleted anyway, its members keep running\
+                      \ until this is set to false. Default: false."
+                    type: "boolean"
                 type: "object"
               electionTimeout:
                 description: "After how long without a leader the members elect another,\
@@ -605,6 +619,29 @@ spec:
                 - message: "a namespace is listed once"
                   rule: "!has(self.namespaces) || self.namespaces.all(one, self.namespaces.exists_one(other,\
                     \ other.name == one.name))"
+              jobTemplate:
+                description: "Labels and annotations of backup Jobs, their pods and\
+                  \ inspection pods, for example to keep them out of a service mesh.\
+                  \ They override those of podTemplate."
+                properties:
+                  annotations:
+                    additionalProperties:
+                      maxLength: 4096
+                      type: "string"
+                    description: "More annotations, for example {linkerd.io/inject:\
+                      \ disabled}."
+                    maxProperties: 64
+                    type: "object"
+                  labels:
+                    additionalProperties:
+                      maxLength: 63
+                      pattern: "^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$"
+                      type: "string"
+                    description: "More labels, for example {sidecar.istio.io/inject:\
+                      \ \"false\"}."
+                    maxProperties: 64
+                    type: "object"
+                type: "object"
               jvmOptions:
                 description: "Options of the members' Java runtime, for example [-XX:MaxRAMPercentage=40]."
                 items:
@@ -727,6 +764,172 @@ spec:
                     description: "Make a ServiceMonitor, so that Prometheus reads\
                       \ every member's metrics. Default: false."
                     type: "boolean"
+                type: "object"
+              networkPolicy:
+                description: "A NetworkPolicy for the members' pods. Without it: none\
+                  \ is created."
+                properties:
+                  clients:
+                    description: "Who may connect to the client port, written like\
+                      \ the from list of a NetworkPolicy. Without it: all pods of\
+                      \ the cluster's namespace."
+                    items:
+                      properties:
+                        ipBlock:
+                          description: "See kubectl explain networkpolicy.spec.ingress.from.ipBlock"
+                          properties:
+                            cidr:
+                              description: "See kubectl explain networkpolicy.spec.ingress.from.ipBlock.cidr"
+                              type: "string"
+                            except:
+                              description: "See kubectl explain networkpolicy.spec.ingress.from.ipBlock.except"
+                              items:
+                                description: "See kubectl explain networkpolicy.spec.ingress.from.ipBlock.except"
+                                type: "string"
+                              type: "array"
+                          type: "object"
+                        namespaceSelector:
+                          description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector"
+                          properties:
+                            matchExpressions:
+                              description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchExpressions"
+                              items:
+                                description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchExpressions"
+                                properties:
+                                  key:
+                                    description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchExpressions.key"
+                                    type: "string"
+                                  operator:
+                                    description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchExpressions.operator"
+                                    type: "string"
+                                  values:
+                                    description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchExpressions.values"
+                                    items:
+                                      description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchExpressions.values"
+                                      type: "string"
+                                    type: "array"
+                                type: "object"
+                              type: "array"
+                            matchLabels:
+                              additionalProperties:
+                                type: "string"
+                              description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchLabels"
+                              type: "object"
+                          type: "object"
+                        podSelector:
+                          description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector"
+                          properties:
+                            matchExpressions:
+                              description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchExpressions"
+                              items:
+                                description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchExpressions"
+                                properties:
+                                  key:
+                                    description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchExpressions.key"
+                                    type: "string"
+                                  operator:
+                                    description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchExpressions.operator"
+                                    type: "string"
+                                  values:
+                                    description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchExpressions.values"
+                                    items:
+                                      description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchExpressions.values"
+                                      type: "string"
+                                    type: "array"
+                                type: "object"
+                              type: "array"
+                            matchLabels:
+                              additionalProperties:
+                                type: "string"
+                              description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchLabels"
+                              type: "object"
+                          type: "object"
+                      type: "object"
+                    maxItems: 32
+                    type: "array"
+                  enabled:
+                    default: false
+                    description: "Whether the operator creates the NetworkPolicies.\
+                      \ Default: false."
+                    type: "boolean"
+                  metrics:
+                    description: "Who may connect to the metrics port, written like\
+                      \ the from list of a NetworkPolicy. Without it: all pods of\
+                      \ all namespaces."
+                    items:
+                      properties:
+                        ipBlock:
+                          description: "See kubectl explain networkpolicy.spec.ingress.from.ipBlock"
+                          properties:
+                            cidr:
+                              description: "See kubectl explain networkpolicy.spec.ingress.from.ipBlock.cidr"
+                              type: "string"
+                            except:
+                              description: "See kubectl explain networkpolicy.spec.ingress.from.ipBlock.except"
+                              items:
+                                description: "See kubectl explain networkpolicy.spec.ingress.from.ipBlock.except"
+                                type: "string"
+                              type: "array"
+                          type: "object"
+                        namespaceSelector:
+                          description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector"
+                          properties:
+                            matchExpressions:
+                              description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchExpressions"
+                              items:
+                                description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchExpressions"
+                                properties:
+                                  key:
+                                    description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchExpressions.key"
+                                    type: "string"
+                                  operator:
+                                    description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchExpressions.operator"
+                                    type: "string"
+                                  values:
+                                    description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchExpressions.values"
+                                    items:
+                                      description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchExpressions.values"
+                                      type: "string"
+                                    type: "array"
+                                type: "object"
+                              type: "array"
+                            matchLabels:
+                              additionalProperties:
+                                type: "string"
+                              description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchLabels"
+                              type: "object"
+                          type: "object"
+                        podSelector:
+                          description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector"
+                          properties:
+                            matchExpressions:
+                              description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchExpressions"
+                              items:
+                                description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchExpressions"
+                                properties:
+                                  key:
+                                    description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchExpressions.key"
+                                    type: "string"
+                                  operator:
+                                    description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchExpressions.operator"
+                                    type: "string"
+                                  values:
+                                    description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchExpressions.values"
+                                    items:
+                                      description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchExpressions.values"
+                                      type: "string"
+                                    type: "array"
+                                type: "object"
+                              type: "array"
+                            matchLabels:
+                              additionalProperties:
+                                type: "string"
+                              description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchLabels"
+                              type: "object"
+                          type: "object"
+                      type: "object"
+                    maxItems: 32
+                    type: "array"
                 type: "object"
               paused:
                 default: false
@@ -1641,6 +1844,23 @@ spec:
               storage:
                 description: "The members' volumes."
                 properties:
+                  annotations:
+                    additionalProperties:
+                      maxLength: 4096
+                      type: "string"
+                    description: "More annotations of the members' PVCs. A change\
+                      \ also reaches the PVCs that exist."
+                    maxProperties: 64
+                    type: "object"
+                  labels:
+                    additionalProperties:
+                      maxLength: 63
+                      pattern: "^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$"
+                      type: "string"
+                    description: "More labels of the members' PVCs. A change also\
+                      \ reaches the PVCs that exist."
+                    maxProperties: 64
+                    type: "object"
                   retention:
                     description: "What happens to volumes whose member is gone."
                     properties:
@@ -1717,6 +1937,19 @@ spec:
                         - "Optional"
                         - "Required"
                         type: "string"
+                      extraNames:
+                        description: "For tls.client: more DNS names and IP addresses\
+                          \ in the members' certificates, for example [etcd.example.com,\
+                          \ 203.0.113.7]. The addresses of the cluster's load balancers\
+                          \ are added automatically. A change restarts no member."
+                        items:
+                          maxLength: 253
+                          minLength: 1
+                          pattern: "^((\\*\\.)?[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?(\\\
+                            .[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*)$"
+                          type: "string"
+                        maxItems: 32
+                        type: "array"
                       issuerRef:
                         description: "With mode CertManager: the issuer."
                         properties:
@@ -1765,6 +1998,8 @@ spec:
                       rule: "(self.mode == 'Secret') == has(self.secretRef)"
                     - message: "issuerRef goes with mode CertManager"
                       rule: "(self.mode == 'CertManager') == has(self.issuerRef)"
+                    - message: "extraNames goes with mode Managed or CertManager"
+                      rule: "!has(self.extraNames) || self.mode in ['Managed', 'CertManager']"
                   peer:
                     default:
                       mode: "Managed"
@@ -1781,6 +2016,19 @@ spec:
                         - "Optional"
                         - "Required"
                         type: "string"
+                      extraNames:
+                        description: "For tls.client: more DNS names and IP addresses\
+                          \ in the members' certificates, for example [etcd.example.com,\
+                          \ 203.0.113.7]. The addresses of the cluster's load balancers\
+                          \ are added automatically. A change restarts no member."
+                        items:
+                          maxLength: 253
+                          minLength: 1
+                          pattern: "^((\\*\\.)?[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?(\\\
+                            .[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*)$"
+                          type: "string"
+                        maxItems: 32
+                        type: "array"
                       issuerRef:
                         description: "With mode CertManager: the issuer."
                         properties:
@@ -1829,7 +2077,12 @@ spec:
                       rule: "(self.mode == 'Secret') == has(self.secretRef)"
                     - message: "issuerRef goes with mode CertManager"
                       rule: "(self.mode == 'CertManager') == has(self.issuerRef)"
+                    - message: "extraNames goes with mode Managed or CertManager"
+                      rule: "!has(self.extraNames) || self.mode in ['Managed', 'CertManager']"
                 type: "object"
+                x-kubernetes-validations:
+                - message: "extraNames is for tls.client only"
+                  rule: "!has(self.peer) || !has(self.peer.extraNames)"
               update:
                 description: "How changes reach running members."
                 properties:

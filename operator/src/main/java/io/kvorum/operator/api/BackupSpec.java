@@ -34,8 +34,13 @@ public record BackupSpec(
     @JsonPropertyDescription(
         "Where KvorumBackups of this cluster may go: Any (to wherever they say) or Own (to destination alone, encrypted as it is here). Own keeps people who "
             + "may create a KvorumBackup from taking the data elsewhere.")
-        @Default("Any") AllowedDestinations allowedDestinations) {
+        @Default("Any") AllowedDestinations allowedDestinations,
+    @JsonPropertyDescription(
+        "Whether this cluster may write to, and prune, a repository that holds another cluster's backups. Without it such a backup fails with "
+            + "ForeignRepository, unless this cluster was restored from that repository.")
+        @Default("false") Boolean allowSharedRepository) {
   public BackupSpec {
+    allowSharedRepository = allowSharedRepository != null && allowSharedRepository;
     allowedDestinations = allowedDestinations == null ? AllowedDestinations.ANY : allowedDestinations;
     serviceAccountName = Api.orEmpty(serviceAccountName);
     encryptionKeySecretRef = Api.orEmpty(encryptionKeySecretRef);

@@ -8,8 +8,13 @@ import io.fabric8.generator.annotation.Default;
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record DeletionSpec(
     @JsonPropertyDescription("A backup is taken and verified before a deleted or hibernated cluster stops. It needs backup.destination.")
-        @Default("false") Boolean finalBackup) {
+        @Default("false") Boolean finalBackup,
+    @JsonPropertyDescription(
+        "Deletion protection. While it is true, requests to delete the cluster, its members' PVCs or its CAs are refused. If the cluster is deleted "
+            + "anyway, its members keep running until this is set to false.")
+        @Default("false") Boolean protect) {
   public DeletionSpec {
+    protect = protect != null && protect;
     finalBackup = finalBackup != null && finalBackup;
   }
 }

@@ -26,6 +26,8 @@ public record KvorumBackupStatus(
         @Size(max = 64) String completedAt,
     @JsonPropertyDescription("Member that it is read from.")
         @Size(max = Api.NAME) String source,
+    @JsonPropertyDescription("UID of the KvorumCluster object that it was taken of.")
+        @Size(max = 64) String clusterUID,
     @JsonPropertyDescription("Where it was put, whatever the cluster says by now.")
         BackupSpec.Destination destination,
     @JsonPropertyDescription("Name of the Secret with the key that it was encrypted with; empty for none.")
@@ -63,6 +65,7 @@ public record KvorumBackupStatus(
     heartbeatAt = Api.orEmpty(heartbeatAt);
     completedAt = Api.orEmpty(completedAt);
     source = Api.orEmpty(source);
+    clusterUID = Api.orEmpty(clusterUID);
     encryptionKeySecretRef = Api.orEmpty(encryptionKeySecretRef);
     size = Api.orEmpty(size);
     job = Api.orEmpty(job);

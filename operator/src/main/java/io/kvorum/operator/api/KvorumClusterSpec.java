@@ -69,8 +69,14 @@ public record KvorumClusterSpec(
         @Size(max = 32) List<@Size(max = 256) String> jvmOptions,
     @JsonPropertyDescription("What the members' pods have besides what the operator gives them.")
         PodTemplate podTemplate,
+    @JsonPropertyDescription(
+        "Labels and annotations of backup Jobs, their pods and inspection pods, for example to keep them out of a service mesh. They override those of "
+            + "podTemplate.")
+        JobTemplate jobTemplate,
     @JsonPropertyDescription("The Services that clients connect to.")
         ServicesSpec services,
+    @JsonPropertyDescription("A NetworkPolicy for the members' pods. Without it: none is created.")
+        NetworkPolicySpec networkPolicy,
     @JsonPropertyDescription("Encryption. Without it: everything is encrypted, with certificates that the operator issues and renews.")
         @Default(TlsSpec.DEFAULT) TlsSpec tls,
     @JsonPropertyDescription("Users and roles. Without it: whoever reaches the cluster may read and write everything.")
@@ -106,6 +112,7 @@ public record KvorumClusterSpec(
     config = config == null ? Map.of() : Map.copyOf(config);
     jvmOptions = jvmOptions == null ? List.of() : List.copyOf(jvmOptions);
     podTemplate = podTemplate == null ? PodTemplate.NONE : podTemplate;
+    jobTemplate = jobTemplate == null ? JobTemplate.NONE : jobTemplate;
     services = services == null ? ServicesSpec.DEFAULTS : services;
     tls = tls == null ? TlsSpec.DEFAULTS : tls;
     update = update == null ? UpdateSpec.DEFAULTS : update;
@@ -128,6 +135,11 @@ public record KvorumClusterSpec(
   /** Zones where the leader should be, best first; empty for no wish. */
   public List<String> preferredZones() {
     return leader == null ? List.of() : leader.preferredZones();
+  }
+
+  /** Deletion protection is on. */
+  public boolean protectedFromDeletion() {
+    return deletion != null && deletion.protect();
   }
 
   /** A backup is wanted before everything is deleted. */

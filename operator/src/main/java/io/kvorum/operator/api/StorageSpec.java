@@ -4,10 +4,12 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Default;
+import io.fabric8.generator.annotation.Pattern;
 import io.fabric8.generator.annotation.Required;
 import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
 import io.fabric8.kubernetes.api.model.Quantity;
+import java.util.Map;
 
 /** The members' volumes. */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
@@ -22,9 +24,15 @@ public record StorageSpec(
     @JsonPropertyDescription("Storage class of the volumes; it cannot be changed. Without it: the default class of the Kubernetes cluster.")
         @Size(max = 253) String storageClassName,
     @JsonPropertyDescription("What happens to volumes whose member is gone.")
-        Retention retention) {
+        Retention retention,
+    @JsonPropertyDescription("More labels of the members' PVCs. A change also reaches the PVCs that exist.")
+        @Size(max = 64) Map<String, @Size(max = 63) @Pattern(Api.LABEL) String> labels,
+    @JsonPropertyDescription("More annotations of the members' PVCs. A change also reaches the PVCs that exist.")
+        @Size(max = 64) Map<String, @Size(max = 4096) String> annotations) {
 
   public StorageSpec {
+    labels = labels == null ? Map.of() : Map.copyOf(labels);
+    annotations = annotations == null ? Map.of() : Map.copyOf(annotations);
     retention = retention == null ? Retention.DEFAULTS : retention;
   }
 

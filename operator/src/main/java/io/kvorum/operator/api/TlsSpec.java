@@ -4,12 +4,15 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Default;
+import io.fabric8.generator.annotation.Pattern;
 import io.fabric8.generator.annotation.Required;
 import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
+import java.util.List;
 
 /** Encryption between members and towards clients. */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
+@ValidationRule(value = "!has(self.peer) || !has(self.peer.extraNames)", message = "extraNames is for tls.client only")
 public record TlsSpec(
     @JsonPropertyDescription("Between clients and members.")
         @Default("{\"mode\":\"Managed\"}") Plane client,
@@ -21,14 +24,16 @@ public record TlsSpec(
   public static final TlsSpec DEFAULTS = new TlsSpec(null, null);
 
   public TlsSpec {
-    client = client == null ? new Plane(null, null, null, null) : client;
-    peer = peer == null ? new Plane(null, null, null, null) : peer;
+    client = client == null ? new Plane(null, null, null, null, null) : client;
+    peer = peer == null ? new Plane(null, null, null, null, null) : peer;
   }
 
   /** One plane. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   @ValidationRule(value = "(self.mode == 'Secret') == has(self.secretRef)", message = "secretRef goes with mode Secret")
   @ValidationRule(value = "(self.mode == 'CertManager') == has(self.issuerRef)", message = "issuerRef goes with mode CertManager")
+  @ValidationRule(
+      value = "!has(self.extraNames) || self.mode in ['Managed', 'CertManager']", message = "extraNames goes with mode Managed or CertManager")
   public record Plane(
       @JsonPropertyDescription(
           "Where certificates come from: Managed (the operator issues and renews them), CertManager (an issuer of cert-manager does), Secret (you do) or "
@@ -42,8 +47,16 @@ public record TlsSpec(
           IssuerRef issuerRef,
       @JsonPropertyDescription(
           "Whether clients must show a certificate: Required demands one, Optional and None do not. Members always show each other theirs.")
-          @Default("Optional") ClientAuth clientAuth) {
+          @Default("Optional") ClientAuth clientAuth,
+      @JsonPropertyDescription(
+          "For tls.client: more DNS names and IP addresses in the members' certificates, for example [etcd.example.com, 203.0.113.7]. The addresses "
+              + "of the cluster's load balancers are added automatically. A change restarts no member.")
+          @Size(max = 32) List<@Size(min = 1, max = 253) @Pattern(Plane.HOST) String> extraNames) {
+    /** A DNS name, optionally with a leading wildcard label, an IPv4 address or an IPv6 address. */
+    static final String HOST = "^((\\*\\.)?[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*)$";
+
     public Plane {
+      extraNames = extraNames == null ? List.of() : List.copyOf(extraNames);
       mode = mode == null ? Mode.MANAGED : mode;
       clientAuth = clientAuth == null ? ClientAuth.OPTIONAL : clientAuth;
     }

@@ -39,6 +39,8 @@ final class Definitions {
           "spec.resources", "pod.spec.containers.resources",
           "spec.backup.resources", "pod.spec.containers.resources",
           "spec.podTemplate.affinity", "pod.spec.affinity",
+          "spec.networkPolicy.clients", "networkpolicy.spec.ingress.from",
+          "spec.networkPolicy.metrics", "networkpolicy.spec.ingress.from",
           "spec.podTemplate.tolerations", "pod.spec.tolerations",
           "spec.podTemplate.topologySpreadConstraints", "pod.spec.topologySpreadConstraints",
           "spec.podTemplate.securityContext", "pod.spec.securityContext",
