@@ -27,7 +27,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
 rules:
 - apiGroups: [kvorum.io]
-  resources: [kvorumclusters, kvorumoperations, kvorumbackups, kvorumbackupschedules]
+  resources: [kvorumclusters, kvorumoperations, kvorumbackups, kvorumbackupschedules, kvorumusers]
   verbs: [create, update, patch, delete, deletecollection]
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters/scale]
@@ -50,7 +50,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
 - apiGroups: [kvorum.io]
-  resources: [kvorumclusters, kvorummembers, kvorumoperations, kvorumbackups, kvorumbackupschedules]
+  resources: [kvorumclusters, kvorummembers, kvorumoperations, kvorumbackups, kvorumbackupschedules, kvorumusers]
   verbs: [get, list, watch]
 ---
 # Source: kvorum/templates/rbac.yaml
@@ -74,7 +74,7 @@ rules:
   verbs: [get]
 - apiGroups: [apiextensions.k8s.io]
   resources: [customresourcedefinitions]
-  resourceNames: [kvorumclusters.kvorum.io, kvorummembers.kvorum.io, kvorumoperations.kvorum.io, kvorumbackups.kvorum.io, kvorumbackupschedules.kvorum.io]
+  resourceNames: [kvorumclusters.kvorum.io, kvorummembers.kvorum.io, kvorumoperations.kvorum.io, kvorumbackups.kvorum.io, kvorumbackupschedules.kvorum.io, kvorumusers.kvorum.io]
   verbs: [get, list, watch, create, patch]
 ---
 # Source: kvorum/templates/rbac.yaml
@@ -109,6 +109,12 @@ rules:
   verbs: [get, patch, update]
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters/finalizers, kvorummembers/finalizers, kvorumbackups/finalizers, kvorumbackupschedules/finalizers]
+  verbs: [update]
+- apiGroups: [kvorum.io]
+  resources: [kvorumusers]
+  verbs: [get, list, watch, patch]
+- apiGroups: [kvorum.io]
+  resources: [kvorumusers/status, kvorumusers/finalizers]
   verbs: [update]
 - apiGroups: [batch]
   resources: [jobs]

@@ -24,7 +24,7 @@ var polled = map[string][2]string{
 	"pod": {coreGroup, "pods"}, "pods": {coreGroup, "pods"}, "pvc": {coreGroup, "persistentvolumeclaims"}, "events": {coreGroup, "events"},
 	"secret": {coreGroup, "secrets"}, "configmap": {coreGroup, "configmaps"},
 	"kvc": {kvorumGroup, "kvorumclusters"}, "kvm": {kvorumGroup, "kvorummembers"}, "kvo": {kvorumGroup, "kvorumoperations"},
-	"kvb": {kvorumGroup, "kvorumbackups"}, "kvbs": {kvorumGroup, "kvorumbackupschedules"},
+	"kvb": {kvorumGroup, "kvorumbackups"}, "kvbs": {kvorumGroup, "kvorumbackupschedules"}, "kvu": {kvorumGroup, "kvorumusers"},
 }
 
 // restPath translates the arguments of `kubectl get -n NAMESPACE RESOURCE [NAME | -l SELECTOR | --field-selector SELECTOR]`. It returns false for any other form.

@@ -27,6 +27,7 @@ type change struct {
 const (
 	small  = "version: 0.1.0, storage: {size: 1Gi}"
 	daily  = "clusterRef: c, schedule: '0 3 * * *'"
+	reader = "clusterRef: c, permissions: [{prefix: a/, access: Read}]"
 	inS3   = "destination: {s3: {bucket: safe}}"
 	member = "clusterName: c, memberName: c-0, ordinal: 0, clusterToken: t, joinMode: Seed, volumeClaimName: v, peerURL: 'https://c-0:2380'"
 )
@@ -43,6 +44,10 @@ func backup(after string) change {
 }
 func schedule(after string) change {
 	return change{kind: "KvorumBackupSchedule", after: join(daily, after)}
+}
+func user(after string) change { return change{kind: "KvorumUser", after: join(reader, after)} }
+func userEdit(before, after string) change {
+	return change{kind: "KvorumUser", before: join(reader, before), after: join(reader, after)}
 }
 func named(name string, c change) change   { c.name = name; return c }
 func both(base string, a, b string) change { return edit(join(base, a), join(base, b)) }
@@ -131,6 +136,25 @@ var rules = []rule{
 	{"retention needs keepLast or keepFor",
 		[]change{schedule("retention: {}")},
 		[]change{schedule("retention: {keepLast: 1}"), schedule("retention: {keepFor: 720h}"), schedule("retention: {keepLast: 1, keepFor: 24h}")}},
+	{"the name has at most 50 characters",
+		[]change{named(strings.Repeat("n", 51), user(""))},
+		[]change{named(strings.Repeat("n", 50), user(""))}},
+	{"a user cannot move to another cluster",
+		[]change{userEdit("", "clusterNamespace: other"), {kind: "KvorumUser", before: reader, after: strings.Replace(reader, "clusterRef: c", "clusterRef: d", 1)}},
+		[]change{{kind: "KvorumUser", before: reader, after: strings.Replace(reader, "Read", "ReadWrite", 1)}}},
+	{"authentication, username and secretName cannot be changed",
+		[]change{userEdit("", "authentication: Certificate"), userEdit("", "username: u"), userEdit("secretName: a", "secretName: b")},
+		[]change{userEdit("username: u", "username: u, secretTemplate: {labels: {a: b}}")}},
+	{"root cannot be a KvorumUser", []change{user("username: root")}, []change{user("username: rooted")}},
+	{"username goes with authentication Password",
+		[]change{user("username: u, authentication: Certificate")},
+		[]change{user("authentication: Certificate")}},
+	{"a fixed username has one password",
+		[]change{user("username: u, rotation: {schedule: '0 3 1 * *'}")},
+		[]change{user("rotation: {schedule: '0 3 1 * *'}")}},
+	{"a prefix is listed once",
+		[]change{{kind: "KvorumUser", after: "clusterRef: c, permissions: [{prefix: a, access: Read}, {prefix: a, access: Write}]"}},
+		[]change{{kind: "KvorumUser", after: "clusterRef: c, permissions: [{prefix: '', access: Read}, {prefix: a, access: Write}]"}}},
 	{"a member's identity cannot be changed",
 		[]change{{kind: "KvorumMember", before: member, after: strings.Replace(member, "ordinal: 0", "ordinal: 1", 1)},
 			{kind: "KvorumMember", before: member + ", initialPeers: [a]", after: member + ", initialPeers: [b]"}},

@@ -215,7 +215,7 @@ func (k *kube) dump(dir string) {
 	kinds, _ := k.ctl("get", "kvorum", "-A", "-o", "wide")
 	wide, _ := k.ctl("get", "nodes,pods,pvc,pv,svc,endpointslices,pdb,leases", "-A", "-o", "wide")
 	write("objects.txt", kinds+"\n"+wide)
-	for _, kind := range []string{"kvc", "kvm", "kvo", "kvb", "kvbs", "jobs", "pods", "pvc"} {
+	for _, kind := range []string{"kvc", "kvm", "kvo", "kvb", "kvbs", "kvu", "jobs", "pods", "pvc"} {
 		text, _ := k.ctl("get", kind, "-A", "-o", "yaml")
 		write(kind+".yaml", text)
 	}

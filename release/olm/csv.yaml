@@ -40,6 +40,7 @@ spec:
     - {name: kvorumoperations.kvorum.io, version: v1alpha1, kind: KvorumOperation, displayName: Operation, description: Work that is done once on a cluster}
     - {name: kvorumbackups.kvorum.io, version: v1alpha1, kind: KvorumBackup, displayName: Backup, description: A backup of a cluster}
     - {name: kvorumbackupschedules.kvorum.io, version: v1alpha1, kind: KvorumBackupSchedule, displayName: Backup schedule, description: When backups are taken and how long they stay}
+    - {name: kvorumusers.kvorum.io, version: v1alpha1, kind: KvorumUser, displayName: User, description: "A user, its permissions and a Secret with its credentials"}
   install:
     strategy: deployment
     spec:

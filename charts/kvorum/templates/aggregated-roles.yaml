@@ -9,7 +9,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
 rules:
 - apiGroups: [kvorum.io]
-  resources: [kvorumclusters, kvorumoperations, kvorumbackups, kvorumbackupschedules]
+  resources: [kvorumclusters, kvorumoperations, kvorumbackups, kvorumbackupschedules, kvorumusers]
   verbs: [create, update, patch, delete, deletecollection]
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters/scale]
@@ -27,6 +27,6 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
 - apiGroups: [kvorum.io]
-  resources: [kvorumclusters, kvorummembers, kvorumoperations, kvorumbackups, kvorumbackupschedules]
+  resources: [kvorumclusters, kvorummembers, kvorumoperations, kvorumbackups, kvorumbackupschedules, kvorumusers]
   verbs: [get, list, watch]
 {{- end }}

@@ -16,7 +16,7 @@ rules:
 {{- if .Values.updateKinds }}
 - apiGroups: [apiextensions.k8s.io]
   resources: [customresourcedefinitions]
-  resourceNames: [kvorumclusters.kvorum.io, kvorummembers.kvorum.io, kvorumoperations.kvorum.io, kvorumbackups.kvorum.io, kvorumbackupschedules.kvorum.io]
+  resourceNames: [kvorumclusters.kvorum.io, kvorummembers.kvorum.io, kvorumoperations.kvorum.io, kvorumbackups.kvorum.io, kvorumbackupschedules.kvorum.io, kvorumusers.kvorum.io]
   verbs: [get, list, watch, create, patch]
 {{- end }}
 ---

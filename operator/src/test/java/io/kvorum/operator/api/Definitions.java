@@ -28,6 +28,7 @@ final class Definitions {
   static final List<Class<? extends CustomResource<?, ?>>> KINDS =
       List.of(
           KvorumCluster.class,
+          KvorumUser.class,
           KvorumBackup.class,
           KvorumBackupSchedule.class,
           KvorumOperation.class,
@@ -86,6 +87,9 @@ final class Definitions {
         .getProperties()
         .get("status")
         .setDescription("What the operator found and did. It alone writes here.");
+    if (kind == KvorumUser.class) {
+      schema.setRequired(List.of("spec"));
+    }
     finish("", schema);
     merged(schema.getProperties().get("status"));
     return definition;

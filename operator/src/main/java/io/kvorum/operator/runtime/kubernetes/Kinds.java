@@ -15,6 +15,7 @@ import io.kvorum.operator.api.KvorumBackupSchedule;
 import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.api.KvorumOperation;
+import io.kvorum.operator.api.KvorumUser;
 import io.kvorum.operator.desired.Names;
 import java.io.IOException;
 import java.io.InputStream;
@@ -39,7 +40,8 @@ public final class Kinds {
           KvorumMember.class,
           KvorumOperation.class,
           KvorumBackup.class,
-          KvorumBackupSchedule.class);
+          KvorumBackupSchedule.class,
+          KvorumUser.class);
 
   /**
    * The first calls of a cold process on a busy node are slow; the kubelet gives the start two

@@ -1,0 +1,282 @@
+---
+apiVersion: "apiextensions.k8s.io/v1"
+kind: "CustomResourceDefinition"
+metadata:
+  name: "kvorumusers.kvorum.io"
+spec:
+  conversion:
+    strategy: "None"
+  group: "kvorum.io"
+  names:
+    kind: "KvorumUser"
+    categories:
+    - "kvorum"
+    listKind: "KvorumUserList"
+    plural: "kvorumusers"
+    shortNames:
+    - "kvu"
+    singular: "kvorumuser"
+  scope: "Namespaced"
+  versions:
+  - additionalPrinterColumns:
+    - jsonPath: ".spec.clusterRef"
+      name: "Cluster"
+      type: "string"
+    - jsonPath: ".status.username"
+      name: "Username"
+      type: "string"
+    - jsonPath: ".status.secretName"
+      name: "Secret"
+      type: "string"
+    - jsonPath: ".status.conditions[?(@.type==\"Ready\")].status"
+      name: "Ready"
+      type: "string"
+    - jsonPath: ".status.conditions[?(@.type==\"Ready\")].reason"
+      name: "Reason"
+      type: "string"
+    - jsonPath: ".status.issueTime"
+      name: "Issued"
+      type: "date"
+    - jsonPath: ".status.nextRotationTime"
+      name: "Next Rotation"
+      priority: 1
+      type: "string"
+    - jsonPath: ".metadata.creationTimestamp"
+      name: "Age"
+      type: "date"
+    name: "v1alpha1"
+    schema:
+      openAPIV3Schema:
+        description: "A user of a cluster, its permissions, and the Secret with which\
+          \ an application connects."
+        properties:
+          spec:
+            description: "What is asked for."
+            properties:
+              authentication:
+                default: "Password"
+                description: "Password, or Certificate for mTLS. Certificate needs\
+                  \ a cluster whose tls.client has mode Managed and clientAuth Required.\
+                  \ It cannot be changed. Default: Password."
+                enum:
+                - "Certificate"
+                - "Password"
+                type: "string"
+              clusterNamespace:
+                description: "Namespace of the cluster, if it is not that of this\
+                  \ object. The cluster must list this object's namespace and prefixes\
+                  \ in spec.injection.namespaces. It cannot be changed."
+                maxLength: 63
+                minLength: 1
+                pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
+                type: "string"
+              clusterRef:
+                description: "Name of the KvorumCluster. It cannot be changed."
+                maxLength: 40
+                minLength: 1
+                pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                type: "string"
+              permissions:
+                description: "The keys that the user may read or write."
+                items:
+                  properties:
+                    access:
+                      description: "Read (which includes watches), Write or ReadWrite."
+                      enum:
+                      - "Read"
+                      - "ReadWrite"
+                      - "Write"
+                      type: "string"
+                    prefix:
+                      description: "The beginning of the keys, for example shop/web/.\
+                        \ The empty string means all keys."
+                      maxLength: 256
+                      pattern: "^[^\\x00-\\x1f\\x7f]*$"
+                      type: "string"
+                  required:
+                  - "access"
+                  - "prefix"
+                  type: "object"
+                maxItems: 64
+                minItems: 1
+                type: "array"
+              rotation:
+                description: "When the credentials are rotated, and how long the old\
+                  \ ones keep working."
+                properties:
+                  gracePeriod:
+                    default: "24h"
+                    description: "How long the old credentials keep working after\
+                      \ a rotation. They work longer while a running container has\
+                      \ them in environment variables or a subPath mount. Default:\
+                      \ 24h."
+                    maxLength: 32
+                    pattern: "^([0-9]{1,6}(ms|s|m|h))+$"
+                    type: "string"
+                  schedule:
+                    description: "A cron expression of five fields, for example 0\
+                      \ 3 1 * * for once a month. Without it, credentials are rotated\
+                      \ only when the annotation kvorum.io/rotate changes."
+                    maxLength: 128
+                    minLength: 1
+                    type: "string"
+                  timeZone:
+                    default: "UTC"
+                    description: "Time zone of the schedule, for example Europe/Berlin.\
+                      \ Default: UTC."
+                    maxLength: 64
+                    type: "string"
+                type: "object"
+              secretName:
+                description: "Name of the Secret that the operator creates. Without\
+                  \ it: kvorum-user-NAME. It cannot be changed."
+                maxLength: 253
+                minLength: 1
+                pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                type: "string"
+              secretTemplate:
+                description: "Labels, annotations and further keys of the Secret."
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: "string"
+                    description: "Annotations of the Secret."
+                    maxProperties: 32
+                    type: "object"
+                  extraKeys:
+                    additionalProperties:
+                      type: "string"
+                    description: "Further keys, each a copy of one of the Secret's\
+                      \ own, for charts that expect a certain name. For example {etcd-password:\
+                      \ password}."
+                    maxProperties: 16
+                    type: "object"
+                  labels:
+                    additionalProperties:
+                      type: "string"
+                    description: "Labels of the Secret."
+                    maxProperties: 32
+                    type: "object"
+                type: "object"
+              username:
+                description: "A fixed username, for applications that cannot read\
+                  \ it from the Secret. Its old password stops working at once when\
+                  \ it is rotated. Without it, each rotation creates a new username\
+                  \ and the old one keeps working for a while. It cannot be changed."
+                maxLength: 64
+                minLength: 1
+                pattern: "^[A-Za-z0-9][-A-Za-z0-9_.@]*$"
+                type: "string"
+            required:
+            - "clusterRef"
+            - "permissions"
+            type: "object"
+            x-kubernetes-validations:
+            - message: "a user cannot move to another cluster; create another KvorumUser"
+              rule: "self.clusterRef == oldSelf.clusterRef && has(self.clusterNamespace)\
+                \ == has(oldSelf.clusterNamespace) && (!has(self.clusterNamespace)\
+                \ || self.clusterNamespace == oldSelf.clusterNamespace)"
+            - message: "authentication, username and secretName cannot be changed;\
+                \ create another KvorumUser"
+              rule: "self.authentication == oldSelf.authentication && has(self.username)\
+                \ == has(oldSelf.username) && (!has(self.username) || self.username\
+                \ == oldSelf.username) && has(self.secretName) == has(oldSelf.secretName)\
+                \ && (!has(self.secretName) || self.secretName == oldSelf.secretName)"
+            - message: "root cannot be a KvorumUser; choose another username"
+              rule: "!has(self.username) || self.username != 'root'"
+            - message: "username goes with authentication Password; a certificate\
+                \ carries its own name"
+              rule: "!has(self.username) || self.authentication == 'Password'"
+            - message: "a fixed username has one password, so a scheduled rotation\
+                \ would lock clients out; remove username or rotation.schedule"
+              rule: "!has(self.username) || !has(self.rotation) || !has(self.rotation.schedule)"
+            - message: "a prefix is listed once"
+              rule: "self.permissions.all(a, self.permissions.exists_one(b, b.prefix\
+                \ == a.prefix))"
+          status:
+            description: "What the operator found and did. It alone writes here."
+            properties:
+              conditions:
+                description: "Ready says whether the credentials work. Rotated says\
+                  \ whether old credentials are still valid, and why."
+                items:
+                  properties:
+                    lastTransitionTime:
+                      description: "When the status last changed."
+                      maxLength: 64
+                      type: "string"
+                    message:
+                      description: "Why, and what can be done, for people."
+                      maxLength: 2048
+                      type: "string"
+                    observedGeneration:
+                      description: "Generation of the object that it speaks of."
+                      type: "integer"
+                    reason:
+                      description: "Why, in one word for programs."
+                      maxLength: 128
+                      type: "string"
+                    status:
+                      description: "True, False or Unknown."
+                      enum:
+                      - "False"
+                      - "True"
+                      - "Unknown"
+                      type: "string"
+                    type:
+                      description: "What it is about, for example Ready."
+                      maxLength: 64
+                      type: "string"
+                  required:
+                  - "reason"
+                  - "status"
+                  - "type"
+                  type: "object"
+                maxItems: 8
+                type: "array"
+                x-kubernetes-list-map-keys:
+                - "type"
+                x-kubernetes-list-type: "map"
+              issueTime:
+                description: "When these credentials were issued."
+                maxLength: 64
+                type: "string"
+              nextRotationTime:
+                description: "When the schedule rotates them."
+                maxLength: 64
+                type: "string"
+              observedGeneration:
+                description: "Generation of the specification that this status describes."
+                type: "integer"
+              previousUsernames:
+                description: "Users from before a rotation that still work, oldest\
+                  \ first."
+                items:
+                  type: "string"
+                maxItems: 8
+                type: "array"
+              rotationRequest:
+                description: "The last value of the annotation kvorum.io/rotate that\
+                  \ was acted on."
+                maxLength: 253
+                type: "string"
+              secretName:
+                description: "Name of the Secret with the credentials."
+                maxLength: 253
+                type: "string"
+              username:
+                description: "The user in the store whose credentials the Secret holds."
+                maxLength: 64
+                type: "string"
+            type: "object"
+        required:
+        - "spec"
+        type: "object"
+        x-kubernetes-validations:
+        - message: "the name has at most 50 characters, so that usernames fit into\
+            \ a certificate"
+          rule: "size(self.metadata.name) <= 50"
+    served: true
+    storage: true
+    subresources:
+      status: {}

@@ -1,0 +1,171 @@
+package io.kvorum.operator.api;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import io.fabric8.generator.annotation.Default;
+import io.fabric8.generator.annotation.Pattern;
+import io.fabric8.generator.annotation.Required;
+import io.fabric8.generator.annotation.Size;
+import io.fabric8.generator.annotation.ValidationRule;
+import java.util.List;
+import java.util.Map;
+
+/** What a user may do, how it authenticates, and when its credentials are rotated. */
+@JsonInclude(JsonInclude.Include.NON_EMPTY)
+@ValidationRule(
+    value =
+        "self.clusterRef == oldSelf.clusterRef && has(self.clusterNamespace) == "
+            + "has(oldSelf.clusterNamespace) && (!has(self.clusterNamespace) || "
+            + "self.clusterNamespace == oldSelf.clusterNamespace)",
+    message = "a user cannot move to another cluster; create another KvorumUser")
+@ValidationRule(
+    value =
+        "self.authentication == oldSelf.authentication && has(self.username) == "
+            + "has(oldSelf.username) && (!has(self.username) || self.username == "
+            + "oldSelf.username) && has(self.secretName) == has(oldSelf.secretName) && "
+            + "(!has(self.secretName) || self.secretName == oldSelf.secretName)",
+    message =
+        "authentication, username and secretName cannot be changed; create another KvorumUser")
+@ValidationRule(
+    value = "!has(self.username) || self.username != 'root'",
+    message = "root cannot be a KvorumUser; choose another username")
+@ValidationRule(
+    value = "!has(self.username) || self.authentication == 'Password'",
+    message = "username goes with authentication Password; a certificate carries its own name")
+@ValidationRule(
+    value = "!has(self.username) || !has(self.rotation) || !has(self.rotation.schedule)",
+    message =
+        "a fixed username has one password, so a scheduled rotation would lock clients out; remove"
+            + " username or rotation.schedule")
+@ValidationRule(
+    value = "self.permissions.all(a, self.permissions.exists_one(b, b.prefix == a.prefix))",
+    message = "a prefix is listed once")
+public record KvorumUserSpec(
+    @JsonPropertyDescription("Name of the KvorumCluster. It cannot be changed.")
+        @Required
+        @Size(min = 1, max = 40)
+        @Pattern(KvorumUserSpec.DNS_NAME)
+        String clusterRef,
+    @JsonPropertyDescription(
+            "Namespace of the cluster, if it is not that of this object. The cluster must list this"
+                + " object's namespace and prefixes in spec.injection.namespaces. It cannot be"
+                + " changed.")
+        @Size(min = 1, max = 63)
+        @Pattern("^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")
+        String clusterNamespace,
+    @JsonPropertyDescription("The keys that the user may read or write.")
+        @Required
+        @Size(min = 1, max = 64)
+        List<PrefixPermission> permissions,
+    @JsonPropertyDescription(
+            "Password, or Certificate for mTLS. Certificate needs a cluster whose tls.client has"
+                + " mode Managed and clientAuth Required. It cannot be changed.")
+        @Default("Password")
+        Authentication authentication,
+    @JsonPropertyDescription(
+            "A fixed username, for applications that cannot read it from the Secret. Its old"
+                + " password stops working at once when it is rotated. Without it, each rotation"
+                + " creates a new username and the old one keeps working for a while. It cannot be"
+                + " changed.")
+        @Size(min = 1, max = 64)
+        @Pattern("^[A-Za-z0-9][-A-Za-z0-9_.@]*$")
+        String username,
+    @JsonPropertyDescription(
+            "Name of the Secret that the operator creates. Without it: kvorum-user-NAME. It cannot"
+                + " be changed.")
+        @Size(min = 1, max = Api.NAME)
+        @Pattern(KvorumUserSpec.DNS_NAME)
+        String secretName,
+    @JsonPropertyDescription("Labels, annotations and further keys of the Secret.")
+        SecretTemplate secretTemplate,
+    @JsonPropertyDescription(
+            "When the credentials are rotated, and how long the old ones keep working.")
+        Rotation rotation) {
+  static final String DNS_NAME =
+      "^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$";
+
+  public KvorumUserSpec {
+    clusterNamespace = Api.orEmpty(clusterNamespace);
+    permissions = permissions == null ? List.of() : List.copyOf(permissions);
+    authentication = authentication == null ? Authentication.PASSWORD : authentication;
+    username = Api.orEmpty(username);
+    secretName = Api.orEmpty(secretName);
+    secretTemplate = secretTemplate == null ? new SecretTemplate(null, null, null) : secretTemplate;
+    rotation = rotation == null ? new Rotation(null, null, null) : rotation;
+  }
+
+  /** Access to all keys that begin with a prefix. */
+  public record PrefixPermission(
+      @JsonPropertyDescription(
+              "The beginning of the keys, for example shop/web/. The empty string means all keys.")
+          @Required
+          @Size(max = 256)
+          @Pattern(Api.LINE)
+          String prefix,
+      @JsonPropertyDescription("Read (which includes watches), Write or ReadWrite.") @Required
+          Access access) {}
+
+  /** What the user may do with keys. */
+  public enum Access {
+    @JsonProperty("Read")
+    READ,
+    @JsonProperty("Write")
+    WRITE,
+    @JsonProperty("ReadWrite")
+    READ_WRITE
+  }
+
+  /** How the user proves who it is. */
+  public enum Authentication {
+    @JsonProperty("Password")
+    PASSWORD,
+    @JsonProperty("Certificate")
+    CERTIFICATE
+  }
+
+  /** What the Secret gets besides the credentials. */
+  @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  public record SecretTemplate(
+      @JsonPropertyDescription("Labels of the Secret.") @Size(max = 32) Map<String, String> labels,
+      @JsonPropertyDescription("Annotations of the Secret.") @Size(max = 32)
+          Map<String, String> annotations,
+      @JsonPropertyDescription(
+              "Further keys, each a copy of one of the Secret's own, for charts that expect a"
+                  + " certain name. For example {etcd-password: password}.")
+          @Size(max = 16)
+          Map<String, String> extraKeys) {
+    public SecretTemplate {
+      labels = labels == null ? Map.of() : Map.copyOf(labels);
+      annotations = annotations == null ? Map.of() : Map.copyOf(annotations);
+      extraKeys = extraKeys == null ? Map.of() : Map.copyOf(extraKeys);
+    }
+  }
+
+  /** When credentials are replaced. */
+  @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  public record Rotation(
+      @JsonPropertyDescription(
+              "A cron expression of five fields, for example 0 3 1 * * for once a month. Without"
+                  + " it, credentials are rotated only when the annotation kvorum.io/rotate"
+                  + " changes.")
+          @Size(min = 1, max = 128)
+          String schedule,
+      @JsonPropertyDescription("Time zone of the schedule, for example Europe/Berlin.")
+          @Default("UTC")
+          @Size(max = 64)
+          String timeZone,
+      @JsonPropertyDescription(
+              "How long the old credentials keep working after a rotation. They work longer while"
+                  + " a running container has them in environment variables or a subPath mount.")
+          @Default("24h")
+          @Size(max = 32)
+          @Pattern(Api.DURATION)
+          String gracePeriod) {
+    public Rotation {
+      schedule = Api.orEmpty(schedule);
+      timeZone = timeZone == null || timeZone.isEmpty() ? "UTC" : timeZone;
+      gracePeriod = gracePeriod == null ? "24h" : gracePeriod;
+    }
+  }
+}
