@@ -1898,18 +1898,14 @@ spec:
                       rule: "quantity(string(self)).compareTo(quantity('64Mi')) >=\
                         \ 0"
                   storageClassName:
-                    description: "Storage class of the volumes; it cannot be changed.\
-                      \ Without it: the default class of the Kubernetes cluster."
+                    description: "Storage class of the volumes. A change replaces\
+                      \ the members one at a time. Without it, new volumes get the\
+                      \ default class of the Kubernetes cluster."
                     maxLength: 253
                     type: "string"
                 required:
                 - "size"
                 type: "object"
-                x-kubernetes-validations:
-                - message: "storageClassName cannot be changed"
-                  rule: "has(self.storageClassName) == has(oldSelf.storageClassName)\
-                    \ && (!has(self.storageClassName) || self.storageClassName ==\
-                    \ oldSelf.storageClassName)"
               tls:
                 default:
                   client:
@@ -2518,7 +2514,8 @@ spec:
                     maxLength: 64
                     type: "string"
                   lastComparison:
-                    description: "When the members' data was last compared."
+                    description: "When the running operator first compared the members'\
+                      \ data, or last did so after a difference."
                     maxLength: 64
                     type: "string"
                   lastDefragmentation:

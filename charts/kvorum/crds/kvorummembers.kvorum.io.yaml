@@ -164,6 +164,10 @@ spec:
               lagEntries:
                 description: "Entries of the log that it is behind the leader."
                 type: "integer"
+              lastOutOfMemory:
+                description: "When its container last ran out of memory."
+                maxLength: 64
+                type: "string"
               lastTransition:
                 description: "When the phase last changed."
                 maxLength: 64

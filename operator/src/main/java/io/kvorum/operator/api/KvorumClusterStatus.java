@@ -250,7 +250,7 @@ public record KvorumClusterStatus(
           Boolean hibernated,
       @JsonPropertyDescription("An Event has said that the cluster is paused.")
           Boolean paused,
-      @JsonPropertyDescription("When the members' data was last compared.")
+      @JsonPropertyDescription("When the running operator first compared the members' data, or last did so after a difference.")
           @Size(max = 64) String lastComparison,
       @JsonPropertyDescription("What the last comparison found to differ; empty for nothing.")
           @Size(max = Api.MESSAGE) String hashMismatch,

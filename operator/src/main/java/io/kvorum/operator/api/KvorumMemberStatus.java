@@ -41,6 +41,8 @@ public record KvorumMemberStatus(
         Integer caughtUp,
     @JsonPropertyDescription("Why it should be restarted.")
         @Size(max = 16) List<@Size(max = 64) String> restartReasons,
+    @JsonPropertyDescription("When its container last ran out of memory.")
+        @Size(max = 64) String lastOutOfMemory,
     @JsonPropertyDescription("Facts about the member, each true, false or unknown.")
         @Size(max = 8) List<Condition> conditions) {
   /** Of a member that was just made. */
@@ -58,6 +60,7 @@ public record KvorumMemberStatus(
     attempts = attempts == null ? 0 : attempts;
     lastTransition = Api.orEmpty(lastTransition);
     unhealthySince = Api.orEmpty(unhealthySince);
+    lastOutOfMemory = Api.orEmpty(lastOutOfMemory);
     caughtUp = caughtUp == null ? 0 : caughtUp;
     restartReasons = restartReasons == null ? List.of() : List.copyOf(restartReasons);
     conditions = conditions == null ? List.of() : List.copyOf(conditions);

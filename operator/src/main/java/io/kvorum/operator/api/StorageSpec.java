@@ -13,15 +13,13 @@ import java.util.Map;
 
 /** The members' volumes. */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
-@ValidationRule(
-    value = "has(self.storageClassName) == has(oldSelf.storageClassName)"
-        + " && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)",
-    message = "storageClassName cannot be changed")
 public record StorageSpec(
     @JsonPropertyDescription(
         "Size of each member's volume, for example 8Gi, at least 64Mi. Plan twice the quota of the database. It can grow and never shrink.")
         @Required @ValidationRule(value = "quantity(string(self)).compareTo(quantity(string(oldSelf))) >= 0", message = "volumes only grow") @ValidationRule(value = "quantity(string(self)).compareTo(quantity('64Mi')) >= 0", message = "a volume has at least 64Mi") Quantity size,
-    @JsonPropertyDescription("Storage class of the volumes; it cannot be changed. Without it: the default class of the Kubernetes cluster.")
+    @JsonPropertyDescription(
+        "Storage class of the volumes. A change replaces the members one at a time. Without it, new volumes get the default class of the Kubernetes "
+            + "cluster.")
         @Size(max = 253) String storageClassName,
     @JsonPropertyDescription("What happens to volumes whose member is gone.")
         Retention retention,
