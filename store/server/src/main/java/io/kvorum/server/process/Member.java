@@ -19,6 +19,7 @@ import io.kvorum.raft.node.TimeSource;
 import io.kvorum.server.admin.Certificates;
 import io.kvorum.server.admin.DataFiles;
 import io.kvorum.server.auth.OwnProposals;
+import io.kvorum.server.auth.RequiredAuth;
 import io.kvorum.server.auth.SimpleTokens;
 import io.kvorum.server.auth.TokenOptions;
 import io.kvorum.server.auth.Tokens;
@@ -333,6 +334,10 @@ final class Member implements AutoCloseable {
   boolean wasPublished() {
     io.kvorum.server.cluster.Member self = replica.members().view().member(genesis.memberId());
     return self != null && !self.clientUrls().isEmpty();
+  }
+
+  RequiredAuth requiredAuth() {
+    return new RequiredAuth(replica.auth(), new OwnProposals(proposals), config.auth().bcryptCost(), threads.passwords(), threads.timer());
   }
 
   long id() {

@@ -19,6 +19,7 @@ import io.kvorum.server.logging.Log;
 import io.kvorum.server.peer.GrpcPeerDirectory;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -58,27 +59,34 @@ final class Server implements AutoCloseable {
   private final Member member;
   private final ClientPorts ports;
   private final WarmUp warmUp;
+  private final Optional<String> rootPassword;
   private final CompletableFuture<Void> serving = new CompletableFuture<>();
 
-  private Server(ServerConfig config, DataDirectory directory, Member member, ClientPorts ports, WarmUp warmUp) {
+  private Server(ServerConfig config, DataDirectory directory, Member member, ClientPorts ports, WarmUp warmUp, Optional<String> rootPassword) {
     this.config = config;
     this.directory = directory;
     this.member = member;
     this.ports = ports;
     this.warmUp = warmUp;
+    this.rootPassword = rootPassword;
   }
 
   /** Starts a member whose options never change. */
   static Server start(ServerConfig config) throws StartException, IOException {
-    return start(new CurrentConfig(config, () -> new Parsed.Serve(config, List.of())));
+    return start(config, Optional.empty());
+  }
+
+  static Server start(ServerConfig config, Optional<String> rootPassword) throws StartException, IOException {
+    return start(new CurrentConfig(config, () -> new Parsed.Serve(config, List.of())), rootPassword);
   }
 
   /**
    * Starts a member; returns when it takes calls, though perhaps before there is a leader.
    *
+   * @param rootPassword if present, no client is accepted before authentication is enabled and root has this password
    * @throws StartException with a reason for its user
    */
-  static Server start(CurrentConfig current) throws StartException, IOException {
+  static Server start(CurrentConfig current, Optional<String> rootPassword) throws StartException, IOException {
     ServerConfig config = current.get();
     DataDirectory directory = open(config);
     ServerTls tls;
@@ -119,7 +127,7 @@ final class Server implements AutoCloseable {
         member.content().health().awaitWarmUp(warmUp::isOver);
       }
       ClientPorts ports = ClientPorts.open(config, tls.client(), member.content());
-      Server server = new Server(config, directory, member, ports, warmUp);
+      Server server = new Server(config, directory, member, ports, warmUp, rootPassword);
       server.begin();
       return server;
     } catch (BindException taken) {
@@ -211,13 +219,18 @@ final class Server implements AutoCloseable {
         "local-member-id", MemberIds.hex(member.id()), "initial-advertise-peer-urls", config.cluster().advertisePeerUrls(),
         "listen-peer-urls", config.listen().peerUrls(), "advertise-client-urls", config.cluster().advertiseClientUrls(),
         "listen-client-urls", config.listen().clientUrls(), "listen-metrics-urls", config.listen().metricsUrls());
-    member.afterReplay(0, () -> member.publish(config.name(), config.cluster().advertiseClientUrls()).thenRun(this::ready));
+    member.afterReplay(0, () -> member.publish(config.name(), config.cluster().advertiseClientUrls()).thenCompose(published -> requireAuth()).thenRun(this::ready));
     member.afterReplay(PATIENCE_ELECTIONS * (long) config.limits().electionMillis(), this::letInWithoutQuorum);
     warmUp.start();
   }
 
+  private CompletableFuture<Void> requireAuth() {
+    return rootPassword.map(member.requiredAuth()::establish).orElseGet(() -> CompletableFuture.completedFuture(null));
+  }
+
   private void letInWithoutQuorum() {
-    if (!member.content().entrance().isOpen() && member.wasPublished()) {
+    boolean unprotected = rootPassword.isPresent() && !member.requiredAuth().isEnabled();
+    if (!member.content().entrance().isOpen() && member.wasPublished() && !unprotected) {
       LOG.warn("not announced to the cluster yet; serving only requests that need no quorum", "local-member-id", MemberIds.hex(member.id()));
       member.content().entrance().open();
     }

@@ -66,7 +66,7 @@ public class ServerProcess {
 
   private static void start(CurrentConfig config, CompletableFuture<Server> started, CompletableFuture<End> end) {
     try {
-      Server server = Server.start(config);
+      Server server = Server.start(config, RootPasswordFile.read(System.getenv()));
       HeapKeeper.start(HEAP_GROWTH_BYTES, server::pauseLimitMillis);
       started.complete(server);
       server.serving().thenRun(() -> Thread.ofPlatform().daemon().name("notify").start(() -> notifyServiceManager(System.getenv("NOTIFY_SOCKET"))));

@@ -45,6 +45,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -87,7 +88,7 @@ class AdminTest {
     writeConfig();
     Supplier<Parsed> source = () -> new ConfigParser(FlagTable.etcd36(), Files::readString).parse(List.of("--config-file=" + file("conf")), Map.of());
     assertThat(source.get()).isInstanceOf(Parsed.Serve.class);
-    server = Server.start(new CurrentConfig(((Parsed.Serve) source.get()).config(), source));
+    server = Server.start(new CurrentConfig(((Parsed.Serve) source.get()).config(), source), Optional.empty());
     kv("root").range(range("ready"));
     awaitLeaderDuties();
   }
