@@ -161,6 +161,10 @@ spec:
                 x-kubernetes-list-map-keys:
                 - "type"
                 x-kubernetes-list-type: "map"
+              failsAlone:
+                description: "True if it is unhealthy although another member is healthy\
+                  \ with the same pod template. A rollout is then not the cause."
+                type: "boolean"
               lagEntries:
                 description: "Entries of the log that it is behind the leader."
                 type: "integer"

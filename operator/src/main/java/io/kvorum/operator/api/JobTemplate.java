@@ -10,9 +10,11 @@ import java.util.Map;
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record JobTemplate(
     @JsonPropertyDescription("More labels, for example {sidecar.istio.io/inject: \"false\"}.")
-        @Size(max = 64) Map<String, @Size(max = 63) @Pattern(Api.LABEL) String> labels,
+        @Size(max = 64)
+        Map<String, @Size(max = 63) @Pattern(Api.LABEL) String> labels,
     @JsonPropertyDescription("More annotations, for example {linkerd.io/inject: disabled}.")
-        @Size(max = 64) Map<String, @Size(max = 4096) String> annotations) {
+        @Size(max = 64)
+        Map<String, @Size(max = 4096) String> annotations) {
   /** Nothing is set. */
   public static final JobTemplate NONE = new JobTemplate(null, null);
 

@@ -37,6 +37,8 @@ public record KvorumMemberStatus(
         Long lagEntries,
     @JsonPropertyDescription("When it was first seen not to be well; empty while it is.")
         @Size(max = 64) String unhealthySince,
+    @JsonPropertyDescription("True if it is unhealthy although another member is healthy with the same pod template. A rollout is then not the cause.")
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean failsAlone,
     @JsonPropertyDescription("Looks at it in a row in which it lagged little. Several make a learner a voter.")
         Integer caughtUp,
     @JsonPropertyDescription("Why it should be restarted.")

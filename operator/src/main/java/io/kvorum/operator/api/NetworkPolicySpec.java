@@ -10,14 +10,18 @@ import java.util.List;
 /** Who may connect to the members, in addition to the members, the operator and backup Jobs. */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record NetworkPolicySpec(
-    @JsonPropertyDescription("Whether the operator creates the NetworkPolicies.")
-        @Default("false") Boolean enabled,
+    @JsonPropertyDescription("Whether the operator creates the NetworkPolicies.") @Default("false")
+        Boolean enabled,
     @JsonPropertyDescription(
-        "Who may connect to the client port, written like the from list of a NetworkPolicy. Without it: all pods of the cluster's namespace.")
-        @Size(max = 32) List<NetworkPolicyPeer> clients,
+            "Who may connect to the client port, written like the from list of a NetworkPolicy."
+                + " Without it: all pods of the cluster's namespace.")
+        @Size(max = 32)
+        List<NetworkPolicyPeer> clients,
     @JsonPropertyDescription(
-        "Who may connect to the metrics port, written like the from list of a NetworkPolicy. Without it: all pods of all namespaces.")
-        @Size(max = 32) List<NetworkPolicyPeer> metrics) {
+            "Who may connect to the metrics port, written like the from list of a NetworkPolicy."
+                + " Without it: all pods of all namespaces.")
+        @Size(max = 32)
+        List<NetworkPolicyPeer> metrics) {
   public NetworkPolicySpec {
     enabled = enabled != null && enabled;
     clients = clients == null ? List.of() : List.copyOf(clients);

@@ -24,6 +24,7 @@ public enum EventReason {
   ROLLOUT_STARTED(false),
   ROLLOUT_COMPLETED(false),
   DEADLINE_EXCEEDED(true),
+  INTERRUPTED(false),
   BLOCKED(false),
   SPEC_REJECTED(true),
   SPEC_ACCEPTED(false),

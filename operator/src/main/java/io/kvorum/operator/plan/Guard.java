@@ -31,6 +31,22 @@ public interface Guard {
     public List<MemberView> remaining(Situation situation) {
       return situation.voters().stream().filter(voter -> !of(voter)).toList();
     }
+
+    /** Whether the target is known to be faulty, so that the disruption is a repair. */
+    public boolean isRepair() {
+      return kind != Kind.TRANSFER && target.filter(MemberView::broken).isPresent();
+    }
+
+    /**
+     * The remaining voters that must respond and keep up. A repair does not wait for other faulty
+     * voters, or two of them would block each other forever. They do not count towards the quorum
+     * either.
+     */
+    public List<MemberView> reliedOn(Situation situation) {
+      return remaining(situation).stream()
+          .filter(voter -> !(isRepair() && voter.broken()))
+          .toList();
+    }
   }
 
   /** A guard that does not hold: an expected state, not an error. */

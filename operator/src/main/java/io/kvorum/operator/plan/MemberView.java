@@ -60,6 +60,11 @@ public record MemberView(
     return claim.isEmpty() || claim.get().lost();
   }
 
+  /** It does not start, and says that its data is damaged. */
+  public boolean damaged() {
+    return !podReady() && answer.isEmpty() && pod.filter(DataDamage::isReportedBy).isPresent();
+  }
+
   /** Its pod runs, is not on its way out, and says that it serves. */
   public boolean podReady() {
     return pod.isPresent() && pod.get().ready() && !pod.get().terminating();

@@ -68,9 +68,17 @@ public final class Members {
         .lastTransition(old.lastTransition().isEmpty() ? Api.time(situation.at()) : old.lastTransition())
         .lagEntries(situation.lag(member).map(Members::coarse).orElse(null))
         .unhealthySince(since)
+        .failsAlone(!since.isEmpty() && (old.failsAlone() || sharesTemplateWithHealthyVoter(situation, member)))
         .caughtUp(caughtUp)
         .restartReasons(restartReasons(situation, member))
         .build();
+  }
+
+  /** A pod that is being stopped says nothing: its successor may have another template. */
+  private static boolean sharesTemplateWithHealthyVoter(Situation situation, MemberView member) {
+    return member.pod().filter(pod -> !pod.terminating())
+        .filter(pod -> situation.healthyVoters().stream().anyMatch(other -> other.pod().orElseThrow().templateHash().equals(pod.templateHash())))
+        .isPresent();
   }
 
   private static Role role(Situation situation, MemberView member) {

@@ -39,9 +39,15 @@ public final class Situation {
   private final List<MemberView> members;
   private final Optional<Leader> leader;
   private final List<KvorumBackup> backups;
+  private final boolean idle;
 
   public Situation(Observation observation) {
+    this(observation, false);
+  }
+
+  private Situation(Observation observation, boolean idle) {
     this.observation = observation;
+    this.idle = idle;
     this.members = view(observation);
     this.leader = agree();
     this.backups = observation.backups().all().stream()
@@ -118,7 +124,12 @@ public final class Situation {
 
   /** The procedure that is under way. */
   public Optional<CurrentAction> currentAction() {
-    return Optional.ofNullable(status().currentAction());
+    return idle ? Optional.empty() : Optional.ofNullable(status().currentAction());
+  }
+
+  /** Returns the same situation as it would be if the running procedure had ended. */
+  public Situation withoutCurrentAction() {
+    return new Situation(observation, true);
   }
 
   /** A recovery of quorum or a restore in place is under way: members are stopped and identities change on purpose. */

@@ -158,7 +158,7 @@ public final class History {
     return false;
   }
 
-  private void note(String what) {
+  void note(String what) {
     log.add(world.now + " ---- " + what);
   }
 

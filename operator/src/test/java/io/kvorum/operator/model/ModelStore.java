@@ -10,6 +10,7 @@ import io.kvorum.operator.observe.StoreState.MemberList;
 import io.kvorum.operator.store.StoreAdmin;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -44,6 +45,8 @@ final class ModelStore implements StoreAdmin {
 
   final Map<String, Entry> list = new TreeMap<>();
   final List<ActiveAlarm> alarms = new ArrayList<>();
+  /** Ids of the members whose CORRUPT alarm was disarmed, which precedes their removal. */
+  private final Set<Long> alarmed = new HashSet<>();
   private final ModelWorld world;
   private final Random random;
   long clusterId;
@@ -209,7 +212,9 @@ final class ModelStore implements StoreAdmin {
       long rest = upVoters() - (up(name) ? 1 : 0);
       assertThat(rest).as("quorum without %s, which is removed", name).isGreaterThanOrEqualTo((voters() - 1) / 2 + 1);
       assertThat(leads(name)).as("%s leads and is removed", name).isFalse();
-      assertThat(world.down()).as("nobody is removed while another is restarted").allMatch(other -> other.equals(name));
+      if (up(name) && !alarmed.contains(memberId)) {
+        assertThat(world.down()).as("no working member is removed while another is restarted").allMatch(other -> other.equals(name));
+      }
     }
     list.remove(name);
   }
@@ -242,6 +247,9 @@ final class ModelStore implements StoreAdmin {
   public void disarm(List<Endpoint> through, ActiveAlarm alarm) throws StoreException {
     must();
     alarms.remove(alarm);
+    if (alarm.kind() == ActiveAlarm.Kind.CORRUPT) {
+      alarmed.add(alarm.memberId());
+    }
   }
 
   @Override

@@ -65,6 +65,10 @@ final class ModelWorld implements ClusterRuntime {
     boolean used;
     /** From a backup: once, whatever starts on it later. */
     boolean made;
+    /** The member never runs on this volume again, and does not say why. */
+    boolean faulty;
+    /** The member exits at each start and reports damaged data. */
+    boolean damaged;
   }
 
   final Random random;
@@ -109,7 +113,17 @@ final class ModelWorld implements ClusterRuntime {
 
   boolean running(String name) {
     Pod pod = pods.get(name);
-    return pod != null && !name.equals(neverRuns) && pod.goneIn < 0 && pod.notReadyFor == 0 && !pod.broken && !pod.ended && nodes.get(pod.node).ready();
+    return pod != null && isUsable(claims.get(name)) && !name.equals(neverRuns) && pod.goneIn < 0 && pod.notReadyFor == 0 && !pod.broken && !pod.ended && nodes.get(pod.node).ready();
+  }
+
+  private static boolean isUsable(Claim claim) {
+    return claim == null || !(claim.faulty || claim.damaged || claim.lost);
+  }
+
+  private Optional<Observation.Termination> termination(String name) {
+    String log = "{\"level\":\"fatal\",\"msg\":\"data is damaged; replace this member\",\"error\":\"the log is damaged\"}\n";
+    return Optional.ofNullable(claims.get(name)).filter(claim -> claim.damaged || claim.faulty)
+        .map(claim -> new Observation.Termination("Error", 1, claim.damaged ? log : "Input/output error", now));
   }
 
   boolean mute(String name) {
@@ -144,7 +158,8 @@ final class ModelWorld implements ClusterRuntime {
       if (pod.notReadyFor > 0) {
         pod.notReadyFor--;
       }
-      if (pod.goneIn > 0) {
+      // Only the kubelet can confirm that a pod has stopped.
+      if (pod.goneIn > 0 && nodes.get(pod.node).ready()) {
         pod.goneIn--;
       }
     });
@@ -173,8 +188,8 @@ final class ModelWorld implements ClusterRuntime {
   public Observation surroundings() {
     List<PodState> podStates = new ArrayList<>();
     pods.forEach((name, pod) -> podStates.add(new PodState(
-        name, pod.uid, pod.created, pod.hash, pod.version, running(name) && (store.list.containsKey(name)), !pod.broken, pod.goneIn >= 0, pod.node,
-        pod.ended ? "Evicted" : pod.broken ? "CrashLoopBackOff" : "", 0, pod.serves, pod.ended)));
+        name, pod.uid, pod.created, pod.hash, pod.version, running(name) && (store.list.containsKey(name)), !pod.broken && isUsable(claims.get(name)), pod.goneIn >= 0, pod.node,
+        pod.ended ? "Evicted" : pod.broken ? "CrashLoopBackOff" : "", 0, pod.serves, pod.ended, "", termination(name), 0)));
     List<ClaimState> claimStates = new ArrayList<>();
     claims.forEach((name, claim) ->
         claimStates.add(new ClaimState(name, name, name, true, claim.lost, false, claim.requested, claim.requested, false, claim.copied)));
@@ -323,7 +338,11 @@ final class ModelWorld implements ClusterRuntime {
 
   @Override
   public void releaseMember(String member, boolean keepClaim) {
-    assertThat(pods).as("%s is released after its pod is gone", member).doesNotContainKey(member);
+    if (pods.containsKey(member)) {
+      assertThat(pods.get(member).goneIn).as("%s is released after its pod was deleted", member).isNotNegative();
+      assertThat(store.list).as("%s is released while its pod exists only after it has left the cluster", member).doesNotContainKey(member);
+      pods.remove(member);
+    }
     assertThat(store.list.containsKey(member) && !recovering() && store.clusterId != 0 && !store.list.get(member).learner)
         .as("%s is released while it votes", member).isFalse();
     claims.remove(member);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.Condition;
+import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.api.CurrentAction.Type;
 import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.api.KvorumMemberSpec.JoinMode;
@@ -189,10 +190,11 @@ class LadderTest {
   }
 
   @Test
-  void aMemberOnASilentNodeIsNotReplaced() {
-    Scene scene = Scene.of(3).dead(2, ago(600));
+  void aMemberOnASilentNodeGetsNoNewPodAndIsReplacedWhenThatIsDue() {
+    Scene scene = Scene.of(3).dead(2, ago(59));
     scene.nodes.computeIfPresent("n2", (name, node) -> Change.down(node));
     assertThat(scene.plan().action()).isEmpty();
+    assertThat(scene.dead(2, ago(60)).plan().currentAction().orElseThrow().type()).isEqualTo(CurrentAction.Type.REMOVE_MEMBER);
   }
 
   @Test

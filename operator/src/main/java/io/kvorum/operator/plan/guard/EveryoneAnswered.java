@@ -8,7 +8,7 @@ import java.util.Optional;
 public final class EveryoneAnswered implements Guard {
   @Override
   public Optional<Blocked> check(Situation situation, Disruption disruption) {
-    return disruption.remaining(situation).stream()
+    return disruption.reliedOn(situation).stream()
         .filter(voter -> voter.answer().isEmpty())
         .findFirst()
         .map(voter -> new Blocked("G2", voter.name() + " did not answer"));

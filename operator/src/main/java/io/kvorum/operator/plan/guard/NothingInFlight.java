@@ -16,7 +16,7 @@ public final class NothingInFlight implements Guard {
     String own = disruption.target().map(MemberView::name).or(() -> situation.currentAction().map(CurrentAction::member)).orElse("");
     for (MemberView member : situation.members()) {
       boolean other = !member.name().equals(own);
-      if (other && member.listed().isPresent() && member.listed().get().learner()) {
+      if (other && member.listed().isPresent() && member.listed().get().learner() && !disruption.isRepair()) {
         return Optional.of(new Blocked("G5", member.name() + " is still a learner"));
       }
       // An object that the cluster has not accepted yet is a wish, not a change: it may wait for what is about to be done.

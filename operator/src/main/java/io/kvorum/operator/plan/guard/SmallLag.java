@@ -8,7 +8,7 @@ import java.util.Optional;
 public final class SmallLag implements Guard {
   @Override
   public Optional<Blocked> check(Situation situation, Disruption disruption) {
-    return disruption.remaining(situation).stream()
+    return disruption.reliedOn(situation).stream()
         .filter(voter -> !situation.caughtUp(voter))
         .findFirst()
         .map(voter -> new Blocked("G7", voter.name() + " lags too far behind the leader"));

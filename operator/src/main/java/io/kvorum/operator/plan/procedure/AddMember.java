@@ -70,9 +70,7 @@ public final class AddMember implements Procedure {
     }
     Optional<String> givenUp = reasonToGiveUp(situation, action, member);
     if (givenUp.isPresent()) {
-      draft.event(EventReason.MEMBER_ADD_ABANDONED, member.name(), member.name() + ": " + givenUp.get());
-      draft.phase(member.name(), Phase.FAILED);
-      RemoveMember.begin(situation, draft, member, action.operation(), Cause.ABANDONED, false);
+      abandon(situation, action, member, givenUp.get(), draft);
       return;
     }
     if (member.listed().isEmpty()) {
@@ -82,6 +80,13 @@ public final class AddMember implements Procedure {
     } else {
       promote(situation, action, member, draft);
     }
+  }
+
+  /** Gives the addition up, and removes the new member with its volume. */
+  public static void abandon(Situation situation, CurrentAction action, MemberView member, String why, Draft draft) {
+    draft.event(EventReason.MEMBER_ADD_ABANDONED, member.name(), member.name() + ": " + why);
+    draft.phase(member.name(), Phase.FAILED);
+    RemoveMember.begin(situation, draft, member, action.operation(), Cause.ABANDONED, false);
   }
 
   private void missing(Situation situation, CurrentAction action, Draft draft) {
@@ -116,8 +121,20 @@ public final class AddMember implements Procedure {
     if (member.volumeLost() && member.listed().isPresent()) {
       return Optional.of("its volume is gone");
     }
+    if (member.damaged()) {
+      return Optional.of("its data is damaged");
+    }
+    if (isDown(member) && situation.since(member.status().unhealthySince()).compareTo(situation.spec().healing().untilReplace()) >= 0) {
+      return Optional.of("it has not run for " + situation.spec().healing().replaceAfter());
+    }
     boolean late = Api.time(action.deadline()).map(end -> situation.at().isAfter(end)).orElse(false);
     return late ? Optional.of("it did not catch up with the leader before the deadline") : Optional.empty();
+  }
+
+  /** A learner that runs may be copying a large database, and one that waits for a node or an image would not be helped by another volume. */
+  private static boolean isDown(MemberView member) {
+    boolean crashes = member.pod().filter(pod -> !pod.started() && pod.lastTermination().isPresent()).isPresent();
+    return !member.podReady() && !member.status().unhealthySince().isEmpty() && (member.unreachable() || crashes);
   }
 
   private void register(Situation situation, CurrentAction action, MemberView member, Draft draft) {

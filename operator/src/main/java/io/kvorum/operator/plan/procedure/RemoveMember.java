@@ -28,7 +28,7 @@ import java.util.Optional;
  *   <li>Transfer: when it leads, leadership moves first; without confirmation nothing is removed.
  *   <li>Drain: its pod leaves the client Service, and clients get a moment to notice.
  *   <li>Remove: the guards hold once more; out of the member list, its alarms disarmed. Absent already is done.
- *   <li>Stop: its pod goes with normal grace.
+ *   <li>Stop: its pod goes with normal grace. A pod that cannot stop, as on a dead node, is left to Kubernetes: it is no member any more.
  *   <li>Release: its claim is deleted or kept, its finalizer released. The object's absence ends the procedure.
  * </ol>
  *
@@ -42,6 +42,7 @@ public final class RemoveMember implements Procedure {
   static final String STOP = "Stop";
   static final String RELEASE = "Release";
   private static final Duration CLIENTS_NOTICE = Duration.ofSeconds(3);
+  private static final Duration POD_STOPS = Duration.ofSeconds(30);
 
   /** Begins; the caller has asked the guards. */
   public static void begin(Situation situation, Draft draft, MemberView member, String operation, Cause cause, boolean keepVolume) {
@@ -111,7 +112,7 @@ public final class RemoveMember implements Procedure {
 
   private void afterwards(Situation situation, CurrentAction action, MemberView member, Draft draft) {
     draft.phase(member.name(), Phase.REMOVING);
-    if (member.pod().isPresent()) {
+    if (member.pod().isPresent() && !isStuck(situation, action, member)) {
       PodState pod = member.pod().get();
       draft.current(at(action, STOP, situation));
       if (!pod.terminating()) {
@@ -124,6 +125,11 @@ public final class RemoveMember implements Procedure {
         || (situation.spec().storage().retention().whenRemoved() == Policy.RETAIN && action.cause() != Cause.ABANDONED);
     draft.current(Steps.issue(at(action, RELEASE, situation)));
     draft.act(new Action.ReleaseMember(member.name(), keep));
+  }
+
+  private static boolean isStuck(Situation situation, CurrentAction action, MemberView member) {
+    boolean waited = action.step().equals(RELEASE) || (action.step().equals(STOP) && situation.since(action.stepSince()).compareTo(POD_STOPS) >= 0);
+    return member.pod().orElseThrow().terminating() && (member.unreachable() || waited);
   }
 
   /** The member stays: it goes back behind the client Service by itself, as every voter's pod does. */

@@ -32,6 +32,8 @@ import java.util.Optional;
  *   <li>Start: once that pod is gone, a new one on the same claim with the same identity.
  *   <li>Await: ready, the right id, the right version, little lag. A pod of yet another template is stopped again: the user has corrected something.
  * </ol>
+ *
+ * A restart of an unhealthy member ends as soon as its pod is being deleted. Healing starts the new pod, and keeps its own times for what follows.
  */
 public final class RestartMember implements Procedure {
   static final String STOP = "Stop";
@@ -69,7 +71,10 @@ public final class RestartMember implements Procedure {
     }
     MemberView member = found.get();
     Optional<PodState> pod = member.pod();
-    if (pod.isPresent() && pod.get().uid().equals(action.podUID())) {
+    boolean samePod = pod.isPresent() && pod.get().uid().equals(action.podUID());
+    if (healing && (!samePod || pod.get().terminating())) {
+      draft.ended();
+    } else if (samePod) {
       stop(situation, action, member, pod.get(), draft);
     } else if (member.volumeLost()) {
       draft.failed();
@@ -103,7 +108,9 @@ public final class RestartMember implements Procedure {
         return;
       }
     }
-    draft.phase(member.name(), Phase.RECREATING);
+    if (action.cause() != Cause.UNHEALTHY) {
+      draft.phase(member.name(), Phase.RECREATING);
+    }
     draft.current(Steps.issue(at(action, STOP, situation)));
     draft.act(new Action.DeletePod(member.name(), pod.uid(), action.reason()));
   }

@@ -15,7 +15,7 @@ import io.kvorum.operator.plan.procedure.RestartMember;
 import io.kvorum.operator.plan.procedure.RestoreInPlace;
 import io.kvorum.operator.plan.procedure.TransferLeader;
 
-/** Rung 6: what has begun is finished before anything else begins. While it waits, work that disturbs nobody may use the pass. */
+/** Rung 6: what has begun is finished before anything else begins, unless {@link Preemption} ends it. While it waits, work that disturbs nobody may use the pass. */
 public final class FinishCurrent implements Rung {
   private final Upkeep upkeep = new Upkeep();
 
@@ -29,6 +29,9 @@ public final class FinishCurrent implements Rung {
     situation.observation().operations().stream()
         .filter(operation -> operation.getMetadata().getName().equals(action.operation()) && Operations.phase(operation) == Phase.PENDING)
         .forEach(operation -> draft.operation(operation, Phase.RUNNING, Operations.BEGUN, ""));
+    if (Preemption.decide(situation, action, draft)) {
+      return true;
+    }
     procedure(action.type()).advance(situation, action, draft);
     if (!draft.acts() && draft.current().isPresent()) {
       upkeep.act(situation, draft, action.member());

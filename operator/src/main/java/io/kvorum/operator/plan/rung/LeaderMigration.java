@@ -52,6 +52,11 @@ public final class LeaderMigration implements Rung {
     return true;
   }
 
+  /** Decides only if the leader's node or pod is about to go away. */
+  static boolean leaveDrainedNode(Situation situation, Draft draft) {
+    return situation.leading().filter(LeaderChoice::leaving).isPresent() && new LeaderMigration().decide(situation, draft);
+  }
+
   private static boolean preferred(Situation situation, MemberView leading, MemberView target) {
     List<String> zones = situation.spec().preferredZones();
     return LeaderChoice.rank(zones, target.zone()) < LeaderChoice.rank(zones, leading.zone());

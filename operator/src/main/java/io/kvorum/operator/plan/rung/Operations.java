@@ -55,6 +55,9 @@ public final class Operations implements Rung {
 
   @Override
   public boolean decide(Situation situation, Draft draft) {
+    if (replaceUnhealthy(situation, draft)) {
+      return true;
+    }
     for (KvorumOperation recovery : situation.observation().operations()) {
       if (Aftermath.of(situation, recovery) && Aftermath.advance(situation, recovery, draft)) {
         return true;
@@ -73,6 +76,18 @@ public final class Operations implements Rung {
       return true;
     }
     return run(situation, operation, draft);
+  }
+
+  /** A request to replace a faulty voter overtakes older operations, which that voter may well be blocking. */
+  static boolean replaceUnhealthy(Situation situation, Draft draft) {
+    for (KvorumOperation operation : situation.observation().operations()) {
+      KvorumOperationSpec.ReplaceMember wish = operation.getSpec().replaceMember();
+      boolean repair = wish != null && situation.member(wish.member()).filter(member -> member.voter(true) && member.broken()).isPresent();
+      if (repair && !phase(operation).isFinal() && replace(situation, operation, wish, draft)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private static boolean run(Situation situation, KvorumOperation operation, Draft draft) {
@@ -182,7 +197,8 @@ public final class Operations implements Rung {
     if (member.isEmpty() || !member.get().voter(true)) {
       return reject(operation, wish.member() + " is not a voter", draft);
     }
-    Optional<Blocked> blocked = Guards.all(situation, Guard.Kind.REMOVE, member.get());
+    Optional<Blocked> blocked =
+        member.get().broken() ? Guards.state(situation, Guard.Kind.REMOVE, member.get()) : Guards.all(situation, Guard.Kind.REMOVE, member.get());
     if (blocked.isPresent()) {
       if (situation.voterCount() == 1) {
         return reject(operation, wish.member() + " is the only voter; delete its KvorumMember instead, then a second member joins before this one is removed", draft);

@@ -146,7 +146,7 @@ public final class QuorumLoss implements Rung {
   /** How lasting the loss is. */
   public static Kind kind(Situation situation) {
     List<MemberView> voters = situation.voters();
-    long gone = voters.stream().filter(voter -> voter.volumeLost() || voter.corrupt()).count();
+    long gone = voters.stream().filter(voter -> voter.volumeLost() || voter.corrupt() || voter.damaged()).count();
     if (gone > voters.size() - Situation.quorum(Math.max(1, voters.size()))) {
       Duration lost = situation.since(situation.status().memory().quorumLostSince());
       return lost.compareTo(situation.spec().healing().untilReplace()) >= 0 ? Kind.PERMANENT : Kind.TRANSIENT;

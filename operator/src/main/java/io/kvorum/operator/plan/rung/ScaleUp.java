@@ -1,10 +1,13 @@
 package io.kvorum.operator.plan.rung;
 
+import io.kvorum.operator.api.Api;
+import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Guard.Blocked;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.guard.Guards;
 import io.kvorum.operator.plan.procedure.AddMember;
+import java.time.Instant;
 import java.util.Optional;
 
 /**
@@ -18,8 +21,9 @@ public final class ScaleUp implements Rung {
     if (situation.voterCount() >= situation.wantedVoters()) {
       return false;
     }
-    if (!situation.mayBegin()) {
-      draft.blocked(new Blocked("Backoff", "the last change failed; the next attempt starts at " + situation.status().memory().retryAfter()), "adding a member");
+    Optional<Instant> next = nextAttempt(situation).filter(situation.at()::isBefore);
+    if (next.isPresent()) {
+      draft.blocked(new Blocked("Backoff", "the last change failed; the next attempt starts at " + Api.time(next.get())), "adding a member");
       return false;
     }
     Optional<Blocked> blocked = Guards.add(situation);
@@ -29,5 +33,12 @@ public final class ScaleUp implements Rung {
     }
     AddMember.begin(situation, draft, situation.voterCount() + " of " + situation.wantedVoters() + " voters");
     return true;
+  }
+
+  /** The backoff grows to an hour, which a cluster that lacks a member must not wait for. */
+  private static Optional<Instant> nextAttempt(Situation situation) {
+    KvorumClusterStatus.Memory memory = situation.status().memory();
+    Instant latest = Api.time(memory.lastDisruption()).map(failed -> failed.plus(situation.spec().healing().untilRecreate())).orElse(Instant.MAX);
+    return Api.time(memory.retryAfter()).map(backoff -> backoff.isBefore(latest) ? backoff : latest);
   }
 }

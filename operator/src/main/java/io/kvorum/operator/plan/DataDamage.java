@@ -1,0 +1,28 @@
+package io.kvorum.operator.plan;
+
+import io.kvorum.operator.observe.Observation.PodState;
+import io.kvorum.operator.observe.Observation.Termination;
+import java.util.List;
+
+/** Recognises the fatal log line of a member that refuses to start because its data is damaged. */
+final class DataDamage {
+  /** Every released version uses these words. A full disk or a wrong option has other ones. */
+  private static final List<String> PHRASES =
+      List.of(
+          "data is damaged; replace this member",
+          "damaged marker file",
+          "is half-initialised",
+          "do not mix the files of different members");
+
+  private DataDamage() {}
+
+  /** The kubelet puts the end of a failed container's log into its termination message. */
+  static boolean isReportedBy(PodState pod) {
+    return pod.lastTermination()
+        .map(Termination::message)
+        .orElse("")
+        .lines()
+        .filter(line -> line.contains("\"level\":\"fatal\"") || line.contains("\tfatal\t"))
+        .anyMatch(line -> PHRASES.stream().anyMatch(line::contains));
+  }
+}

@@ -1,0 +1,112 @@
+package io.kvorum.operator.plan.rung;
+
+import io.kvorum.operator.api.CurrentAction.Cause;
+import io.kvorum.operator.api.HealingSpec;
+import io.kvorum.operator.api.KvorumMemberStatus;
+import io.kvorum.operator.event.EventReason;
+import io.kvorum.operator.plan.Draft;
+import io.kvorum.operator.plan.Guard;
+import io.kvorum.operator.plan.Guard.Blocked;
+import io.kvorum.operator.plan.MemberView;
+import io.kvorum.operator.plan.Situation;
+import io.kvorum.operator.plan.guard.Guards;
+import io.kvorum.operator.plan.procedure.RemoveMember;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Removes a voter that must be replaced, if the others have a quorum without it. {@link ScaleUp}
+ * then adds the new member.
+ *
+ * <p>A voter is replaced at once if its volume is gone, its data is damaged or the user deleted its
+ * KvorumMember, and otherwise when it has been unhealthy for {@code healing.replaceAfter}. That
+ * includes a voter on a node that does not respond. Its process may still run, but the other
+ * members reject a member that has been removed.
+ *
+ * <p>A new volume does not help a pod that fails because of its template, so such a member stays.
+ */
+final class Replacement implements Rung {
+  private static final Set<String> TEMPLATE_FAULTS =
+      Set.of(
+          "ErrImagePull",
+          "ImagePullBackOff",
+          "InvalidImageName",
+          "ErrImageNeverPull",
+          "CreateContainerConfigError",
+          "CreateContainerError");
+
+  private record Need(Cause cause, String why) {}
+
+  @Override
+  public boolean decide(Situation situation, Draft draft) {
+    for (MemberView voter : situation.voters()) {
+      Optional<Need> need = need(situation, voter, draft.member(voter.name()));
+      if (need.isPresent() && begin(situation, voter, need.get(), draft)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Whether the pod cannot start because of its image or its options. */
+  static boolean hasTemplateFault(MemberView member) {
+    return member.pod().filter(pod -> TEMPLATE_FAULTS.contains(pod.waitingWord())).isPresent();
+  }
+
+  private static Optional<Need> need(
+      Situation situation, MemberView voter, KvorumMemberStatus status) {
+    if (voter.deletedByUser()) {
+      return Optional.of(new Need(Cause.DELETED_BY_USER, "its KvorumMember was deleted"));
+    }
+    if (voter.volumeLost()) {
+      return Optional.of(new Need(Cause.VOLUME_LOST, "its volume is gone"));
+    }
+    if (voter.damaged()) {
+      return Optional.of(new Need(Cause.CORRUPT, "its data is damaged"));
+    }
+    HealingSpec healing = situation.spec().healing();
+    boolean due =
+        voter.broken()
+            && !status.unhealthySince().isEmpty()
+            && situation.since(status.unhealthySince()).compareTo(healing.untilReplace()) >= 0;
+    if (!due || voter.pod().isEmpty()) {
+      return Optional.empty();
+    }
+    String unhealthy = "it has been unhealthy for " + healing.replaceAfter();
+    if (voter.unreachable()) {
+      return Optional.of(
+          new Need(
+              Cause.UNHEALTHY,
+              unhealthy + ", and its node " + voter.pod().get().node() + " does not respond"));
+    }
+    boolean template =
+        hasTemplateFault(voter) || (isFirstOfRollout(situation, voter) && !status.failsAlone());
+    return template ? Optional.empty() : Optional.of(new Need(Cause.UNHEALTHY, unhealthy));
+  }
+
+  private static boolean isFirstOfRollout(Situation situation, MemberView voter) {
+    return !situation.outdated(voter) && situation.voters().stream().anyMatch(situation::outdated);
+  }
+
+  private static boolean begin(Situation situation, MemberView voter, Need need, Draft draft) {
+    boolean healthy = situation.healthy(voter);
+    if (healthy && (situation.voterCount() < situation.wantedVoters() || !situation.mayBegin())) {
+      // A member that still serves is removed only from a cluster of full size.
+      return false;
+    }
+    Optional<Blocked> blocked =
+        healthy
+            ? Guards.all(situation, Guard.Kind.REMOVE, voter)
+            : Guards.state(situation, Guard.Kind.REMOVE, voter);
+    if (blocked.isPresent()) {
+      draft.blocked(blocked.get(), "replacing " + voter.name());
+      return false;
+    }
+    draft.event(
+        EventReason.MEMBER_REPLACING,
+        voter.name(),
+        voter.name() + " is replaced because " + need.why());
+    RemoveMember.begin(situation, draft, voter, "", need.cause(), false);
+    return true;
+  }
+}
