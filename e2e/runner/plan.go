@@ -99,6 +99,7 @@ func newPlan(s settings) plan {
 		{"etcdctl", compatibility, "every etcdctl command works", []step{
 			{name: "etcdctl", run: `QUICK=` + pick(s, "1", "") + ` ./with-cluster.sh ENDPOINTS "$SERVER" 3 clients/etcdctl.sh`, needs: builtWithEtcd,
 				requires: []requirement{curl, python}, cores: 0.8, jvm: recorded},
+			{name: "commands", run: `./with-cluster.sh ENDPOINTS "$SERVER" 1 clients/commands.sh`, needs: builtWithEtcd, cores: 1, jvm: recorded},
 		}},
 		{"docs", tools, "the commands in the manual work", []step{
 			{name: "manual", run: `docs/run.py --bin "${SERVER%/*}" --peers "$PEERS_BIN"`, needs: builtWithEtcd, requires: append([]requirement{ip}, clusterPrograms...), cores: 1},

@@ -13,7 +13,7 @@ public final class GoSyntax {
   private GoSyntax() {}
 
   /** Null when it is none of Go's words. */
-  static Boolean bool(String text) {
+  public static Boolean bool(String text) {
     return switch (text) {
       case "1", "t", "T", "true", "TRUE", "True" -> Boolean.TRUE;
       case "0", "f", "F", "false", "FALSE", "False" -> Boolean.FALSE;

@@ -13,7 +13,12 @@ public sealed interface Parsed {
   record Serve(ServerConfig config, List<Notice> notices) implements Parsed {}
 
   /** Print something and end: version, help, or a command line that cannot be understood (exit code 2). */
-  record Print(int exitCode, String out, String err) implements Parsed {}
+  record Print(int exitCode, String out, String err) implements Parsed {
+    /** Whether it is the response to --help, whose {@code out} lists the flags. */
+    public boolean isHelp() {
+      return exitCode == 0 && err.equals(Usage.LINE);
+    }
+  }
 
   /**
    * A configuration that must not start: log and end with exit code 1.

@@ -11,7 +11,7 @@ public final class VersionText {
     System.out.print(text());
   }
 
-  static String text() {
+  public static String text() {
     return """
     etcd Version: %s
     Git SHA: kvorum-%s

@@ -64,7 +64,7 @@ public final class Progress {
     out.println(what + ": " + size(done) + " in " + String.format(Locale.ROOT, "%.1f", seconds) + " s");
   }
 
-  static String size(double bytes) {
+  public static String size(double bytes) {
     double value = bytes;
     int unit = 0;
     while (value >= UNIT && unit < UNITS.length - 1) {

@@ -1,6 +1,8 @@
 package io.kvorum.server.process;
 
 import io.kvorum.server.base.TextFile;
+import io.kvorum.server.bootstrap.SrvTargets;
+import io.kvorum.server.cli.Shell;
 import io.kvorum.server.config.ConfigParser;
 import io.kvorum.server.config.FlagTable;
 import io.kvorum.server.config.LostLetters;
@@ -44,11 +46,18 @@ public final class Main {
       write(FileDescriptor.err, lost.get() + "\n");
       System.exit(1);
     }
-    if (Verbs.isVerb(arguments)) {
+    String name = System.getProperty("kvorum.name", "kvorum");
+    Verbs verbs = new Verbs(name, new Shell(System.in, System.out, System.err, System.getenv(), SrvTargets::of));
+    List<String> command = verbs.withCommandFirst(arguments);
+    if (Verbs.isVerb(command)) {
       Logging.install(new LogSettings(Level.WARNING, false, List.of("stderr")));
-      System.exit(new Verbs(System.getProperty("kvorum.name", "kvorum")).run(arguments));
+      System.exit(verbs.run(command));
     }
     switch (new ConfigParser(FlagTable.etcd36(), TextFile::read).parse(arguments, System.getenv())) {
+      case Parsed.Print print when print.isHelp() && !name.equals("etcd") -> {
+        write(FileDescriptor.out, CommandList.help(name) + "\nThe flags of a member follow.\n" + print.out());
+        System.exit(0);
+      }
       case Parsed.Print print -> {
         write(FileDescriptor.err, print.err());
         write(FileDescriptor.out, print.out());

@@ -142,7 +142,7 @@ final class Services {
     LocalPort local = new LocalPort("member-" + Long.toHexString(kernel.memberId()) + "-" + Long.toHexString(random.nextLong()));
     GrpcHealth grpcHealth = new GrpcHealth(config.featureGates().get("StopGRPCServiceOnDefrag"));
     List<ServerServiceDefinition> services =
-        List.of(
+        GrpcReflection.addTo(List.of(
             new KvService(clients, access, replica.waits(), threads.readers(), replica.meter()).bind(),
             new WatchService(replica.watches(), access::watch).bindService(),
             new LeaseService(clients, access, replica.lessor(), localLeases, calls, threads.timer(), random).bindService(),
@@ -158,7 +158,7 @@ final class Services {
             backups(own, random).bindService(),
             new LockService(local::channel, threads.programs()).bindService(),
             new ElectionService(local::channel, threads.programs()).bindService(),
-            grpcHealth.bindService());
+            grpcHealth.bindService()));
     LeaderlessStreams streams = new LeaderlessStreams(node::status).start(threads.timer(), kernel.limits().electionMillis());
     Entrance entrance = new Entrance();
     HealthEndpoints health = new HealthEndpoints(new MemberHealth(kernel, replica.members(), replica.alarms(), entrance::isOpen, node::stall)).checkProgress();

@@ -20,6 +20,7 @@ import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.protocol.etcdserverpb.WatchGrpc;
 import io.kvorum.protocol.health.HealthGrpc;
+import io.kvorum.protocol.reflection.ServerReflectionGrpc;
 import io.kvorum.protocol.v1.AdminGrpc;
 import io.kvorum.protocol.v1.BackupGrpc;
 import io.kvorum.protocol.v1.LeasesGrpc;
@@ -113,7 +114,9 @@ final class EveryCall implements AutoCloseable {
             HealthGrpc.getServiceDescriptor(),
             AdminGrpc.getServiceDescriptor(),
             BackupGrpc.getServiceDescriptor(),
-            LeasesGrpc.getServiceDescriptor())
+            LeasesGrpc.getServiceDescriptor(),
+            ServerReflectionGrpc.getServiceDescriptor(),
+            io.kvorum.protocol.reflection.alpha.ServerReflectionGrpc.getServiceDescriptor())
         .forEach(this::learn);
   }
 

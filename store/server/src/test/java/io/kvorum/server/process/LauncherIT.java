@@ -102,6 +102,14 @@ class LauncherIT {
   }
 
   @Test
+  void help_lists_the_commands_first_on_standard_output_unless_the_name_is_etcd() throws Exception {
+    Outcome help = run("sh", "-c", "\"$0\" --help 2>/dev/null", program("kvorum"));
+    assertThat(help.exitCode).isZero();
+    assertThat(help.output).containsSubsequence("kvorum COMMAND", "  up ", "  put ", "  agent ", "  backup ", "--data-dir").doesNotContain("etcd [flags]");
+    assertThat(run(program("etcd"), "--help").output).startsWith("Usage:\n\n  etcd [flags]").doesNotContain("COMMAND");
+  }
+
+  @Test
   void the_process_is_the_server_and_bears_the_name_that_was_called() throws Exception {
     Path link = Files.createSymbolicLink(temp.resolve("etcd"), Path.of(program("etcd")));
     try (Processes processes = new Processes(temp, 1)) {

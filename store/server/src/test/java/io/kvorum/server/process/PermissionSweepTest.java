@@ -33,6 +33,7 @@ import io.kvorum.protocol.health.HealthGrpc;
 import io.kvorum.protocol.internal.PeerGrpc;
 import io.kvorum.protocol.v3electionpb.ElectionGrpc;
 import io.kvorum.protocol.v3lockpb.LockGrpc;
+import io.kvorum.protocol.reflection.ServerReflectionGrpc;
 import io.kvorum.protocol.v1.AdminGrpc;
 import io.kvorum.protocol.v1.BackupGrpc;
 import io.kvorum.protocol.v1.LeasesGrpc;
@@ -111,7 +112,8 @@ class PermissionSweepTest {
     return methods(
         KVGrpc.getServiceDescriptor(), WatchGrpc.getServiceDescriptor(), LeaseGrpc.getServiceDescriptor(), ClusterGrpc.getServiceDescriptor(),
         MaintenanceGrpc.getServiceDescriptor(), AuthGrpc.getServiceDescriptor(), LockGrpc.getServiceDescriptor(), ElectionGrpc.getServiceDescriptor(),
-        HealthGrpc.getServiceDescriptor(), AdminGrpc.getServiceDescriptor(), BackupGrpc.getServiceDescriptor(), LeasesGrpc.getServiceDescriptor());
+        HealthGrpc.getServiceDescriptor(), AdminGrpc.getServiceDescriptor(), BackupGrpc.getServiceDescriptor(), LeasesGrpc.getServiceDescriptor(),
+        ServerReflectionGrpc.getServiceDescriptor(), io.kvorum.protocol.reflection.alpha.ServerReflectionGrpc.getServiceDescriptor());
   }
 
   private static Message request(MethodDescriptor<Message, Message> method, String json) throws IOException {

@@ -2,12 +2,11 @@ package io.kvorum.server.backup;
 
 import io.kvorum.client.Cluster;
 import io.kvorum.client.Credentials;
-import io.kvorum.client.Tls;
 import io.kvorum.server.base.TextFile;
+import io.kvorum.server.tls.ClientTlsFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import picocli.CommandLine.Option;
 
 /** The options that say which cluster a backup is taken from, and who asks. */
@@ -50,9 +49,7 @@ public final class SourceOptions {
     if (user == null && passwordFile != null) {
       throw new IllegalArgumentException("--password-file needs --user");
     }
-    Optional<Tls.Pem> authorities = Optional.ofNullable(caCertificate).map(Tls.Pem::in);
-    Optional<Tls.Identity> identity = Optional.ofNullable(certificate).map(own -> new Tls.Identity(Tls.Pem.in(own), Tls.Pem.in(key)));
-    return Cluster.of(endpoints, new Tls(authorities, identity, anyServer), credentials());
+    return Cluster.of(endpoints, ClientTlsFiles.of(caCertificate, certificate, key, anyServer), credentials());
   }
 
   private Credentials credentials() throws IOException {

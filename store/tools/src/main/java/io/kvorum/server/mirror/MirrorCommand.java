@@ -3,13 +3,12 @@ package io.kvorum.server.mirror;
 import com.google.protobuf.ByteString;
 import io.kvorum.client.Cluster;
 import io.kvorum.client.Credentials;
-import io.kvorum.client.Tls;
 import io.kvorum.server.base.TextFile;
+import io.kvorum.server.tls.ClientTlsFiles;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -116,15 +115,13 @@ public final class MirrorCommand implements Callable<Integer> {
     if ((certificate == null) != (key == null) || (user == null) != (passwordFile == null)) {
       throw new IOException("a certificate must be given with its key, and a user with a password file");
     }
-    Optional<Tls.Pem> authorities = Optional.ofNullable(caCertificate).map(Tls.Pem::in);
-    Optional<Tls.Identity> identity = Optional.ofNullable(certificate).map(own -> new Tls.Identity(Tls.Pem.in(own), Tls.Pem.in(key)));
     Credentials credentials = new Credentials.Nobody();
     if (user != null) {
       String password = TextFile.password(passwordFile);
       credentials = new Credentials.User(user, () -> password);
     }
     try {
-      return Cluster.of(endpoints, new Tls(authorities, identity, false), credentials);
+      return Cluster.of(endpoints, ClientTlsFiles.of(caCertificate, certificate, key, false), credentials);
     } catch (IllegalArgumentException none) {
       throw new IOException(none.getMessage(), none);
     }

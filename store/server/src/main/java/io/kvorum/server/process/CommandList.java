@@ -1,0 +1,160 @@
+package io.kvorum.server.process;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+
+/** The program's commands as the help lists them, and the advice for a word that is none. */
+final class CommandList {
+  private static final int TYPOS_MAX = 2;
+
+  /** etcdctl's commands that Kvorum leaves to etcdctl. */
+  private static final Set<String> OF_ETCDCTL =
+      Set.of(
+          "alarm",
+          "auth",
+          "check",
+          "compact",
+          "compaction",
+          "defrag",
+          "downgrade",
+          "elect",
+          "endpoint",
+          "lease",
+          "lock",
+          "member",
+          "move-leader",
+          "role",
+          "snapshot",
+          "txn",
+          "user");
+
+  private static final Map<String, String> SYNONYMS =
+      Map.of(
+          "set",
+          "put",
+          "delete",
+          "del",
+          "rm",
+          "del",
+          "ls",
+          "get",
+          "list",
+          "get",
+          "health",
+          "status",
+          "start",
+          "up",
+          "make-mirror",
+          "mirror");
+
+  record Entry(String name, String summary) {}
+
+  private record Group(String title, List<Entry> entries) {}
+
+  private static final List<Group> GROUPS =
+      List.of(
+          new Group(
+              "Get started",
+              List.of(
+                  new Entry("up", "Run a cluster on this machine"),
+                  new Entry("console", "Serve the web console for a running cluster"))),
+          new Group(
+              "Use a cluster",
+              List.of(
+                  new Entry("put", "Write a key"),
+                  new Entry("get", "Read a key or a range of keys"),
+                  new Entry("del", "Delete a key or a range of keys"),
+                  new Entry("watch", "Print changes as they happen"),
+                  new Entry("status", "Show the members' roles, sizes and alarms"),
+                  new Entry("reload", "Make members read their configuration file again"),
+                  new Entry("agent", "Run a local proxy beside an application"))),
+          new Group(
+              "Back up and migrate",
+              List.of(
+                  new Entry("backup", "Take a backup; also: backup list, backup delete"),
+                  new Entry("verify", "Check that a backup can be restored"),
+                  new Entry("restore", "Create a data directory from backups"),
+                  new Entry("import", "Create a data directory from an etcd snapshot"),
+                  new Entry("export", "Write an etcd snapshot of a stopped member"),
+                  new Entry("mirror", "Copy a running cluster into another and follow it"))),
+          new Group(
+              "Other",
+              List.of(
+                  new Entry("inspect", "Print the state of a stopped member"),
+                  new Entry("dump-log", "Print the Raft log of a stopped member"),
+                  new Entry("completion", "Print the completion script for bash or zsh"),
+                  new Entry("version", "Print the version"),
+                  new Entry("help", "Print this help, or a command's"))));
+
+  private CommandList() {}
+
+  static List<Entry> all() {
+    return GROUPS.stream().flatMap(group -> group.entries().stream()).toList();
+  }
+
+  static String help(String program) {
+    StringBuilder text = new StringBuilder();
+    text.append("Kvorum is a replicated key-value store with etcd's v3 API.\n\nUsage:\n");
+    text.append("  %s COMMAND [ARGUMENT...]\n".formatted(program));
+    text.append("  %s [FLAG...]              Run a member, with etcd's flags\n".formatted(program));
+    for (Group group : GROUPS) {
+      text.append('\n').append(group.title()).append(":\n");
+      for (Entry entry : group.entries()) {
+        text.append("  %-12s%s\n".formatted(entry.name(), entry.summary()));
+      }
+    }
+    text.append("\nRun \"%s COMMAND --help\" for a command's flags.".formatted(program));
+    return text.append(" Use etcdctl for leases, users and membership.\n").toString();
+  }
+
+  /** Returns the message for a word that is not a command. */
+  static String unknown(String program, String word) {
+    String refusal = program + ": \"" + word + "\" is not a command; ";
+    if (OF_ETCDCTL.contains(word)) {
+      return refusal + "use \"etcdctl " + word + "\", which works with Kvorum";
+    }
+    String typed = word.toLowerCase(Locale.ROOT);
+    String meant =
+        SYNONYMS.containsKey(typed)
+            ? SYNONYMS.get(typed)
+            : all().stream()
+                .map(Entry::name)
+                .filter(name -> isNear(typed, name))
+                .min(Comparator.comparingInt(name -> distance(typed, name)))
+                .orElse(null);
+    return refusal
+        + (meant == null
+            ? "see " + program + " --help"
+            : "did you mean \"" + program + " " + meant + "\"?");
+  }
+
+  private static boolean isNear(String typed, String name) {
+    return (typed.length() > TYPOS_MAX && name.startsWith(typed))
+        || distance(typed, name) <= Math.min(TYPOS_MAX, name.length() / 2);
+  }
+
+  /** Counts inserted, deleted, replaced and swapped letters. */
+  private static int distance(String from, String to) {
+    int[][] edits = new int[from.length() + 1][to.length() + 1];
+    for (int i = 0; i <= from.length(); i++) {
+      for (int j = 0; j <= to.length(); j++) {
+        if (i == 0 || j == 0) {
+          edits[i][j] = i + j;
+          continue;
+        }
+        int replaced = edits[i - 1][j - 1] + (from.charAt(i - 1) == to.charAt(j - 1) ? 0 : 1);
+        edits[i][j] = Math.min(replaced, Math.min(edits[i - 1][j], edits[i][j - 1]) + 1);
+        if (i > 1
+            && j > 1
+            && from.charAt(i - 1) == to.charAt(j - 2)
+            && from.charAt(i - 2) == to.charAt(j - 1)) {
+          edits[i][j] = Math.min(edits[i][j], edits[i - 2][j - 2] + 1);
+        }
+      }
+    }
+    return edits[from.length()][to.length()];
+  }
+}

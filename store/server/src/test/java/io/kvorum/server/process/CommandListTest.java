@@ -1,0 +1,77 @@
+package io.kvorum.server.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.server.cli.Shell;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+class CommandListTest {
+  private static CommandRun kvorum(String... arguments) {
+    return CommandRun.of(Map.of(), arguments);
+  }
+
+  @Test
+  void everyListedCommandHasItsOwnHelp() throws Exception {
+    String help = kvorum("help").output();
+    // The launcher runs the first two, and the agent would take over this process's signals.
+    Set<String> elsewhere = Set.of("up", "console", "agent", "help", "version");
+    for (CommandList.Entry entry : CommandList.all()) {
+      assertThat(help).contains("\n  " + entry.name() + " ");
+      if (!elsewhere.contains(entry.name())) {
+        assertThat(kvorum("help", entry.name()).output()).contains("kvorum " + entry.name());
+      }
+    }
+    assertThat(kvorum("help", "backup", "list").output()).contains("kvorum backup list");
+    assertThat(kvorum("version").output()).contains("etcd Version");
+  }
+
+  @Test
+  void aTypoGetsASuggestion() throws Exception {
+    Map.of("bakup", "backup", "gte", "get", "Put", "put", "stat", "status", "delete", "del")
+        .forEach(
+            (typed, meant) ->
+                assertThat(CommandList.unknown("kvorum", typed))
+                    .endsWith("is not a command; did you mean \"kvorum " + meant + "\"?"));
+    assertThat(kvorum("nonsense").error(1)).endsWith("see kvorum --help\n");
+    assertThat(kvorum("member", "list").error(1)).contains("use \"etcdctl member\"");
+    assertThat(kvorum("get", "a", "--prefx").error(2)).contains("--prefix").hasLineCount(2);
+  }
+
+  @Test
+  void aMembersFlagsAreNeverTakenForACommand() {
+    Verbs verbs = new Verbs("kvorum", new Shell(null, null, null, Map.of(), null));
+    for (List<String> member :
+        List.of(List.of("--name", "get"), List.of("--discovery-srv", "status", "--name=m"))) {
+      assertThat(verbs.withCommandFirst(member)).isEqualTo(member);
+    }
+    assertThat(verbs.withCommandFirst(List.of("--user", "put", "--hex", "-w=json", "get", "k")))
+        .containsExactly("get", "--user", "put", "--hex", "-w=json", "k");
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void bashCompletesCommandsAndFlags(@TempDir Path temp) throws Exception {
+    Path script = Files.writeString(temp.resolve("script"), kvorum("completion", "bash").output());
+    assertThat(complete(script, "kvorum wa")).isEqualTo("watch");
+    assertThat(complete(script, "kvorum get --keys")).isEqualTo("--keys-only");
+    assertThat(complete(script, "kvorum backup li")).isEqualTo("list");
+    assertThat(complete(script, "kvorum --data-d")).isEqualTo("--data-dir");
+  }
+
+  private static String complete(Path script, String line) throws Exception {
+    String program =
+        "source $0; COMP_LINE=$1; COMP_WORDS=($1); COMP_CWORD=$((${#COMP_WORDS[@]} - 1));"
+            + " _complete_kvorum; echo ${COMPREPLY[@]}";
+    Process bash = new ProcessBuilder("bash", "-c", program, script.toString(), line).start();
+    return new String(bash.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+  }
+}

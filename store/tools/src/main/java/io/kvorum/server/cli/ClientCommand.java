@@ -1,0 +1,173 @@
+package io.kvorum.server.cli;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.client.Calls;
+import io.kvorum.client.EtcdError;
+import io.kvorum.server.config.GoSyntax;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+import picocli.CommandLine.TypeConversionException;
+
+/** What the commands share: etcdctl's global flags and variables, and how a failure is reported. */
+public abstract class ClientCommand implements Callable<Integer> {
+  static final int FAILED = 1;
+  private static final int USAGE = 2;
+
+  final Shell shell;
+
+  @Spec private CommandSpec spec;
+
+  @Option(
+      names = {"-w", "--write-out"},
+      paramLabel = "FORMAT",
+      description = "simple (default) or json")
+  private String format = "simple";
+
+  @Option(
+      names = "--hex",
+      fallbackValue = "true",
+      description = "print keys and values as hexadecimal escapes")
+  private boolean hex;
+
+  @Option(
+      names = {"-h", "--help"},
+      usageHelp = true,
+      description = "print this help")
+  private boolean help;
+
+  @Mixin ConnectionOptions connection;
+
+  ClientCommand(Shell shell) {
+    this.shell = shell;
+  }
+
+  /** Returns the parser of this command, which takes keys, values and passwords literally. */
+  public final CommandLine commandLine() {
+    CommandLine line =
+        new CommandLine(this)
+            .setExpandAtFiles(false)
+            .setInterpolateVariables(false)
+            .setOverwrittenOptionsAllowed(true)
+            .setCaseInsensitiveEnumValuesAllowed(true)
+            .setDefaultValueProvider(this::fromEnvironment)
+            .registerConverter(Duration.class, ClientCommand::duration)
+            .registerConverter(boolean.class, ClientCommand::bool)
+            .registerConverter(Boolean.class, ClientCommand::bool)
+            .setUsageHelpWidth(100)
+            .setUsageHelpLongOptionsMaxWidth(30);
+    line.getCommandSpec()
+        .usageMessage()
+        .abbreviateSynopsis(true)
+        .sortOptions(false)
+        .footer(
+            "%nThe connection flags can also be set as variables: ETCDCTL_ENDPOINTS, ETCDCTL_USER"
+                + " and so on.");
+    return line;
+  }
+
+  private String fromEnvironment(ArgSpec argument) {
+    if (!(argument instanceof OptionSpec option)) {
+      return null;
+    }
+    String name = option.longestName();
+    if (!name.equals("--write-out")
+        && !name.equals("--hex")
+        && spec.mixins().get("connection").findOption(name) == null) {
+      return null;
+    }
+    String variable = "ETCDCTL_" + name.substring(2).replace('-', '_').toUpperCase(Locale.ROOT);
+    String value = shell.environment().getOrDefault(variable, "");
+    return value.isEmpty() ? null : value;
+  }
+
+  private static Duration duration(String text) {
+    try {
+      Duration duration = GoSyntax.duration(text);
+      if (duration.isPositive()) {
+        return duration;
+      }
+    } catch (IllegalArgumentException malformed) {
+      // Reported below, with an example.
+    }
+    throw new TypeConversionException("'" + text + "' is not a duration above 0, such as 5s");
+  }
+
+  private static Boolean bool(String text) {
+    Boolean value = GoSyntax.bool(text);
+    if (value == null) {
+      throw new TypeConversionException("'" + text + "' is neither true nor false");
+    }
+    return value;
+  }
+
+  @Override
+  public final Integer call() throws InterruptedException {
+    try {
+      return run(new Printer(shell.out(), isJson(), hex));
+    } catch (IllegalArgumentException usage) {
+      return fail(USAGE, usage.getMessage());
+    } catch (StatusRuntimeException refused) {
+      return fail(FAILED, reason(refused.getStatus()));
+    } catch (IOException failed) {
+      return fail(FAILED, failed.getMessage());
+    }
+  }
+
+  /**
+   * Does the command's work and returns the exit code.
+   *
+   * @throws IllegalArgumentException if the arguments do not fit together
+   */
+  abstract int run(Printer printer) throws IOException, InterruptedException;
+
+  /** Whether the command's simple output is a table, so that etcdctl's "-w table" fits too. */
+  boolean printsTable() {
+    return false;
+  }
+
+  /** Returns the arguments as they were typed. */
+  final List<String> arguments() {
+    return spec.commandLine().getParseResult().originalArgs();
+  }
+
+  final Session open() throws IOException {
+    return new Session(connection.cluster(shell), connection);
+  }
+
+  final void warn(String message) {
+    shell.err().println(spec.name() + ": " + message);
+  }
+
+  final int fail(int exitCode, String message) {
+    warn(message);
+    return exitCode;
+  }
+
+  static String reason(Status status) {
+    return EtcdError.USER_NAME_IS_EMPTY.is(status)
+        ? Calls.reason(status) + " (authentication is on: give --user or a client certificate)"
+        : Calls.reason(status);
+  }
+
+  private boolean isJson() {
+    if (format.equals("simple") || (format.equals("table") && printsTable())) {
+      return false;
+    }
+    if (format.equals("json")) {
+      return true;
+    }
+    throw new IllegalArgumentException(
+        "--write-out must be simple or json, not " + format + "; etcdctl has more formats");
+  }
+}

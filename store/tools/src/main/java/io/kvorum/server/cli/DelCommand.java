@@ -1,0 +1,76 @@
+package io.kvorum.server.cli;
+
+import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
+import io.kvorum.protocol.etcdserverpb.DeleteRangeResponse;
+import io.kvorum.protocol.etcdserverpb.KVGrpc;
+import io.kvorum.protocol.mvccpb.KeyValue;
+import java.io.IOException;
+import java.time.Duration;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code kvorum del}. */
+@Command(name = "del", description = "Deletes a key or a range of keys, and prints their number.")
+public final class DelCommand extends ClientCommand {
+  private static final Duration TIME_TO_CANCEL = Duration.ofSeconds(2);
+
+  @Parameters(index = "0", paramLabel = "KEY", description = "the key, or the first of the range")
+  private String key;
+
+  @Parameters(
+      index = "1",
+      arity = "0..1",
+      paramLabel = "RANGE_END",
+      description = "the first key after the range")
+  private String end;
+
+  @Option(names = "--prefix", description = "delete all keys that begin with KEY")
+  private boolean prefix;
+
+  @Option(names = "--from-key", description = "delete KEY and all keys after it")
+  private boolean fromKey;
+
+  @Option(names = "--range", description = "delete from KEY to RANGE_END without a warning")
+  private boolean confirmedRange;
+
+  @Option(names = "--prev-kv", description = "print the deleted keys and values")
+  private boolean previous;
+
+  public DelCommand(Shell shell) {
+    super(shell);
+  }
+
+  @Override
+  int run(Printer printer) throws IOException, InterruptedException {
+    KeyRange range = KeyRange.of(key, end, prefix, fromKey);
+    if (end != null && !confirmedRange) {
+      // "del a b" looks as if it deleted two keys. etcdctl also waits.
+      warn(
+          "deleting ALL keys from \"%s\" up to \"%s\" in %d seconds; press Ctrl-C to cancel, or"
+                  .formatted(key, end, TIME_TO_CANCEL.toSeconds())
+              + " give --range to skip this delay");
+      Thread.sleep(TIME_TO_CANCEL);
+    }
+    DeleteRangeRequest request =
+        DeleteRangeRequest.newBuilder()
+            .setKey(range.key())
+            .setRangeEnd(range.end())
+            .setPrevKv(previous)
+            .build();
+    try (Session session = open()) {
+      DeleteRangeResponse response =
+          session.call(Session.Kind.WRITE, KVGrpc.getDeleteRangeMethod(), request);
+      if (printer.isJson()) {
+        printer.line(Printer.json(response));
+      } else {
+        printer.line(response.getDeleted());
+        for (KeyValue pair : response.getPrevKvsList()) {
+          printer.pair(pair);
+        }
+      }
+    }
+    printer.flush();
+    return 0;
+  }
+}

@@ -1,0 +1,36 @@
+package io.kvorum.server.cli;
+
+import com.google.protobuf.ByteString;
+
+/** The keys that a command's arguments select, as etcd's API wants them. */
+record KeyRange(ByteString key, ByteString end) {
+  /** As a key it is the lowest one; as the end of a range it means "no end". */
+  private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
+
+  /**
+   * Interprets the arguments as etcdctl does.
+   *
+   * @param end null if it was not given
+   * @throws IllegalArgumentException if more than one end of the range is given
+   */
+  static KeyRange of(String key, String end, boolean prefix, boolean fromKey) {
+    if (prefix && fromKey) {
+      throw new IllegalArgumentException("--prefix cannot be combined with --from-key");
+    }
+    ByteString first = ByteString.copyFromUtf8(key);
+    if (!prefix && !fromKey) {
+      return new KeyRange(first, end == null ? ByteString.EMPTY : ByteString.copyFromUtf8(end));
+    }
+    if (end != null) {
+      throw new IllegalArgumentException(
+          "RANGE_END cannot be combined with " + (prefix ? "--prefix" : "--from-key"));
+    }
+    if (first.isEmpty()) {
+      return new KeyRange(ZERO, ZERO);
+    }
+    // UTF-8 has no byte 0xff, so the last byte cannot overflow.
+    byte[] after = first.toByteArray();
+    after[after.length - 1]++;
+    return new KeyRange(first, prefix ? ByteString.copyFrom(after) : ZERO);
+  }
+}

@@ -1,0 +1,98 @@
+package io.kvorum.server.cli;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.EnumValueDescriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import io.kvorum.protocol.mvccpb.KeyValue;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.HexFormat;
+import java.util.List;
+
+/** Writes results in etcdctl's formats. Keys and values are written as the bytes that they are. */
+final class Printer {
+  private static final HexFormat ESCAPES = HexFormat.of().withPrefix("\\x");
+
+  private final PrintStream target;
+  private final OutputStream out;
+  private final boolean json;
+  private final boolean hex;
+
+  Printer(PrintStream target, boolean json, boolean hex) {
+    this.target = target;
+    this.out = new BufferedOutputStream(target);
+    this.json = json;
+    this.hex = hex;
+  }
+
+  boolean isJson() {
+    return json;
+  }
+
+  void line(Object text) throws IOException {
+    out.write((text + "\n").getBytes(StandardCharsets.UTF_8));
+  }
+
+  void pair(KeyValue pair) throws IOException {
+    bytes(pair.getKey());
+    bytes(pair.getValue());
+  }
+
+  void bytes(ByteString bytes) throws IOException {
+    if (hex) {
+      line(ESCAPES.formatHex(bytes.toByteArray()));
+    } else {
+      bytes.writeTo(out);
+      out.write('\n');
+    }
+  }
+
+  /** Fails if the output is a full disk or a closed pipe, which a PrintStream keeps to itself. */
+  void flush() throws IOException {
+    out.flush();
+    if (target.checkError()) {
+      throw new IOException("cannot write to standard output");
+    }
+  }
+
+  /**
+   * Converts a message as Go's encoding/json does, which differs from protobuf's JSON mapping:
+   * 64-bit integers and enums are numbers, and the field names are those of the .proto file.
+   */
+  static JsonObject json(Message message) {
+    JsonObject object = new JsonObject();
+    message
+        .getAllFields()
+        .forEach((field, value) -> object.add(field.getName(), json(field, value)));
+    return object;
+  }
+
+  private static JsonElement json(FieldDescriptor field, Object value) {
+    return switch (value) {
+      case List<?> values -> {
+        JsonArray array = new JsonArray();
+        values.forEach(element -> array.add(json(field, element)));
+        yield array;
+      }
+      case Message message -> json(message);
+      case ByteString bytes ->
+          new JsonPrimitive(Base64.getEncoder().encodeToString(bytes.toByteArray()));
+      case EnumValueDescriptor constant -> new JsonPrimitive(constant.getNumber());
+      case Long number when field.getType() == FieldDescriptor.Type.UINT64 ->
+          new JsonPrimitive(new BigInteger(Long.toUnsignedString(number)));
+      case Number number -> new JsonPrimitive(number);
+      case Boolean flag -> new JsonPrimitive(flag);
+      default -> new JsonPrimitive(value.toString());
+    };
+  }
+}

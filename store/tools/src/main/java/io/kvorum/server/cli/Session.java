@@ -1,0 +1,284 @@
+package io.kvorum.server.cli;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.client.Address;
+import io.kvorum.client.Calls;
+import io.kvorum.client.Cluster;
+import io.kvorum.client.Connection;
+import io.kvorum.client.EtcdError;
+import io.kvorum.client.Headers;
+import io.kvorum.protocol.health.HealthCheckRequest;
+import io.kvorum.protocol.health.HealthGrpc;
+import io.kvorum.server.config.GoSyntax;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * The connections of one command.
+ *
+ * <ol>
+ *   <li>All endpoints are dialled at once, and the first that responds is used. Endpoints that
+ *       refuse the connection are dialled again until the dial timeout.
+ *   <li>A member without a leader rejects the request before it takes effect, so the request goes
+ *       to another endpoint, until the command timeout.
+ *   <li>A read is also repeated after a lost connection. A write is not: it may have been applied.
+ * </ol>
+ */
+final class Session implements AutoCloseable {
+  private static final long RETRY_MILLIS = 100;
+  private static final int CAUSES_MAX = 16;
+
+  private final Cluster cluster;
+  private final ConnectionOptions options;
+  private final Map<Address, Member> members = new LinkedHashMap<>();
+
+  /** What a request needs, and whether it may be sent twice. */
+  enum Kind {
+    WRITE,
+    LINEARIZABLE_READ,
+    LOCAL_READ
+  }
+
+  /** An endpoint and the connection to it. */
+  record Member(Address address, ManagedChannel channel, Connection connection) {}
+
+  private record Probe(Member member, Status status) {}
+
+  Session(Cluster cluster, ConnectionOptions options) {
+    this.cluster = cluster;
+    this.options = options;
+  }
+
+  List<Address> endpoints() {
+    return cluster.members();
+  }
+
+  /** Sends a request to whichever endpoint can serve it. */
+  <Q, R> R call(Kind kind, MethodDescriptor<Q, R> method, Q request)
+      throws IOException, InterruptedException {
+    return call(endpoints(), kind, method, request);
+  }
+
+  /** Sends a request to one of these endpoints. */
+  <Q, R> R call(List<Address> endpoints, Kind kind, MethodDescriptor<Q, R> method, Q request)
+      throws IOException, InterruptedException {
+    Member member = connect(endpoints);
+    long deadline = System.nanoTime() + options.commandTimeout.toNanos();
+    List<Address> untried = new ArrayList<>(endpoints);
+    while (true) {
+      try {
+        return member.connection().call(unary(kind, method, request, deadline));
+      } catch (StatusRuntimeException failed) {
+        Status status = failed.getStatus();
+        boolean repeatable =
+            EtcdError.NO_LEADER.is(status)
+                || (kind != Kind.WRITE && status.getCode() == Status.Code.UNAVAILABLE);
+        long leftNanos = deadline - System.nanoTime();
+        if (!repeatable || leftNanos < TimeUnit.MILLISECONDS.toNanos(5 * RETRY_MILLIS)) {
+          throw explained(member, kind, failed);
+        }
+      }
+      Thread.sleep(RETRY_MILLIS);
+      member = next(member, untried, endpoints);
+    }
+  }
+
+  /** Prefers an endpoint that has not failed yet, so that a fast but isolated one is passed by. */
+  Member next(Member failed, List<Address> untried, List<Address> all)
+      throws IOException, InterruptedException {
+    untried.remove(failed.address());
+    if (!untried.isEmpty()) {
+      try {
+        return connect(untried, 0);
+      } catch (ConnectException noneOfThem) {
+        untried.clear();
+      }
+    }
+    untried.addAll(all);
+    return connect(all);
+  }
+
+  private <Q, R> Function<Channel, R> unary(
+      Kind kind, MethodDescriptor<Q, R> method, Q request, long deadline) {
+    return channel ->
+        Calls.join(
+            Calls.unary(
+                kind == Kind.LOCAL_READ ? channel : Headers.withLeader(channel),
+                method,
+                request,
+                deadline - System.nanoTime(),
+                options.maxResponseBytes()));
+  }
+
+  private StatusRuntimeException explained(
+      Member member, Kind kind, StatusRuntimeException failed) {
+    Status status = failed.getStatus();
+    String text;
+    if (EtcdError.NO_LEADER.is(status)) {
+      text = Calls.reason(status) + " (a majority of the members must be running and connected)";
+    } else if (EtcdError.of(Calls.reason(status)).isPresent()) {
+      return failed;
+    } else if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+      text =
+          member.address()
+              + " did not respond within --command-timeout "
+              + GoSyntax.text(options.commandTimeout)
+              + (kind == Kind.WRITE ? "; the request may still take effect" : "");
+    } else if (status.getCode() == Status.Code.UNAVAILABLE) {
+      text =
+          "lost the connection to "
+              + member.address()
+              + ": "
+              + reason(status)
+              + (kind == Kind.WRITE ? "; the request may have taken effect" : "");
+    } else {
+      return failed;
+    }
+    return status.withDescription(text).asRuntimeException();
+  }
+
+  /**
+   * Returns the first of these endpoints that responds.
+   *
+   * @throws ConnectException with the reason for each, if none does within the dial timeout
+   */
+  Member connect(List<Address> endpoints) throws IOException, InterruptedException {
+    return connect(endpoints, options.dialTimeout.toNanos());
+  }
+
+  private Member connect(List<Address> endpoints, long redialNanos)
+      throws IOException, InterruptedException {
+    List<Member> candidates = new ArrayList<>();
+    for (Address endpoint : endpoints) {
+      candidates.add(member(endpoint));
+    }
+    long began = System.nanoTime();
+    long deadline = began + options.dialTimeout.toNanos();
+    // Each candidate has one probe in flight or in this queue.
+    BlockingQueue<Probe> results = new LinkedBlockingQueue<>();
+    Map<Address, String> reasons = new LinkedHashMap<>();
+    for (Member member : candidates) {
+      reasons.put(member.address(), "no response within " + GoSyntax.text(options.dialTimeout));
+      probe(member, deadline, results);
+    }
+    for (int pending = candidates.size(); pending > 0; ) {
+      Probe probe = results.take();
+      Status.Code code = probe.status().getCode();
+      if (code == Status.Code.DEADLINE_EXCEEDED) {
+        pending--;
+      } else if (probe.status().getCause() == null && code != Status.Code.UNAVAILABLE) {
+        return probe.member();
+      } else {
+        reasons.put(probe.member().address(), reason(probe.status()) + hint(probe));
+        if (System.nanoTime() - began >= redialNanos) {
+          pending--;
+        } else {
+          Thread.sleep(RETRY_MILLIS);
+          probe.member().channel().resetConnectBackoff();
+          probe(probe.member(), deadline, results);
+        }
+      }
+    }
+    throw new ConnectException(
+        reasons.entrySet().stream()
+            .map(entry -> entry.getKey() + " (" + entry.getValue() + ")")
+            .collect(Collectors.joining(", ", "cannot connect to ", "")));
+  }
+
+  /** Any response proves the connection, also "unimplemented" from a proxy. */
+  private static void probe(Member member, long deadline, BlockingQueue<Probe> results) {
+    Calls.unary(
+            member.channel(),
+            HealthGrpc.getCheckMethod(),
+            HealthCheckRequest.getDefaultInstance(),
+            deadline - System.nanoTime())
+        .whenComplete(
+            (response, failure) ->
+                results.add(
+                    new Probe(
+                        member, failure == null ? Status.OK : Status.fromThrowable(failure))));
+  }
+
+  private static String hint(Probe probe) {
+    Throwable cause = probe.status().getCause();
+    if (cause instanceof ConnectException || rootCause(cause) instanceof UnknownHostException) {
+      return "";
+    }
+    return probe.member().address().secure()
+        ? "; check that it serves TLS, and --cacert, --cert and --key"
+        : "; if it serves TLS, use https:// and --cacert";
+  }
+
+  /** Returns the most specific text of a transport failure. */
+  static String reason(Status status) {
+    Throwable cause = rootCause(status.getCause());
+    if (cause instanceof UnknownHostException) {
+      return "unknown host";
+    }
+    String text =
+        cause == null || cause.getMessage() == null ? Calls.reason(status) : cause.getMessage();
+    if (text.startsWith("not an SSL/TLS record")) {
+      return "the response is not TLS";
+    }
+    return text.lines().findFirst().orElse("").replaceFirst("^\\w+\\(\\.\\.\\) failed.*?: ", "");
+  }
+
+  private static Throwable rootCause(Throwable failure) {
+    Throwable cause = failure;
+    for (int depth = 0; cause != null && cause.getCause() != null && depth < CAUSES_MAX; depth++) {
+      cause = cause.getCause();
+    }
+    return cause;
+  }
+
+  private synchronized Member member(Address endpoint) throws IOException {
+    Member member = members.get(endpoint);
+    if (member == null) {
+      ManagedChannel channel =
+          endpoint
+              .connect(cluster.tls())
+              .maxInboundMessageSize(options.maxResponseBytes())
+              .keepAliveTime(options.keepaliveTime.toNanos(), TimeUnit.NANOSECONDS)
+              .keepAliveTimeout(options.keepaliveTimeout.toNanos(), TimeUnit.NANOSECONDS)
+              .intercept(new RequestLimit(options.maxRequestBytes()))
+              .build();
+      member =
+          new Member(
+              endpoint,
+              channel,
+              new Connection(channel, cluster.credentials(), options.commandTimeout));
+      members.put(endpoint, member);
+    }
+    return member;
+  }
+
+  @Override
+  public synchronized void close() {
+    members.values().forEach(member -> member.connection().close());
+  }
+
+  private record RequestLimit(int bytes) implements ClientInterceptor {
+    @Override
+    public <Q, R> ClientCall<Q, R> interceptCall(
+        MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+      return next.newCall(method, options.withMaxOutboundMessageSize(bytes));
+    }
+  }
+}

@@ -1,0 +1,124 @@
+package io.kvorum.server.cli;
+
+import io.grpc.StatusRuntimeException;
+import io.kvorum.client.Address;
+import io.kvorum.protocol.etcdserverpb.ClusterGrpc;
+import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
+import io.kvorum.protocol.etcdserverpb.Member;
+import io.kvorum.protocol.etcdserverpb.MemberListRequest;
+import io.kvorum.protocol.etcdserverpb.StatusRequest;
+import io.kvorum.protocol.etcdserverpb.StatusResponse;
+import io.kvorum.server.migrate.Progress;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import picocli.CommandLine.Command;
+
+/** {@code kvorum status}. It uses etcd's calls alone, so it also works with an etcd cluster. */
+@Command(
+    name = "status",
+    description = {
+      "Shows the role, revision and size of the member at each endpoint.",
+      "The exit code is 1 if one does not respond, has no leader or reports an alarm."
+    })
+public final class StatusCommand extends EachMemberCommand {
+  private static final List<String> HEADINGS =
+      List.of("ENDPOINT", "NAME", "ID", "ROLE", "TERM", "REVISION", "DB SIZE", "IN USE", "QUOTA");
+
+  public StatusCommand(Shell shell) {
+    super(shell);
+  }
+
+  @Override
+  boolean printsTable() {
+    return true;
+  }
+
+  @Override
+  int run(Printer printer) throws IOException, InterruptedException {
+    try (Session session = open()) {
+      Replies<StatusResponse> replies =
+          askAll(session, MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
+      if (printer.isJson()) {
+        printer.line(replies.json("Status"));
+      } else if (!replies.list().isEmpty()) {
+        printTable(printer, replies.list(), members(session, replies.list()));
+      }
+      printer.flush();
+      Set<String> problems = problems(replies.list());
+      problems.forEach(this::warn);
+      return replies.complete() && problems.isEmpty() ? 0 : FAILED;
+    }
+  }
+
+  private List<Member> members(Session session, List<Reply<StatusResponse>> replies)
+      throws InterruptedException {
+    List<Address> responding = replies.stream().map(Reply::endpoint).toList();
+    try {
+      return session
+          .call(
+              responding,
+              Session.Kind.LOCAL_READ,
+              ClusterGrpc.getMemberListMethod(),
+              MemberListRequest.getDefaultInstance())
+          .getMembersList();
+    } catch (IOException | StatusRuntimeException refused) {
+      // A learner does not list members. The table is useful without their names.
+      return List.of();
+    }
+  }
+
+  private static void printTable(
+      Printer printer, List<Reply<StatusResponse>> replies, List<Member> members)
+      throws IOException {
+    List<List<String>> rows = new ArrayList<>(List.of(HEADINGS));
+    replies.forEach(reply -> rows.add(row(reply, members)));
+    for (List<String> row : rows) {
+      StringBuilder line = new StringBuilder();
+      for (int i = 0; i < row.size(); i++) {
+        int column = i;
+        int width = rows.stream().mapToInt(other -> other.get(column).length()).max().orElse(0);
+        line.append(row.get(i)).repeat(' ', width + 2 - row.get(i).length());
+      }
+      printer.line(line.toString().stripTrailing());
+    }
+  }
+
+  private static List<String> row(Reply<StatusResponse> reply, List<Member> members) {
+    StatusResponse status = reply.response();
+    long id = status.getHeader().getMemberId();
+    return List.of(
+        reply.endpoint().text(),
+        members.stream().filter(m -> m.getID() == id).map(Member::getName).findAny().orElse("-"),
+        Long.toHexString(id),
+        status.getIsLearner() ? "learner" : status.getLeader() == id ? "leader" : "follower",
+        Long.toUnsignedString(status.getRaftTerm()),
+        Long.toString(status.getHeader().getRevision()),
+        Progress.size((double) status.getDbSize()),
+        Progress.size((double) status.getDbSizeInUse()),
+        status.getDbSizeQuota() > 0 ? Progress.size((double) status.getDbSizeQuota()) : "-");
+  }
+
+  private static Set<String> problems(List<Reply<StatusResponse>> replies) {
+    Set<String> problems = new LinkedHashSet<>();
+    for (Reply<StatusResponse> reply : replies) {
+      for (String error : reply.response().getErrorsList()) {
+        if (error.contains("NOSPACE")) {
+          problems.add(
+              "writes are refused because of a NOSPACE alarm: free space or raise the quota, then"
+                  + " run etcdctl alarm disarm");
+        } else if (error.contains("CORRUPT")) {
+          problems.add("a member's data is corrupt; etcdctl alarm list names it");
+        } else {
+          problems.add(reply.endpoint() + ": " + error);
+        }
+      }
+    }
+    if (replies.stream().map(r -> r.response().getHeader().getClusterId()).distinct().count() > 1) {
+      problems.add("the endpoints belong to different clusters");
+    }
+    return problems;
+  }
+}
