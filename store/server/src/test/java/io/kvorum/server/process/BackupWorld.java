@@ -41,6 +41,9 @@ final class BackupWorld {
   /** Told what {@code backup} made durable. */
   FailPoint failPoint = FailPoint.NONE;
 
+  /** Of {@code backup}. */
+  Map<String, String> environment = Map.of();
+
   private final List<String> more;
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
   private final ByteArrayOutputStream err = new ByteArrayOutputStream();
@@ -61,7 +64,7 @@ final class BackupWorld {
     CommandLine line =
         new CommandLine(
             switch (String.join(" ", Arrays.copyOf(arguments, words))) {
-              case "backup" -> new BackupCommand(stdout, stderr, Map.of(), point -> failPoint.reached(point));
+              case "backup" -> new BackupCommand(stdout, stderr, environment, point -> failPoint.reached(point));
               case "backup list" -> new BackupListCommand(stdout, stderr, Map.of());
               case "backup delete" -> new BackupDeleteCommand(stdout, stderr, Map.of(), point -> {});
               case "restore" -> new RestoreCommand(stdout, stderr, Map.of());

@@ -129,7 +129,26 @@ class HistoryBackupTest {
     try (var member = address.start(temp.resolve("b"))) {
       put(member, "b", 10);
       assertThat(text(backup(older, 3, "gap", "delta"), "message")).contains("another history");
-      backup(world, 0, "second", "full");
+      for (BackupWorld foreign : List.of(world, older, upgraded)) {
+        long bytes = foreign.bytes();
+        JsonObject refused = backup(foreign, 1, "second", "full");
+        assertThat(text(refused, "reason")).isEqualTo("ForeignRepository");
+        assertThat(text(refused, "message"))
+            .contains(text(first, "clusterID"), member.historyId(), "--allow-shared-repository");
+        assertThat(foreign.bytes()).isEqualTo(bytes);
+        assertThat(foreign.repository.resolve("backups/second.json")).doesNotExist();
+      }
+      upgraded.environment = Map.of("KVORUM_ALLOW_SHARED_REPOSITORY", "true");
+      backup(upgraded, 0, "second", "full");
+      upgraded.environment = Map.of();
+      // A repository that is shared already needs no permission.
+      backup(upgraded, 0, "third", "full");
+      world.run(
+          0,
+          "backup",
+          "--endpoints=" + address.clientUrl,
+          "--id=second",
+          "--allow-shared-repository");
     }
     Path target = temp.resolve("c");
     assertThat(text(world.run(2, address.restore(target, "--latest")), "message"))

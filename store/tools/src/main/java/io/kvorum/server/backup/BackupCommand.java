@@ -31,6 +31,9 @@ public final class BackupCommand extends RepositoryCommand {
   private static final DateTimeFormatter ID = DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
   private static final double MILLIS = 1e3;
 
+  /** The operator uses the variable, because older releases ignore it but would refuse the option. */
+  private static final String SHARED = "KVORUM_ALLOW_SHARED_REPOSITORY";
+
   @Mixin private SourceOptions source;
   @Option(names = "--type", defaultValue = "full", description = "full or delta (default: ${DEFAULT-VALUE})")
   private String type;
@@ -40,6 +43,11 @@ public final class BackupCommand extends RepositoryCommand {
 
   @Option(names = "--scratch", description = "folder for temporary files, with room for one data file at a time (default: the system's temporary folder)")
   private Path scratch = Path.of(System.getProperty("java.io.tmpdir"));
+
+  @Option(
+      names = "--allow-shared-repository",
+      description = "take the backup even if the destination holds only other clusters' backups (or set " + SHARED + "=true)")
+  private boolean shared;
 
   private final FailPoint failPoint;
 
@@ -68,7 +76,8 @@ public final class BackupCommand extends RepositoryCommand {
     ObjectStore objects = destination.open(environment, failPoint);
     try (Repository repository = Repository.openOrCreate(objects, destination.key(), destination.settings(failPoint));
         Scratch temporary = Scratch.create(scratch, "backup", err)) {
-      BackupRun.Settings settings = new BackupRun.Settings(wanted, name, temporary.directory(), err, failPoint);
+      boolean allowed = shared || Boolean.parseBoolean(environment.get(SHARED));
+      BackupRun.Settings settings = new BackupRun.Settings(wanted, name, allowed, temporary.directory(), err, failPoint);
       PublishedBackup backup = new BackupRun(settings, repository, objects, new Sources(cluster, err)).run();
       tell(backup);
       return json(backup);

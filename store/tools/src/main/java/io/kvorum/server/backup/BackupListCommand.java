@@ -37,6 +37,8 @@ public final class BackupListCommand extends RepositoryCommand {
       }
       JsonObject json = new JsonObject();
       json.add("backups", backups);
+      // Tells the operator that `kvorum backup` of this image refuses another cluster's repository. It comes last, because Kubernetes keeps the end of a long result.
+      json.addProperty("guardsRepository", true);
       return json;
     }
   }

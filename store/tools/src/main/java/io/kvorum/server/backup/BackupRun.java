@@ -19,6 +19,7 @@ import io.kvorum.server.backup.repository.Kind;
 import io.kvorum.server.backup.repository.ObjectStore;
 import io.kvorum.server.backup.repository.PublishedBackup;
 import io.kvorum.server.backup.repository.Repository;
+import io.kvorum.server.backup.repository.RepositoryGuard;
 import io.kvorum.server.backup.repository.StoredObject;
 import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.migrate.Progress;
@@ -44,6 +45,7 @@ import java.util.Set;
  * <ol>
  *   <li>A backup of that id that is there already is the answer: the run before was interrupted behind its end.
  *   <li>The best member freezes its state. For a delta it must have the same history ({@link DeltaBase}) and the log behind the newest backup of the chain; when it has not, another member may.
+ *   <li>A full backup is refused if the repository holds only other clusters' backups ({@link RepositoryGuard}).
  *   <li>Segments that the repository has are not asked for. Their names are known from earlier backups; an interrupted run left objects that no backup names, and while there are such, the member
  *       is asked for the digest of a segment before its bytes.
  *   <li>The log goes in chunks that are cut the same way each time, so a chunk that an interrupted run sent is found by its content.
@@ -70,10 +72,11 @@ final class BackupRun {
   /**
    * What is asked for.
    *
+   * @param shared the user allows a repository that holds only other clusters' backups
    * @param scratch a directory for one file at a time, the size of a segment
    * @param failPoint {@code backup.run.segment-kept}, {@code backup.run.log-kept}
    */
-  record Settings(BackupManifest.Type type, String id, Path scratch, PrintStream err, FailPoint failPoint) {}
+  record Settings(BackupManifest.Type type, String id, boolean shared, Path scratch, PrintStream err, FailPoint failPoint) {}
 
   /** @param objects what the repository keeps its objects in */
   BackupRun(Settings settings, Repository repository, ObjectStore objects, Sources sources) {
@@ -148,7 +151,6 @@ final class BackupRun {
     Instant started = Instant.now();
     DescribeResponse member = source.describe();
     String cluster = MemberIds.hex(member.getHeader().getClusterId());
-    warnOfOtherClusters(cluster);
     Optional<Chain> chain = settings.type == BackupManifest.Type.FULL ? Optional.empty() : Optional.of(DeltaBase.find(known, cluster, member.getHistoryId()));
     BackupManifest.Span before = chain.map(c -> c.last().manifest().span()).orElse(null);
     if (before != null && member.getLeader() == member.getHeader().getMemberId() && member.getLastIndex() < before.toIndex()) {
@@ -160,7 +162,10 @@ final class BackupRun {
     try (RunningBackup running = before == null ? RunningBackup.begin(source, run, 0, 0) : RunningBackup.begin(source, run, before.toIndex(), before.term())) {
       if (chain.isPresent()) {
         DeltaBase.check(repository, chain.get(), running);
+      } else if (!settings.shared) {
+        RepositoryGuard.requireOwn(known, cluster, history(running.begun));
       }
+      warnOfOtherClusters(cluster);
       BackupManifest manifest = ship(running, chain, started);
       PublishedBackup published = repository.publish(manifest);
       complete(running, place, source);
@@ -225,7 +230,7 @@ final class BackupRun {
         new BackupManifest.Source(
             MemberIds.hex(begun.getHeader().getClusterId()), MemberIds.hex(begun.getHeader().getMemberId()), begun.getMemberName(), begun.getVersion(),
             begun.getFeatureLevel(),
-            begun.getHistoryId().isEmpty() ? Optional.empty() : Optional.of(new BackupManifest.History(begun.getHistoryId(), begun.getHistoryOrigin()))),
+            history(begun)),
         started,
         Instant.now(),
         new BackupManifest.Span(
@@ -237,6 +242,10 @@ final class BackupRun {
         state,
         bytes,
         sentBytes);
+  }
+
+  private static Optional<BackupManifest.History> history(BackupBeginResponse begun) {
+    return begun.getHistoryId().isEmpty() ? Optional.empty() : Optional.of(new BackupManifest.History(begun.getHistoryId(), begun.getHistoryOrigin()));
   }
 
   private record Times(Instant from, Instant to) {}

@@ -39,6 +39,8 @@ public class BackupException extends IOException {
     NOT_FOUND("NotFound"),
     /** Another backup depends on it, or the name is taken. */
     IN_USE("InUse"),
+    /** The repository holds backups of other clusters only. */
+    FOREIGN_REPOSITORY("ForeignRepository"),
     FAILED("Failed");
 
     private final String word;

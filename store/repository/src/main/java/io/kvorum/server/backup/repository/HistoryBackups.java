@@ -89,6 +89,23 @@ public record HistoryBackups(
         && (history.isEmpty() || otherHistoryId.isEmpty() || historyId().equals(otherHistoryId));
   }
 
+  /**
+   * Returns whether these are backups of the given source, or of a cluster that it descends from
+   * through restores, forced new clusters or an upgrade.
+   */
+  boolean isRelatedTo(String otherClusterId, Optional<History> other) {
+    if (other.isEmpty()) {
+      return clusterId.equals(otherClusterId);
+    }
+    long otherOrigin = Long.parseUnsignedLong(other.get().origin(), 16);
+    // A cluster that was founded with a history id is not the one of backups without an id, even
+    // if the same URLs and token gave it the same cluster id.
+    boolean founded = other.get().id().equals(other.get().origin());
+    return otherOrigin == origin()
+        || otherOrigin == Long.parseUnsignedLong(clusterId, 16)
+        || (!founded && mayBeOf(otherClusterId, other.get().id()));
+  }
+
   /** Returns whether this history is the earlier one's cluster after restores or upgrades. */
   boolean descendsFrom(HistoryBackups earlier) {
     return origin() == earlier.origin()
