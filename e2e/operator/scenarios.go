@@ -30,6 +30,7 @@ var scenarios = []scenario{
 	{"destroyed", 1, destroyed},
 	{"restore-in-place", 1, restoreInPlace},
 	{"final-backup", 1, finalBackup},
+	{"backup-applied-again", 1, backupAppliedAgain},
 	{"drain", 3, drain},
 	{"plug", 3, plug},
 	{"claim", 3, claim},

@@ -7,7 +7,6 @@ import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.javaoperatorsdk.operator.processing.event.source.IndexerResourceCache;
 import io.javaoperatorsdk.operator.processing.event.source.informer.InformerEventSource;
-import io.javaoperatorsdk.operator.processing.event.source.informer.Mappers;
 import io.kvorum.operator.api.KvorumBackup;
 import io.kvorum.operator.api.KvorumBackupSchedule;
 import io.kvorum.operator.desired.Names;
@@ -28,11 +27,17 @@ public final class BackupInformers implements BackupCaches {
         new InformerEventSource<>(
             InformerEventSourceConfiguration.from(Job.class, KvorumBackup.class)
                 .withLabelSelector(Names.BACKUP_JOB)
-                .withSecondaryToPrimaryMapper(Mappers.fromOwnerReferences(KvorumBackup.class))
+                .withSecondaryToPrimaryMapper(BackupInformers::backupOf)
                 .withNamespacesInheritedFromController()
                 .build(),
             context);
     return List.of(jobs);
+  }
+
+  /** By its label, because a restored Job has no owner. */
+  private static Set<ResourceID> backupOf(Job job) {
+    String backup = job.getMetadata().getLabels().get(Names.BACKUP);
+    return backup == null ? Set.of() : Set.of(new ResourceID(backup, job.getMetadata().getNamespace()));
   }
 
   /** A schedule is woken by the backups of its cluster: its own runs, and those that keep it from beginning one. */
@@ -68,7 +73,7 @@ public final class BackupInformers implements BackupCaches {
   public List<Job> jobs(KvorumBackup backup) {
     return jobs.list(
             backup.getMetadata().getNamespace(),
-            job -> job.getMetadata().getOwnerReferences().stream().anyMatch(owner -> owner.getUid().equals(backup.getMetadata().getUid())))
+            job -> Names.label(backup.getMetadata().getName()).equals(job.getMetadata().getLabels().get(Names.BACKUP)))
         .toList();
   }
 }

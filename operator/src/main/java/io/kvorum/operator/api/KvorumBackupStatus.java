@@ -48,13 +48,22 @@ public record KvorumBackupStatus(
         @Size(max = 64) String reason,
     @JsonPropertyDescription("Why it failed, what it waits for, or how far it is.")
         @Size(max = Api.MESSAGE) String message,
-    @JsonPropertyDescription("Completed and Verified, each true, false or unknown.")
+    @JsonPropertyDescription("Completed, Verified, RepositoryChecked, OwnsData and DeletesData, each true, false or unknown.")
         @Size(max = 8) List<Condition> conditions) {
   /** Condition: the artefact is published. */
   public static final String COMPLETED = "Completed";
 
   /** Condition: its content was restored and found equal. */
   public static final String VERIFIED = "Verified";
+
+  /** Condition: the repository was listed before the backup began. */
+  public static final String REPOSITORY_CHECKED = "RepositoryChecked";
+
+  /** Condition, only ever false: the stored data may be another KvorumBackup's, so the operator never deletes it. */
+  public static final String OWNS_DATA = "OwnsData";
+
+  /** Condition of a backup that is being deleted: true if its stored data is deleted too, false after an orphan deletion. */
+  public static final String DELETES_DATA = "DeletesData";
 
   /** Of a backup that nobody has looked at. */
   public static final KvorumBackupStatus EMPTY = KvorumBackupStatusBuilder.builder().build();

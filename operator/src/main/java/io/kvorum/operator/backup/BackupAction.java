@@ -21,9 +21,11 @@ public sealed interface BackupAction {
    * @param source member that a BACKUP reads from; empty for the other kinds
    * @param bytesPerSecond that a BACKUP reads at most; 0 for no bound
    * @param deadline after which Kubernetes ends it
+   * @param shared a BACKUP may write to a repository that holds only other clusters' backups
    */
   record CreateJob(
-      String name, BackupJob.Kind kind, String id, BackupStorage storage, KvorumBackupSpec.Type type, String source, long bytesPerSecond, Duration deadline)
+      String name, BackupJob.Kind kind, String id, BackupStorage storage, KvorumBackupSpec.Type type, String source, long bytesPerSecond, Duration deadline,
+      boolean shared)
       implements BackupAction {}
 
   /** Deletes a Job with its pods. */

@@ -15,11 +15,15 @@ import java.util.Optional;
  * @param backups all of the namespace, this one among them
  * @param jobs of this backup
  * @param namespaceEnds the namespace is being deleted: no Job can be made any more
+ * @param strayJobs names of Jobs that were made for an earlier backup of this name, for example those that Velero restored
+ * @param orphaned the backup was deleted with {@code --cascade=orphan}
  */
 public record BackupObservation(
-    Instant at, KvorumBackup backup, Optional<KvorumCluster> cluster, List<KvorumBackup> backups, List<JobState> jobs, boolean namespaceEnds) {
+    Instant at, KvorumBackup backup, Optional<KvorumCluster> cluster, List<KvorumBackup> backups, List<JobState> jobs, boolean namespaceEnds,
+    List<String> strayJobs, boolean orphaned) {
   public BackupObservation {
     backups = List.copyOf(backups);
     jobs = List.copyOf(jobs);
+    strayJobs = List.copyOf(strayJobs);
   }
 }

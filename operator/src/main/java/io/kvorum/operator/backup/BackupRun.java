@@ -22,13 +22,14 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
  * One pass over a backup that stays.
  *
  * <ol>
- *   <li>Pending: it waits for its turn (one run at a time of a cluster, oldest first) and for somebody to be read from, for an hour at most.
+ *   <li>Pending: the repository is listed if that is needed ({@link RepositoryCheck}). Then it waits for its turn (one run at a time of a cluster, oldest first) and for somebody to be read from, for an hour at most.
  *   <li>Running: its type, source and destination are written, then its Job is made. A Job that fails is followed by another after a pause that doubles, four in
  *       all; a chain that cannot take the delta makes it a full backup at once; a wrong key ends it at once. A Job whose pod does not run for half an hour has failed.
  *   <li>Completed, and Verifying when that is wanted, in the same way; Verified when the content is equal, Failed when it is not. A comparison that could not be
@@ -63,6 +64,21 @@ final class BackupRun {
     }
   }
 
+  /** The object has come back without its status, and the pass has started from the copy in its annotation. */
+  void restored(StoredStatus stored) {
+    pass.requeue = Pass.PROMPT;
+    if (status.artefact() == null) {
+      return;
+    }
+    if (!allowed(status.destination(), status.encryptionKeySecretRef())) {
+      // The annotation is as much the user's text as the spec is.
+      status.artefact(null).destination(null).verification(null);
+      notAllowed();
+    } else if (status.destination().pvc() == null && !Objects.equals(stored.namespace(), seen.backup().getMetadata().getNamespace())) {
+      pass.condition(KvorumBackupStatus.OWNS_DATA, Condition.Status.FALSE, "OtherNamespace", "it belongs to a KvorumBackup in the namespace " + stored.namespace());
+    }
+  }
+
   private void pending() {
     pass.requeue = Pass.WATCHING;
     Instant created = Instant.parse(seen.backup().getMetadata().getCreationTimestamp());
@@ -70,28 +86,29 @@ final class BackupRun {
       pass.requeue = SEEN_BY_ALL;
       return;
     }
-    if (elsewhere()) {
-      status.startedAt(Api.time(at));
-      failed(
-          "DestinationNotAllowed",
-          "KvorumCluster " + seen.backup().getSpec().clusterRef() + " allows backups only to its own spec.backup.destination, with its own encryption key;"
-              + " remove destination and encryptionKeySecretRef from the backup");
+    KvorumBackupSpec spec = seen.backup().getSpec();
+    if (spec.destination() != null && !allowed(spec.destination(), spec.encryptionKeySecretRef())) {
+      notAllowed();
       return;
     }
+    Optional<BackupSpec> own = seen.cluster().map(cluster -> cluster.getSpec().backup());
+    Optional<Destination> destination = destination(spec, own);
+    String key = spec.destination() != null ? spec.encryptionKeySecretRef() : own.map(BackupSpec::encryptionKeySecretRef).orElse("");
+    if (seen.cluster().isPresent() && destination.isPresent() && !new RepositoryCheck(pass, this).passed(destination.get(), key)) {
+      return;
+    }
+    pass.requeue = Pass.WATCHING;
     Optional<String> obstacle = obstacle();
     if (obstacle.isPresent()) {
       status.message("waiting: " + obstacle.get());
       if (Duration.between(created, at).compareTo(TURN) > 0) {
-        status.startedAt(Api.time(at));
-        failed("NeverBegan", "could not start within " + TURN.toMinutes() + " minutes: " + obstacle.get());
+        refuse("NeverBegan", "could not start within " + TURN.toMinutes() + " minutes: " + obstacle.get());
       }
       return;
     }
     KvorumCluster cluster = seen.cluster().orElseThrow();
-    Optional<BackupSpec> own = Optional.ofNullable(cluster.getSpec().backup());
-    KvorumBackupSpec spec = seen.backup().getSpec();
-    status.destination(destination(spec, own).orElseThrow());
-    status.encryptionKeySecretRef(spec.destination() != null ? spec.encryptionKeySecretRef() : own.map(BackupSpec::encryptionKeySecretRef).orElse(""));
+    status.destination(destination.orElseThrow());
+    status.encryptionKeySecretRef(key);
     RunType.Choice choice = RunType.choose(spec.type(), own, status.destination(), status.encryptionKeySecretRef(), cluster.getStatus().clusterID(), seen.backups());
     status.type(choice.type());
     status.startedAt(Api.time(at));
@@ -102,12 +119,23 @@ final class BackupRun {
     take();
   }
 
-  /** It names a place, or a key, that its cluster does not let the data go to. */
-  private boolean elsewhere() {
-    KvorumBackupSpec spec = seen.backup().getSpec();
+  /** Its cluster lets the data go to this place, with this key. */
+  private boolean allowed(Destination destination, String key) {
     Optional<BackupSpec> own = seen.cluster().map(cluster -> cluster.getSpec().backup()).filter(backup -> backup.allowedDestinations() == AllowedDestinations.OWN);
-    return spec.destination() != null
-        && own.filter(backup -> !spec.destination().equals(backup.destination()) || !spec.encryptionKeySecretRef().equals(backup.encryptionKeySecretRef())).isPresent();
+    return own.map(backup -> destination.equals(backup.destination()) && key.equals(backup.encryptionKeySecretRef())).orElse(true);
+  }
+
+  private void notAllowed() {
+    refuse(
+        "DestinationNotAllowed",
+        "KvorumCluster " + seen.backup().getSpec().clusterRef() + " allows backups only to its own spec.backup.destination, with its own encryption key;"
+            + " remove destination and encryptionKeySecretRef from the backup");
+  }
+
+  /** It fails before it has begun. */
+  void refuse(String reason, String message) {
+    status.startedAt(Api.time(at));
+    failed(reason, message);
   }
 
   /** Why it cannot begin now; empty when it can. */
@@ -150,6 +178,7 @@ final class BackupRun {
       return;
     }
     status.source(source.get());
+    status.clusterUID(seen.cluster().orElseThrow().getMetadata().getUid());
     pass.start(Kind.BACKUP);
   }
 
@@ -184,12 +213,21 @@ final class BackupRun {
       status.reason(JobResult.DELTA_GAP);
       status.message(result.message());
       pass.requeue = Pass.PROMPT;
+    } else if (result != null && result.reason().equals(JobResult.FOREIGN_REPOSITORY)) {
+      failed(result.reason(), RepositoryCheck.foreign(status.destination(), " (the log of the Job " + status.job() + " names it)"));
     } else if (!again(ended.get(), result != null && result.reason().equals(JobResult.WRONG_KEY))) {
       failed(Pass.reason(ended.get()), Pass.message(ended.get()));
     }
   }
 
   private void completed(JobResult result) {
+    record(result);
+    pass.condition(KvorumBackupStatus.COMPLETED, Condition.Status.TRUE, "Published", "");
+    pass.event(EventReason.BACKUP_COMPLETED, "revision " + result.toRevision() + ", " + status.size() + ", of which " + Sizes.text(result.newBytes()) + " were new");
+  }
+
+  /** Puts a stored backup into the status, and goes on to its verification or to its end. */
+  void record(JobResult result) {
     status.type(result.type().equals("full") ? Type.FULL : result.type().equals("delta") ? Type.DELTA : status.type());
     status.artefact(new Artefact(
         result.id().isEmpty() ? pass.id() : result.id(), Places.uri(status.destination(), result.id().isEmpty() ? pass.id() : result.id()), result.sizeBytes(),
@@ -198,8 +236,6 @@ final class BackupRun {
     status.size(Sizes.text(result.sizeBytes()));
     status.completedAt(Api.time(at));
     pass.well();
-    pass.condition(KvorumBackupStatus.COMPLETED, Condition.Status.TRUE, "Published", "");
-    pass.event(EventReason.BACKUP_COMPLETED, "revision " + result.toRevision() + ", " + status.size() + ", of which " + Sizes.text(result.newBytes()) + " were new");
     pass.step(seen.backup().getSpec().verify() ? Phase.VERIFYING : Phase.COMPLETED);
     pass.requeue = Pass.PROMPT;
   }
@@ -252,7 +288,7 @@ final class BackupRun {
   }
 
   /** Another attempt follows. */
-  private boolean again(JobState job, boolean hopeless) {
+  boolean again(JobState job, boolean hopeless) {
     if (hopeless || status.attempts() >= ATTEMPTS) {
       return false;
     }

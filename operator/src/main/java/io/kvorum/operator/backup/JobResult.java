@@ -5,6 +5,8 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
+import io.kvorum.operator.api.Api;
+import java.time.DateTimeException;
 import java.util.Optional;
 
 /**
@@ -20,7 +22,7 @@ import java.util.Optional;
 public record JobResult(
     boolean ok, String command, String reason, String message, String id, String type, String uri, String sha256, long sizeBytes, long newBytes,
     long fromRevision, long toRevision, String clusterID, String version, long contentHash, long contentHashRevision, long contentHashCompactRevision,
-    String previous, String previousSha256, String member, double seconds, long restoredRevision, boolean hashMatched) {
+    String previous, String previousSha256, String member, double seconds, long restoredRevision, boolean hashMatched, String toTime) {
   /** Reason: the chain cannot take a delta any more. */
   public static final String DELTA_GAP = "DeltaGap";
 
@@ -39,6 +41,9 @@ public record JobResult(
   /** Reason: another backup builds on it. */
   public static final String IN_USE = "InUse";
 
+  /** Reason: the repository holds only other clusters' backups. */
+  public static final String FOREIGN_REPOSITORY = "ForeignRepository";
+
   private static final ObjectReader READER =
       new ObjectMapper().readerFor(JobResult.class).without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
 
@@ -55,6 +60,7 @@ public record JobResult(
     previous = text(previous);
     previousSha256 = text(previousSha256);
     member = text(member);
+    toTime = text(toTime);
   }
 
   private static String text(String given) {
@@ -66,6 +72,15 @@ public record JobResult(
     try {
       return terminationMessage.startsWith("{") ? Optional.of(READER.readValue(terminationMessage)) : Optional.empty();
     } catch (JsonProcessingException illegible) {
+      return Optional.empty();
+    }
+  }
+
+  /** The time up to which the backup has all writes, as statuses show times; empty if the result has none. */
+  Optional<String> takenAt() {
+    try {
+      return Api.time(toTime).map(Api::time);
+    } catch (DateTimeException unreadable) {
       return Optional.empty();
     }
   }

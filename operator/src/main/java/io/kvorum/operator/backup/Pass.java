@@ -4,6 +4,7 @@ import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.BackupSpec;
 import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.api.KvorumBackupSpec.Type;
+import io.kvorum.operator.api.KvorumBackupStatus;
 import io.kvorum.operator.api.KvorumBackupStatus.Phase;
 import io.kvorum.operator.api.KvorumBackupStatusBuilder;
 import io.kvorum.operator.desired.BackupJob.Kind;
@@ -16,6 +17,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * One pass over one backup while it is being planned: its status, and the Jobs of its present step. A step's Jobs are numbered; one of an earlier step that has the
@@ -40,11 +42,12 @@ final class Pass {
   private final List<PlannedEvent> events = new ArrayList<>();
   private Optional<BackupAction> action = Optional.empty();
 
-  Pass(BackupObservation seen) {
+  /** @param known the status that the pass starts from */
+  Pass(BackupObservation seen, KvorumBackupStatus known) {
     this.seen = seen;
     this.at = seen.at();
     this.name = seen.backup().getMetadata().getName();
-    this.status = KvorumBackupStatusBuilder.builder(seen.backup().known()).observedGeneration(seen.backup().getMetadata().getGeneration());
+    this.status = KvorumBackupStatusBuilder.builder(known).observedGeneration(seen.backup().getMetadata().getGeneration());
   }
 
   BackupPlan finish() {
@@ -92,9 +95,13 @@ final class Pass {
 
   void create(Kind kind) {
     long rate = seen.cluster().map(cluster -> cluster.getSpec().backup()).map(BackupSpec::throttle).orElse(0L);
+    boolean shared = kind == Kind.BACKUP
+        && seen.cluster().filter(cluster -> new BackupOwnership(cluster, seen.backups()).needsPermission(status.destination())).isPresent();
+    // A list needs no key, and a wrong key is for the backup to report.
+    String key = kind == Kind.LIST ? "" : status.encryptionKeySecretRef();
     act(new BackupAction.CreateJob(
-        status.job(), kind, kind == Kind.BACKUP ? id() : artefactId(), new BackupStorage(status.destination(), status.encryptionKeySecretRef()), status.type(),
-        kind == Kind.BACKUP ? status.source() : "", kind == Kind.BACKUP ? rate : 0, DEADLINE));
+        status.job(), kind, kind == Kind.BACKUP ? id() : artefactId(), new BackupStorage(status.destination(), key), status.type(),
+        kind == Kind.BACKUP ? status.source() : "", kind == Kind.BACKUP ? rate : 0, DEADLINE, shared));
     requeue = WATCHING;
   }
 
@@ -128,6 +135,14 @@ final class Pass {
     };
   }
 
+  /** Deletes a Job whose result has been read, if a sidecar keeps its pod, and with it the repository's volume, in use. */
+  void deleteLingeringJob() {
+    if (action.isEmpty()) {
+      seen.jobs().stream().filter(job -> job.lingers() && !job.name().equals(status.job())).findFirst()
+          .ifPresent(job -> act(new BackupAction.DeleteJob(job.name())));
+    }
+  }
+
   void pause(JobState job) {
     Duration pause = FIRST_PAUSE.multipliedBy(1L << Math.min(status.attempts() - 1, LONGEST_PAUSE));
     status.job("");
@@ -153,11 +168,16 @@ final class Pass {
     return job.result().map(JobResult::message).filter(text -> !text.isEmpty()).orElse(job.message().isEmpty() ? "the Job ended without a result" : job.message());
   }
 
-  /** Its name in the repository: one that is made anew under the same name is another backup, and so is the full one in place of a delta. */
+  /** Its name in the repository. Each object has its own, and so has the full backup in place of a delta. */
   String id() {
     String uid = seen.backup().getMetadata().getUid();
     boolean instead = seen.backup().getSpec().type() == Type.DELTA && status.type() == Type.FULL;
     return name + "-" + uid.substring(0, Math.min(8, uid.length())) + (instead ? "-full" : "");
+  }
+
+  /** A KvorumBackup of this name can have this {@link #id}. */
+  static boolean isIdOf(String name, String id) {
+    return id.matches(Pattern.quote(name) + "-[0-9a-f]{8}(-full)?");
   }
 
   String artefactId() {

@@ -28,6 +28,16 @@ public final class Places {
 
   /** Address of a backup's manifest: what {@code bootstrap.recovery.location} takes. */
   public static String uri(Destination destination, String id) {
+    return address(destination) + "/backups/" + id + ".json";
+  }
+
+  /** Equal for two destinations that name the same repository, whatever their credentials. */
+  static String repository(Destination destination) {
+    return address(destination) + (destination.s3() == null ? "" : " " + trim(destination.s3().endpoint()));
+  }
+
+  /** Address of a repository. */
+  static String address(Destination destination) {
     String place;
     if (destination.s3() != null) {
       place = join("s3://" + destination.s3().bucket(), destination.s3().prefix());
@@ -36,7 +46,7 @@ public final class Places {
     } else {
       place = join("pvc://" + destination.pvc().claimName(), destination.pvc().path());
     }
-    return place + "/backups/" + id + ".json";
+    return place;
   }
 
   private static String join(String start, String path) {

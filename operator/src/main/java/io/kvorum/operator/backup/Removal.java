@@ -1,7 +1,9 @@
 package io.kvorum.operator.backup;
 
+import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.api.KvorumBackup;
 import io.kvorum.operator.api.KvorumBackupSpec.DeletionPolicy;
+import io.kvorum.operator.api.KvorumBackupStatus;
 import io.kvorum.operator.api.KvorumBackupStatus.Phase;
 import io.kvorum.operator.api.KvorumBackupStatusBuilder;
 import io.kvorum.operator.desired.BackupJob.Kind;
@@ -11,6 +13,7 @@ import java.util.Optional;
 /**
  * One pass over a backup whose object is being deleted: with the policy Delete the artefact goes by a Job, once nothing builds on it any more and nothing of it is
  * under way. When no Job can do that (the namespace goes, or ten in a row failed) the artefact stays and the user is told: an object must not stay for ever.
+ * The artefact also stays after an orphan deletion, and when it may be another backup's.
  */
 final class Removal {
   static final int ATTEMPTS = 10;
@@ -31,10 +34,21 @@ final class Removal {
       pass.act(new BackupAction.Release());
       return;
     }
+    // The condition is written before the reconciler deletes the marker that tells of the orphan deletion.
+    if (pass.seen.orphaned() || deletesData(status.build(), Condition.Status.FALSE)) {
+      pass.condition(KvorumBackupStatus.DELETES_DATA, Condition.Status.FALSE, "Orphaned", "");
+      keep("the backup was deleted with --cascade=orphan");
+      return;
+    }
+    if (!StoredStatus.ownsData(status.build())) {
+      keep(status.build().condition(KvorumBackupStatus.OWNS_DATA).orElseThrow().message());
+      return;
+    }
     if (pass.seen.namespaceEnds()) {
       keep("its namespace is being deleted");
       return;
     }
+    pass.condition(KvorumBackupStatus.DELETES_DATA, Condition.Status.TRUE, "DeletionPolicy", "");
     Optional<JobState> active = pass.seen.jobs().stream()
         .filter(job -> job.kind() != Kind.DELETE && (job.phase() == JobState.Phase.WAITING || job.phase() == JobState.Phase.RUNNING)).findFirst();
     if (active.isPresent()) {
@@ -55,6 +69,11 @@ final class Removal {
     } else if (pass.rested()) {
       pass.start(Kind.DELETE);
     }
+  }
+
+  /** The condition DeletesData has this value. */
+  static boolean deletesData(KvorumBackupStatus status, Condition.Status value) {
+    return status.condition(KvorumBackupStatus.DELETES_DATA).filter(condition -> condition.status() == value).isPresent();
   }
 
   private void afterwards(JobState job) {

@@ -1,10 +1,12 @@
 package io.kvorum.operator.backup;
 
 import io.kvorum.operator.api.Api;
+import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.api.KvorumBackup;
 import io.kvorum.operator.api.KvorumBackupSchedule;
 import io.kvorum.operator.api.KvorumBackupScheduleSpec;
 import io.kvorum.operator.api.KvorumBackupStatus.Phase;
+import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.desired.Names;
 import java.time.Duration;
 import java.time.Instant;
@@ -17,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Which backups of a cluster are kept.
@@ -29,6 +32,8 @@ import java.util.Set;
  *       verified are always kept, and so is one of which something is under way.
  *   <li>The newest restorable chain of each earlier cluster id is kept too. After a restore in place, a recovery or a re-creation of the cluster, it is the only
  *       copy of that history, and new backups do not replace it.
+ *   <li>Backups of another cluster ({@link BackupOwnership}) are kept and do not count. All are kept until this KvorumCluster object has taken a backup itself,
+ *       because the objects of a restored namespace arrive in any order.
  *   <li>Of failed runs the newest three of each schedule, and of those taken by themselves, are kept.
  * </ol>
  *
@@ -45,16 +50,21 @@ public final class Retention {
   private final List<KvorumBackup> backups;
   private final List<KvorumBackupSchedule> schedules;
   private final Chains chains;
+  private final Predicate<KvorumBackup> prunable;
 
   /**
    * @param cluster name
+   * @param object the KvorumCluster of that name; empty when there is none
    * @param all backups of the namespace
    * @param schedules of the namespace
    */
-  public Retention(Instant at, String cluster, List<KvorumBackup> all, List<KvorumBackupSchedule> schedules) {
+  public Retention(Instant at, String cluster, Optional<KvorumCluster> object, List<KvorumBackup> all, List<KvorumBackupSchedule> schedules) {
     this.at = at;
     this.backups = all.stream().filter(backup -> backup.getSpec().clusterRef().equals(cluster)).sorted(Chains.BY_AGE).toList();
     this.chains = new Chains(backups);
+    Optional<BackupOwnership> ownership = object.map(one -> new BackupOwnership(one, all))
+        .filter(own -> backups.stream().anyMatch(backup -> backup.known().usable() && own.takenByThisObject(backup)));
+    this.prunable = backup -> backup.known().artefact() == null || backup.known().destination() == null || ownership.filter(own -> own.mayPrune(backup)).isPresent();
     this.schedules = schedules.stream()
         .filter(schedule -> schedule.getSpec().clusterRef().equals(cluster) && schedule.getMetadata().getDeletionTimestamp() == null).toList();
   }
@@ -109,13 +119,22 @@ public final class Retention {
     // Runs of a schedule that is gone are the user's from then on.
     backups.stream().filter(backup -> !continuous(backup) && !known.contains(schedule(backup))).forEach(backup -> kept.add(name(backup)));
     Optional<KvorumBackup> oldest = backups.stream().filter(backup -> known.contains(schedule(backup)) && kept.contains(name(backup))).findFirst();
+    // So are the deltas between them: deleting a schedule deletes no stored data.
+    List<KvorumBackup> left = backups.stream().filter(backup -> !schedule(backup).isEmpty() && !known.contains(schedule(backup)) && backup.known().usable()).toList();
+    if (!left.isEmpty()) {
+      backups.subList(backups.indexOf(left.getFirst()), backups.indexOf(left.getLast())).stream().filter(Retention::continuous).forEach(backup -> kept.add(name(backup)));
+    }
+    backups.stream().filter(prunable.negate()).forEach(backup -> kept.add(name(backup)));
     if (oldest.isPresent()) {
       backups.stream().filter(backup -> continuous(backup) || !backup.known().usable())
           .filter(backup -> Chains.BY_AGE.compare(backup, oldest.get()) >= 0).forEach(backup -> kept.add(name(backup)));
     } else {
       List<List<KvorumBackup>> own = new Chains(backups.stream().filter(backup -> continuous(backup) && !chains.upTo(backup).isEmpty()).toList()).groups();
-      own.stream().sorted(Comparator.comparing(List::getLast, Chains.BY_AGE.reversed())).limit(CHAINS).flatMap(List::stream)
-          .forEach(backup -> kept.add(name(backup)));
+      List<List<KvorumBackup>> newest = own.stream().sorted(Comparator.comparing(List::getLast, Chains.BY_AGE.reversed())).limit(CHAINS).toList();
+      newest.stream().flatMap(List::stream).forEach(backup -> kept.add(name(backup)));
+      // Deltas whose full backup was orphaned can still be restored, so they stay until two newer chains exist.
+      backups.stream().filter(backup -> continuous(backup) && backup.known().usable() && !buildsOnFailure(backup))
+          .filter(backup -> newest.size() < CHAINS || Chains.BY_AGE.compare(backup, newest.getLast().getFirst()) >= 0).forEach(backup -> kept.add(name(backup)));
     }
     // Who deletes a backup by hand means what is built on it as well, unless a rule wants that.
     backups.stream().filter(this::doomed).filter(backup -> continuous(backup) || backup.getMetadata().getDeletionTimestamp() != null)
@@ -123,12 +142,21 @@ public final class Retention {
     return kept;
   }
 
-  /** It, or what it builds on, is being deleted. */
+  /** It, or what it builds on, is being deleted together with its stored data. */
   private boolean doomed(KvorumBackup backup) {
+    return inChain(backup, link -> Removal.deletesData(link.known(), Condition.Status.TRUE));
+  }
+
+  private boolean buildsOnFailure(KvorumBackup backup) {
+    return inChain(backup, link -> !link.known().usable());
+  }
+
+  /** The test holds for it or for a backup that it builds on. */
+  private boolean inChain(KvorumBackup backup, Predicate<KvorumBackup> test) {
     Set<String> seen = new HashSet<>();
     Optional<KvorumBackup> link = Optional.of(backup);
     while (link.isPresent() && seen.add(name(link.get()))) {
-      if (link.get().getMetadata().getDeletionTimestamp() != null) {
+      if (test.test(link.get())) {
         return true;
       }
       link = chains.previous(link.get());
@@ -139,7 +167,7 @@ public final class Retention {
   private List<KvorumBackup> kept(KvorumBackupSchedule schedule) {
     KvorumBackupScheduleSpec.Retention rule = schedule.getSpec().retention();
     List<KvorumBackup> runs =
-        backups.stream().filter(backup -> Chains.usable(backup) && schedule(backup).equals(schedule.getMetadata().getName())).toList();
+        backups.stream().filter(backup -> Chains.usable(backup) && prunable.test(backup) && schedule(backup).equals(schedule.getMetadata().getName())).toList();
     int last = rule.keepLast() == null ? 0 : rule.keepLast();
     List<KvorumBackup> kept = new ArrayList<>(runs.subList(Math.max(0, runs.size() - last), runs.size()));
     Optional<Duration> span = rule.keptFor();

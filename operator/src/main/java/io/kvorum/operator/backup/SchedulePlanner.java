@@ -121,7 +121,7 @@ public final class SchedulePlanner {
     Optional<Instant> next = cron.next(seen.at());
     next.map(moment -> Duration.between(seen.at(), moment)).filter(left -> left.compareTo(pass.requeue) < 0).ifPresent(left -> pass.requeue = left);
     if (action.isEmpty() && pass.created.isEmpty()) {
-      action = new Retention(seen.at(), pass.spec.clusterRef(), seen.backups(), seen.schedules()).deletable().stream().findFirst()
+      action = new Retention(seen.at(), pass.spec.clusterRef(), seen.cluster(), seen.backups(), seen.schedules()).deletable().stream().findFirst()
           .map(backup -> new BackupAction.DeleteBackup(backup.getMetadata().getName(), backup.getMetadata().getUid()));
       action.ifPresent(delete -> pass.requeue = PROMPT);
     }

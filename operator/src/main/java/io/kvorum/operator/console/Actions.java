@@ -9,6 +9,7 @@ import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.api.KvorumOperationSpec;
 import io.kvorum.operator.api.KvorumOperationSpecBuilder;
+import io.kvorum.operator.desired.Names;
 import java.net.HttpURLConnection;
 import java.util.List;
 import java.util.function.Supplier;
@@ -93,7 +94,11 @@ final class Actions {
           default -> throw bad("\"type\" must be Full or Delta");
         };
     KvorumBackup backup = new KvorumBackup();
-    backup.setMetadata(new ObjectMetaBuilder().withName(name(cluster, "-")).build());
+    backup.setMetadata(
+        new ObjectMetaBuilder()
+            .withName(name(cluster, "-"))
+            .addToLabels(Names.CLUSTER, cluster.getMetadata().getName())
+            .build());
     backup.setSpec(
         new KvorumBackupSpec(
             cluster.getMetadata().getName(),

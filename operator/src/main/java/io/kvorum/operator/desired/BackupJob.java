@@ -16,7 +16,7 @@ import io.fabric8.kubernetes.api.model.VolumeMount;
 import io.fabric8.kubernetes.api.model.VolumeMountBuilder;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.batch.v1.JobBuilder;
-import io.kvorum.operator.api.Api;
+import io.kvorum.operator.api.JobTemplate;
 import io.kvorum.operator.api.KvorumBackupSpec;
 import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumClusterSpec;
@@ -41,7 +41,8 @@ public final class BackupJob {
   public enum Kind {
     BACKUP,
     VERIFY,
-    DELETE;
+    DELETE,
+    LIST;
 
     public String text() {
       return name().toLowerCase(Locale.ROOT);
@@ -81,6 +82,18 @@ public final class BackupJob {
    * @param owner the KvorumBackup
    */
   public record Run(String name, String backup, String id, BackupStorage storage, Duration deadline, OwnerReference owner) {}
+
+  /** Lets the Job of a backup write to a repository that holds only other clusters' backups. It is a variable, because older images would refuse the option. */
+  public static Job allowSharedRepository(Job job) {
+    return new JobBuilder(job).editSpec().editTemplate().editSpec().editFirstContainer()
+        .addNewEnv().withName("KVORUM_ALLOW_SHARED_REPOSITORY").withValue("true").endEnv()
+        .endContainer().endSpec().endTemplate().endSpec().build();
+  }
+
+  /** Lists the backups of a repository. It also prints the list, because a termination message holds only a few entries. */
+  public static Job list(KvorumCluster cluster, Defaults defaults, Run run) {
+    return job(cluster, defaults, run, new Work(Kind.LIST, List.of("backup", "list", "--json"), List.of(), List.of(), false, null));
+  }
 
   /**
    * Takes a backup from one member.
@@ -151,10 +164,13 @@ public final class BackupJob {
 
   private static Job job(KvorumCluster cluster, Defaults defaults, Run run, Work work) {
     PodTemplate template = cluster.getSpec().podTemplate();
+    JobTemplate extra = cluster.getSpec().jobTemplate();
     Map<String, String> labels = labels(cluster, run, work.kind());
     List<String> arguments = new ArrayList<>(work.arguments());
     arguments.addAll(run.storage().arguments());
-    arguments.add("--id=" + run.id());
+    if (work.kind() != Kind.LIST) {
+      arguments.add("--id=" + run.id());
+    }
     arguments.add("--result-file=" + RESULT_FILE);
     List<Volume> volumes = new ArrayList<>(work.volumes());
     volumes.add(new VolumeBuilder().withName("tmp").withNewEmptyDir().withSizeLimit(new Quantity(TMP_LIMIT)).endEmptyDir().build());
@@ -166,7 +182,8 @@ public final class BackupJob {
         .withNewMetadata()
         .withName(run.name())
         .withNamespace(cluster.getMetadata().getNamespace())
-        .withLabels(labels)
+        .withLabels(UserMetadata.merge(extra.labels(), labels))
+        .withAnnotations(UserMetadata.merge(extra.annotations(), Map.of()))
         .withOwnerReferences(run.owner())
         .endMetadata()
         .withNewSpec()
@@ -175,8 +192,9 @@ public final class BackupJob {
         .withTtlSecondsAfterFinished(FORGOTTEN_SECONDS)
         .withNewTemplate()
         .withNewMetadata()
-        .withLabels(podLabels(template, labels))
+        .withLabels(UserMetadata.merge(template.labels(), UserMetadata.merge(extra.labels(), labels)))
         .withAnnotations(template.annotations())
+        .addToAnnotations(UserMetadata.merge(extra.annotations(), Map.of()))
         .endMetadata()
         .withSpec(
             new PodSpecBuilder()
@@ -202,14 +220,6 @@ public final class BackupJob {
   /** What the cloud knows it as; null for the namespace's default. */
   static String serviceAccount(KvorumClusterSpec spec) {
     return spec.backup() == null || spec.backup().serviceAccountName().isEmpty() ? null : spec.backup().serviceAccountName();
-  }
-
-  /** Those of the members' pods but for the operator's own, by which members are found. */
-  private static Map<String, String> podLabels(PodTemplate template, Map<String, String> own) {
-    Map<String, String> labels = new LinkedHashMap<>(template.labels());
-    labels.keySet().removeIf(name -> name.startsWith(Api.GROUP + "/"));
-    labels.putAll(own);
-    return labels;
   }
 
   /** Which nodes; not which other pods, since those rules keep the members themselves apart, and would leave a Job no node. */

@@ -27,7 +27,7 @@ public final class Names {
   /** Label of pods that read a data directory: name of the cluster. They carry no {@link #CLUSTER}, so that no Service finds them. */
   public static final String INSPECTION = Api.GROUP + "/inspection";
 
-  /** Label of Jobs of backups and their pods: backup, verify or delete. */
+  /** Label of Jobs of backups and their pods: backup, verify, delete or list. */
   public static final String BACKUP_JOB = Api.GROUP + "/backup-job";
 
   /** Label of Jobs of backups and their pods: {@link #label} of the KvorumBackup's name. */

@@ -57,6 +57,7 @@ public enum EventReason {
   BACKUP_STARTED(false),
   BACKUP_COMPLETED(false),
   BACKUP_VERIFIED(false),
+  BACKUP_FOUND(true),
   BACKUP_RETRIED(true),
   BACKUP_FAILED(true),
   BACKUP_DELTA_GAP(true),

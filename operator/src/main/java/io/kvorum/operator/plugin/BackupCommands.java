@@ -11,6 +11,7 @@ import io.kvorum.operator.api.KvorumBackupSpec;
 import io.kvorum.operator.api.KvorumBackupStatus;
 import io.kvorum.operator.api.KvorumBackupStatus.Phase;
 import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.status.TextTable;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -51,7 +52,7 @@ final class BackupCommands {
     }
     KvorumBackup backup = new KvorumBackup();
     String name = cluster.getMetadata().getName() + "-" + UUID.randomUUID().toString().substring(0, 8);
-    backup.setMetadata(new ObjectMetaBuilder().withName(name).build());
+    backup.setMetadata(new ObjectMetaBuilder().withName(name).addToLabels(Names.CLUSTER, cluster.getMetadata().getName()).build());
     backup.setSpec(new KvorumBackupSpec(cluster.getMetadata().getName(), type, null, null, verify, policy));
     objects.create(backup);
     out.println("backup " + name + " requested");

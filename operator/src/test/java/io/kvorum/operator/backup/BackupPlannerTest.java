@@ -45,7 +45,7 @@ class BackupPlannerTest {
     assertThat(status.job()).isEqualTo("x-backup-1");
     assertThat(status.destination()).isEqualTo(world.cluster.getSpec().backup().destination());
     assertThat(job()).isEqualTo(new BackupAction.CreateJob(
-        "x-backup-1", Kind.BACKUP, "x-uid1", job().storage(), Type.FULL, "c-2", 0, Pass.DEADLINE));
+        "x-backup-1", Kind.BACKUP, "x-uid1", job().storage(), Type.FULL, "c-2", 0, Pass.DEADLINE, false));
   }
 
   @Test

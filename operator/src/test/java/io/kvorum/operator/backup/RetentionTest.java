@@ -54,7 +54,7 @@ class RetentionTest {
   }
 
   private List<String> deletable() {
-    return new Retention(world.now, "c", List.copyOf(world.backups.values()), List.copyOf(world.schedules.values())).deletable().stream()
+    return new Retention(world.now, "c", Optional.of(world.cluster), List.copyOf(world.backups.values()), List.copyOf(world.schedules.values())).deletable().stream()
         .map(backup -> backup.getMetadata().getName()).toList();
   }
 
@@ -161,6 +161,8 @@ class RetentionTest {
     full("y", "delta");
     assertThat(deletable()).isEmpty();
     mine.getMetadata().setDeletionTimestamp("2026-06-01T00:00:00Z");
+    assertThat(deletable()).as("it may be an orphan deletion").isEmpty();
+    world.pass("mine");
     assertThat(deletable()).containsExactly("m1");
   }
 
@@ -214,7 +216,7 @@ class RetentionTest {
 
   private static int promises(World life, long seed) {
     List<KvorumBackup> all = List.copyOf(life.backups.values());
-    List<KvorumBackup> gone = new Retention(life.now, "c", all, List.copyOf(life.schedules.values())).deletable();
+    List<KvorumBackup> gone = new Retention(life.now, "c", Optional.of(life.cluster), all, List.copyOf(life.schedules.values())).deletable();
     Set<String> names = new HashSet<>(gone.stream().map(backup -> backup.getMetadata().getName()).toList());
     assertThat(names).as("seed %d: each once", seed).hasSameSizeAs(gone);
     Chains chains = new Chains(all);

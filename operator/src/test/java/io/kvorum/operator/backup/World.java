@@ -8,6 +8,7 @@ import io.kvorum.operator.api.KvorumBackupSpec;
 import io.kvorum.operator.api.KvorumBackupStatus;
 import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumClusterStatus;
+import io.kvorum.operator.desired.BackupJob.Kind;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.model.Specs;
 import java.time.Duration;
@@ -32,6 +33,13 @@ final class World {
   final List<BackupAction> actions = new ArrayList<>();
   final List<PlannedEvent> events = new ArrayList<>();
   final List<String> removed = new ArrayList<>();
+  final List<String> strayJobs = new ArrayList<>();
+  final List<String> orphaned = new ArrayList<>();
+
+  /** What the Jobs that list the repository print. They end at once and are not among {@link #actions}; with null, they are like other Jobs. */
+  String listing = "{\"ok\":true,\"backups\":[]}";
+
+  int listings;
   Instant now = START;
   boolean clusterExists = true;
   boolean namespaceEnds;
@@ -106,19 +114,34 @@ final class World {
     return this;
   }
 
-  /** One pass over a backup. */
+  /** One pass over a backup, after the passes that list its repository. */
   BackupPlan pass(String name) {
-    BackupPlan plan = new BackupPlanner().plan(observe(name));
-    backups.get(name).setStatus(plan.status());
-    events.addAll(plan.events());
+    BackupPlan plan = write(name);
+    if (listing != null && plan.action().orElse(null) instanceof BackupAction.CreateJob list && list.kind() == Kind.LIST) {
+      listings++;
+      Map<String, JobState> own = jobs.computeIfAbsent(name, _ -> new TreeMap<>());
+      own.put(list.name(), new JobState(list.name(), Kind.LIST, JobState.Phase.SUCCEEDED, Optional.empty(), "", false, listing));
+      own.remove(((BackupAction.DeleteJob) write(name).action().orElseThrow()).name());
+      plan = write(name);
+    }
     plan.action().ifPresent(action -> carryOut(action, name));
+    return plan;
+  }
+
+  private BackupPlan write(String name) {
+    KvorumBackup backup = backups.get(name);
+    BackupPlan plan = new BackupPlanner().plan(observe(name));
+    backup.setStatus(plan.status());
+    StoredStatus.update(backup, plan.status())
+        .ifPresent(text -> backup.setMetadata(new ObjectMetaBuilder(backup.getMetadata()).addToAnnotations(StoredStatus.ANNOTATION, text).build()));
+    events.addAll(plan.events());
     return plan;
   }
 
   BackupObservation observe(String name) {
     return new BackupObservation(
         now, backups.get(name), clusterExists ? Optional.of(cluster) : Optional.empty(), List.copyOf(backups.values()),
-        List.copyOf(jobs.getOrDefault(name, Map.of()).values()), namespaceEnds);
+        List.copyOf(jobs.getOrDefault(name, Map.of()).values()), namespaceEnds, List.copyOf(strayJobs), orphaned.contains(name));
   }
 
   /** One pass over a schedule; @param crash the operator dies between the action and the status */
@@ -138,7 +161,11 @@ final class World {
     switch (action) {
       case BackupAction.CreateJob create -> jobs.computeIfAbsent(backup, name -> new TreeMap<>())
           .putIfAbsent(create.name(), new JobState(create.name(), create.kind(), JobState.Phase.WAITING, Optional.empty(), ""));
-      case BackupAction.DeleteJob delete -> jobs.getOrDefault(backup, Map.of()).remove(delete.name());
+      case BackupAction.DeleteJob delete -> {
+        if (!strayJobs.remove(delete.name())) {
+          jobs.get(backup).remove(delete.name());
+        }
+      }
       case BackupAction.Release release -> {
         backups.remove(backup);
         jobs.remove(backup);
@@ -177,7 +204,7 @@ final class World {
   String taken(String backup, String type, long revision, String previous) {
     BackupAction.CreateJob job = (BackupAction.CreateJob) actions.getLast();
     return "\"id\":\"" + job.id() + "\",\"type\":\"" + type + "\",\"uri\":\"s3://b/p/backups/" + job.id() + ".json\",\"sha256\":\"ab\",\"sizeBytes\":1048576,"
-        + "\"newBytes\":1024,\"fromRevision\":1,\"toRevision\":" + revision + ",\"clusterID\":\"" + ID + "\",\"version\":\"0.1.0\",\"contentHash\":77,"
+        + "\"newBytes\":1024,\"fromRevision\":1,\"toRevision\":" + revision + ",\"clusterID\":\"" + cluster.getStatus().clusterID() + "\",\"version\":\"0.1.0\",\"contentHash\":77,"
         + "\"contentHashRevision\":" + revision + ",\"contentHashCompactRevision\":-1,\"previous\":\"" + previous + "\",\"member\":\"c-2\",\"seconds\":1.5";
   }
 

@@ -63,7 +63,7 @@ public final class Upkeep implements Rung {
     String name = situation.cluster().getMetadata().getName();
     boolean scheduled = situation.observation().backups().schedules().stream().anyMatch(schedule -> schedule.getSpec().clusterRef().equals(name));
     if (due.isEmpty() && !scheduled) {
-      new Retention(situation.at(), name, situation.backups(), List.of()).deletable().stream().findFirst()
+      new Retention(situation.at(), name, Optional.of(situation.cluster()), situation.backups(), List.of()).deletable().stream().findFirst()
           .ifPresent(old -> draft.act(new Action.DeleteBackup(new BackupAction.DeleteBackup(old.getMetadata().getName(), old.getMetadata().getUid()))));
     }
     return draft.acts();

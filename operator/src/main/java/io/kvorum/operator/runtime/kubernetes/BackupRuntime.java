@@ -18,15 +18,18 @@ import io.kvorum.operator.backup.BackupAction;
 import io.kvorum.operator.backup.BackupObservation;
 import io.kvorum.operator.backup.JobState;
 import io.kvorum.operator.backup.ScheduleObservation;
+import io.kvorum.operator.backup.StoredStatus;
 import io.kvorum.operator.desired.BackupJob;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.runtime.Owners;
+import io.kvorum.operator.runtime.RefusedException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** What backups and schedules are made of on Kubernetes: their own objects, Jobs, and the pods that leave results. Safe for several threads. */
@@ -40,12 +43,18 @@ public final class BackupRuntime {
   private static final String LOG_BOUNDS = "&tailLines=10&limitBytes=16384";
   private static final RequestConfig QUICK = new RequestConfigBuilder().withRequestTimeout(2_000).withRequestRetryBackoffLimit(0).build();
 
+  /** 8 MiB hold the list of about 10,000 backups. */
+  private static final String LIST_BOUNDS = "&limitBytes=8388608";
+
+  private static final RequestConfig PATIENT = new RequestConfigBuilder().withRequestTimeout(15_000).withRequestRetryBackoffLimit(1).build();
+
   private final KubernetesClient client;
   private final BackupCaches caches;
   private final Defaults defaults;
   private final Clock clock;
   private final Writes writes;
   private final EventPublisher events;
+  private final OrphanMarkers markers;
 
   public BackupRuntime(KubernetesRuntime.Installation installation, BackupCaches caches) {
     this.client = installation.client();
@@ -53,6 +62,7 @@ public final class BackupRuntime {
     this.defaults = installation.defaults();
     this.clock = installation.clock();
     this.writes = new Writes(client, new Refusals(clock));
+    this.markers = new OrphanMarkers(client, writes);
     this.events = new EventPublisher(client, clock, installation.instance());
   }
 
@@ -60,9 +70,19 @@ public final class BackupRuntime {
   public BackupObservation observe(KvorumBackup backup) {
     String namespace = backup.getMetadata().getNamespace();
     boolean deleting = backup.getMetadata().getDeletionTimestamp() != null;
-    List<JobState> jobs = jobs(backup, deleting).stream().map(this::state).toList();
+    List<Job> found = jobs(backup, deleting);
+    List<JobState> jobs = found.stream().filter(job -> Owners.isOwner(backup, job)).map(this::state).toList();
+    List<String> stray = found.stream().filter(job -> isStray(backup, job)).map(job -> job.getMetadata().getName()).toList();
     return new BackupObservation(
-        clock.instant(), backup, cluster(namespace, backup.getSpec().clusterRef()), caches.backups(namespace), jobs, deleting && BackupObjects.namespaceEnds(client, namespace));
+        clock.instant(), backup, cluster(namespace, backup.getSpec().clusterRef()), caches.backups(namespace), jobs, deleting && BackupObjects.namespaceEnds(client, namespace),
+        stray, deleting && markers.isOrphaned(backup));
+  }
+
+  /** The operator made it for an earlier backup of this name. */
+  private static boolean isStray(KvorumBackup backup, Job job) {
+    Map<String, String> labels = job.getMetadata().getLabels();
+    return job.getMetadata().getOwnerReferences().isEmpty() && labels.containsKey(Names.BACKUP_JOB)
+        && labels.entrySet().containsAll(BackupJob.selector(backup.getMetadata().getName()).entrySet());
   }
 
   /** All that the plan of a schedule follows from. */
@@ -79,22 +99,25 @@ public final class BackupRuntime {
     }
     return client.batch().v1().jobs().inNamespace(backup.getMetadata().getNamespace()).withLabels(BackupJob.selector(backup.getMetadata().getName())).list()
         .getItems().stream()
-        .filter(job -> job.getMetadata().getDeletionTimestamp() == null && Owners.isOwner(backup, job))
+        .filter(job -> job.getMetadata().getDeletionTimestamp() == null)
         .toList();
   }
 
   private JobState state(Job job) {
     List<Pod> pods = pods(job);
     JobState state = JobStates.state(job, pods, pods.isEmpty() && !JobStates.finished(job) ? refusal(job) : "");
-    return state.phase() == JobState.Phase.RUNNING && state.result().isEmpty() ? JobStates.withProgress(state, logTail(pods.getFirst())) : state;
+    if (state.kind() == BackupJob.Kind.LIST) {
+      return state.phase() == JobState.Phase.SUCCEEDED && state.result().isEmpty() && !pods.isEmpty() ? JobStates.withList(state, log(pods.getFirst(), LIST_BOUNDS, PATIENT)) : state;
+    }
+    return state.phase() == JobState.Phase.RUNNING && state.result().isEmpty() ? JobStates.withProgress(state, log(pods.getFirst(), LOG_BOUNDS, QUICK)) : state;
   }
 
   /** Empty when the kubelet does not answer: a backup goes on without showing its progress. */
-  private String logTail(Pod pod) {
+  private String log(Pod pod, String bounds, RequestConfig config) {
     String path =
-        "/api/v1/namespaces/" + pod.getMetadata().getNamespace() + "/pods/" + pod.getMetadata().getName() + "/log?container=" + BackupJob.CONTAINER + LOG_BOUNDS;
+        "/api/v1/namespaces/" + pod.getMetadata().getNamespace() + "/pods/" + pod.getMetadata().getName() + "/log?container=" + BackupJob.CONTAINER + bounds;
     try {
-      String log = client.adapt(NamespacedKubernetesClient.class).withRequestConfig(QUICK).call(quick -> quick.raw(path));
+      String log = client.adapt(NamespacedKubernetesClient.class).withRequestConfig(config).call(quick -> quick.raw(path));
       return log == null ? "" : log;
     } catch (KubernetesClientException e) {
       return "";
@@ -124,8 +147,11 @@ public final class BackupRuntime {
     }
   }
 
+  /** Not the pods of an earlier Job of the same name, which may still be terminating or have been restored. */
   private List<Pod> pods(Job job) {
-    return client.pods().inNamespace(job.getMetadata().getNamespace()).withLabel(JOB_NAME, job.getMetadata().getName()).list().getItems();
+    return client.pods().inNamespace(job.getMetadata().getNamespace()).withLabel(JOB_NAME, job.getMetadata().getName()).list().getItems().stream()
+        .filter(pod -> Owners.isOwner(job, pod))
+        .toList();
   }
 
   private Optional<KvorumCluster> cluster(String namespace, String name) {
@@ -141,6 +167,20 @@ public final class BackupRuntime {
       changed.setStatus(status);
       client.resource(changed).updateStatus();
     }
+  }
+
+  /** Keeps what has to survive a restore of the object or an orphan deletion. A refusal does not hold up the backup. */
+  public void remember(KvorumBackup backup, KvorumBackupStatus status) {
+    StoredStatus.update(backup, status).ifPresent(text -> {
+      RefusedException.tolerate(() -> {
+        if (status.artefact() != null) {
+          markers.ensure(backup);
+        }
+      });
+      // The uid keeps the patch off a new object of the same name.
+      RefusedException.tolerate(
+          () -> writes.merge(backup, Map.of("metadata", Map.of("uid", backup.getMetadata().getUid(), "annotations", Map.of(StoredStatus.ANNOTATION, text)))));
+    });
   }
 
   /** Writes the status when it differs from what was read; a concurrent change makes it fail and ends the pass. */
@@ -172,19 +212,23 @@ public final class BackupRuntime {
   public void execute(BackupAction action, BackupObservation seen) {
     KvorumBackup backup = seen.backup();
     switch (action) {
-      case BackupAction.CreateJob create -> writes.create(job(create, seen));
+      case BackupAction.CreateJob create -> {
+        if (create.kind() == BackupJob.Kind.BACKUP) {
+          RefusedException.tolerate(() -> markers.ensure(backup));
+        }
+        writes.create(create.shared() ? BackupJob.allowSharedRepository(job(create, seen)) : job(create, seen));
+      }
       case BackupAction.DeleteJob delete -> delete(backup, delete.name());
       case BackupAction.CreateBackup create -> BackupObjects.create(writes, backup.getMetadata().getNamespace(), create);
       case BackupAction.DeleteBackup delete -> BackupObjects.delete(client, backup.getMetadata().getNamespace(), delete);
-      case BackupAction.Release release -> {
-        // The framework takes the finalizer off.
-      }
+      // The framework takes the finalizer off.
+      case BackupAction.Release release -> RefusedException.tolerate(() -> markers.release(backup));
     }
   }
 
   private void delete(KvorumBackup backup, String name) {
     Job job = client.batch().v1().jobs().inNamespace(backup.getMetadata().getNamespace()).withName(name).get();
-    if (job != null && Owners.isOwner(backup, job)) {
+    if (job != null && (Owners.isOwner(backup, job) || isStray(backup, job))) {
       writes.noting(job, () -> Writes.deleteThis(client, job)); // and its pod, in the background
     }
   }
@@ -199,6 +243,7 @@ public final class BackupRuntime {
       case BACKUP -> BackupJob.backup(cluster, images, run, create.source(), create.type(), create.bytesPerSecond());
       case VERIFY -> BackupJob.verify(cluster, images, run);
       case DELETE -> BackupJob.delete(cluster, images, run);
+      case LIST -> BackupJob.list(cluster, images, run);
     };
   }
 

@@ -5,17 +5,20 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.api.JobTemplate;
 import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.MemberPod;
 import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.desired.UserMetadata;
 import io.kvorum.operator.observe.Observation.DataReport;
 import io.kvorum.operator.runtime.Owners;
 import io.kvorum.operator.runtime.RefusedException;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Reads data directories whose members do not run, by a pod each that prints what it finds and ends. A pod that has ended is read and deleted; its answer is kept
@@ -37,14 +40,19 @@ final class Inspections {
 
   void begin(KvorumCluster cluster, KvorumMember member, Defaults defaults) {
     reports.removeIf(report -> report.member().equals(member.getSpec().memberName()));
-    writes.create(MemberPod.inspection(cluster, member, Owners.controlledBy(member), defaults));
+    Pod pod = MemberPod.inspection(cluster, member, Owners.controlledBy(member), defaults);
+    JobTemplate extra = cluster.getSpec().jobTemplate();
+    pod.getMetadata().setLabels(UserMetadata.merge(extra.labels(), pod.getMetadata().getLabels()));
+    pod.getMetadata().setAnnotations(UserMetadata.merge(extra.annotations(), Map.of()));
+    writes.create(pod);
   }
 
   /** What was found so far. */
   List<DataReport> reports(KvorumCluster cluster) {
     for (Pod pod : pods(cluster)) {
-      String phase = pod.getStatus() == null ? "" : pod.getStatus().getPhase();
-      if ("Succeeded".equals(phase) || "Failed".equals(phase)) {
+      String phase = phase(pod);
+      // A sidecar can keep a deleted pod for its whole grace period. That pod has been read already, or was ended on purpose.
+      if (!pod.isMarkedForDeletion() && ("Succeeded".equals(phase) || "Failed".equals(phase))) {
         String member = pod.getMetadata().getLabels().get(Names.MEMBER);
         reports.removeIf(report -> report.member().equals(member));
         reports.add(report(member, phase.equals("Succeeded") ? log(pod) : ""));
@@ -52,6 +60,18 @@ final class Inspections {
       }
     }
     return List.copyOf(reports);
+  }
+
+  /** The command's own container decides: an injected sidecar can keep the pod running, or make it fail. */
+  static String phase(Pod pod) {
+    if (pod.getStatus() == null) {
+      return "";
+    }
+    return pod.getStatus().getContainerStatuses().stream()
+        .filter(status -> status.getName().equals(MemberPod.CONTAINER) && status.getState() != null && status.getState().getTerminated() != null)
+        .map(status -> status.getState().getTerminated().getExitCode() == 0 ? "Succeeded" : "Failed")
+        .findFirst()
+        .orElse(pod.getStatus().getPhase());
   }
 
   /** Ends what still runs and forgets what was found. */
@@ -82,7 +102,7 @@ final class Inspections {
 
   private String log(Pod pod) {
     try {
-      return client.pods().resource(pod).limitBytes(LOG_BYTES).getLog();
+      return client.pods().resource(pod).inContainer(MemberPod.CONTAINER).limitBytes(LOG_BYTES).getLog();
     } catch (KubernetesClientException e) {
       return "";
     }

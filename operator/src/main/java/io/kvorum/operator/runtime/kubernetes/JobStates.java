@@ -47,18 +47,36 @@ final class JobStates {
     String left = container.map(ContainerStatus::getState).map(state -> state.getTerminated()).map(ContainerStateTerminated::getMessage).orElse("").strip();
     Optional<JobResult> result = JobResult.parse(left);
     Phase phase = phase(job, container);
-    return new JobState(job.getMetadata().getName(), kind, phase, result, message(job, phase, pod, container, result.isPresent() ? "" : left, refusal));
+    boolean lingers = exitCode(container).isPresent()
+        && pod.orElseThrow().getStatus().getContainerStatuses().stream().anyMatch(other -> other.getState() == null || other.getState().getTerminated() == null);
+    return new JobState(
+        job.getMetadata().getName(), kind, phase, result, message(job, phase, pod, container, result.isPresent() ? "" : left, refusal), lingers,
+        kind == BackupJob.Kind.LIST ? left : "");
   }
 
+  /** A Job that has listed a repository, with the whole list from its log. If the log has no whole list, the end of it from the termination message stays. */
+  static JobState withList(JobState ended, String log) {
+    String output = log.lines().filter(line -> line.startsWith("{\"ok\":true") && line.endsWith("}") && line.endsWith(ended.output())).findFirst().orElse(ended.output());
+    return new JobState(ended.name(), ended.kind(), ended.phase(), ended.result(), ended.message(), ended.lingers(), output);
+  }
+
+  private static Optional<Integer> exitCode(Optional<ContainerStatus> container) {
+    return container.map(ContainerStatus::getState).map(state -> state.getTerminated()).map(ContainerStateTerminated::getExitCode);
+  }
+
+  /** The command's own container decides: an injected sidecar can keep the Job from ending, or make it fail. */
   private static Phase phase(Job job, Optional<ContainerStatus> container) {
+    Optional<Integer> code = exitCode(container);
+    if (code.isPresent()) {
+      return code.get() == 0 ? Phase.SUCCEEDED : Phase.FAILED;
+    }
     if (condition(job, "Complete").isPresent()) {
       return Phase.SUCCEEDED;
     }
     if (condition(job, "Failed").isPresent()) {
       return Phase.FAILED;
     }
-    return container.filter(one -> one.getState() != null && (one.getState().getRunning() != null || one.getState().getTerminated() != null)).isPresent()
-        ? Phase.RUNNING : Phase.WAITING;
+    return container.filter(one -> one.getState() != null && one.getState().getRunning() != null).isPresent() ? Phase.RUNNING : Phase.WAITING;
   }
 
   static boolean finished(Job job) {
@@ -77,8 +95,7 @@ final class JobStates {
       case RUNNING, SUCCEEDED -> "";
       case FAILED -> {
         String why = condition(job, "Failed").map(one -> one.getReason() + ": " + one.getMessage()).orElse("");
-        Optional<Integer> code = container.map(ContainerStatus::getState).map(state -> state.getTerminated()).map(ContainerStateTerminated::getExitCode);
-        String ended = code.map(one -> "exit code " + one).orElse(why);
+        String ended = exitCode(container).map(one -> "exit code " + one).orElse(why);
         String tail = printed.length() > TAIL ? printed.substring(printed.length() - TAIL) : printed;
         yield tail.isEmpty() ? ended : ended + ": " + tail;
       }

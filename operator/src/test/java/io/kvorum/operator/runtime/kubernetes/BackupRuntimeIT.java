@@ -77,7 +77,7 @@ class BackupRuntimeIT extends ApiServerFixture {
 
   private BackupAction.CreateJob job(BackupJob.Kind kind) {
     BackupStorage storage = BackupStorage.of(Serialization.unmarshal(S3, BackupSpec.class)).orElseThrow();
-    return new BackupAction.CreateJob(Names.backupJob(BACKUP, kind, 1), kind, "nightly-id", storage, KvorumBackupSpec.Type.FULL, MEMBER, 0, Duration.ofHours(1));
+    return new BackupAction.CreateJob(Names.backupJob(BACKUP, kind, 1), kind, "nightly-id", storage, KvorumBackupSpec.Type.FULL, MEMBER, 0, Duration.ofHours(1), false);
   }
 
   private Pod podOf(String job) {

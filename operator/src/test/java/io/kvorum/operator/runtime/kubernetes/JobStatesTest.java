@@ -10,6 +10,7 @@ import io.kvorum.operator.backup.JobState;
 import io.kvorum.operator.backup.JobState.Phase;
 import io.kvorum.operator.desired.BackupJob;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class JobStatesTest {
@@ -63,7 +64,39 @@ class JobStatesTest {
   @Test
   void aRunningContainerIsARunningJob() {
     assertThat(of(job("{active: 1}"), pod("{running: {startedAt: t}}")).phase()).isEqualTo(Phase.RUNNING);
-    assertThat(of(job("{active: 1}"), pod("{terminated: {exitCode: 0}}")).phase()).as("until the Job itself has seen it").isEqualTo(Phase.RUNNING);
+    assertThat(of(job("{active: 1}"), pod("{terminated: {exitCode: 0}}")).phase()).as("before the Job itself has seen it").isEqualTo(Phase.SUCCEEDED);
+  }
+
+  @Test
+  void theCommandsContainerDecidesBesideASidecar() {
+    String sidecar = "}, {name: proxy, state: {running: {startedAt: t}}";
+    JobState done = of(job("{active: 1}"), pod("{terminated: {exitCode: 0, message: '{\"ok\":true}'}}" + sidecar));
+    assertThat(done.phase()).isEqualTo(Phase.SUCCEEDED);
+    assertThat(done.lingers()).isTrue();
+    JobState failed = of(job("{active: 1}"), pod("{terminated: {exitCode: 137}}" + sidecar));
+    assertThat(failed.phase()).isEqualTo(Phase.FAILED);
+    assertThat(failed.message()).isEqualTo("exit code 137");
+    assertThat(failed.lingers()).isTrue();
+    assertThat(of(job("{active: 1}"), pod("{running: {startedAt: t}}" + sidecar)).lingers()).isFalse();
+    JobState besideAFailure = of(job(FAILED), pod("{terminated: {exitCode: 0}}}, {name: proxy, state: {terminated: {exitCode: 1}}"));
+    assertThat(besideAFailure.phase()).isEqualTo(Phase.SUCCEEDED);
+    assertThat(besideAFailure.lingers()).isFalse();
+  }
+
+  @Test
+  void anInspectionEndsWithItsOwnContainer() {
+    String sidecar = "}, {name: proxy, state: {running: {startedAt: t}}";
+    assertThat(Inspections.phase(pod("{terminated: {exitCode: 0}}" + sidecar))).isEqualTo("Succeeded");
+    assertThat(Inspections.phase(pod("{terminated: {exitCode: 1}}" + sidecar))).isEqualTo("Failed");
+    assertThat(Inspections.phase(pod("{running: {startedAt: t}}" + sidecar))).isEqualTo("Running");
+  }
+
+  @Test
+  void aListThatIsTooLongForTheTerminationMessageIsReadFromTheLog() {
+    JobState ended = new JobState("n-list-1", BackupJob.Kind.LIST, Phase.SUCCEEDED, Optional.empty(), "", false, "\"b\"}]}");
+    String whole = "{\"ok\":true,\"backups\":[{\"id\":\"a\"},{\"id\":\"b\"}]}";
+    assertThat(JobStates.withList(ended, "a warning\n" + whole + "\n").output()).isEqualTo(whole);
+    assertThat(JobStates.withList(ended, "{\"ok\":true,\"backups\":[{\"id\":\"a\"}").output()).as("the log is cut").isEqualTo(ended.output());
   }
 
   @Test

@@ -1,0 +1,141 @@
+package io.kvorum.operator.backup;
+
+import io.kvorum.operator.api.Api;
+import io.kvorum.operator.api.BackupSpec;
+import io.kvorum.operator.api.BackupSpec.Destination;
+import io.kvorum.operator.api.BootstrapSpec;
+import io.kvorum.operator.api.KvorumBackup;
+import io.kvorum.operator.api.KvorumBackupStatus;
+import io.kvorum.operator.api.KvorumCluster;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Decides which backups and repositories belong to a cluster. Its name does not tell, because an
+ * empty cluster can take the name of a lost one.
+ *
+ * <p>A quorum recovery or a restore in place keeps the KvorumCluster's UID and changes the cluster
+ * id. A KvorumCluster that adopts the PVCs of a former one keeps the cluster id and has a new UID.
+ * So backups belong to the cluster if they are linked to it by any sequence of equal UIDs and ids.
+ */
+final class BackupOwnership {
+  private final KvorumCluster cluster;
+  private final List<KvorumBackup> backups;
+  private final Set<String> clusterIds = new HashSet<>();
+  private final Optional<String> restoredFrom;
+
+  /** Takes the cluster and all backups of its namespace. */
+  BackupOwnership(KvorumCluster cluster, List<KvorumBackup> all) {
+    this.cluster = cluster;
+    this.backups =
+        all.stream()
+            .filter(backup -> backup.getSpec().clusterRef().equals(cluster.getMetadata().getName()))
+            .filter(
+                backup -> backup.known().artefact() != null && backup.known().destination() != null)
+            .toList();
+    this.restoredFrom =
+        recovery()
+            .flatMap(recovery -> Places.resolve(recovery, spec(), all).restore())
+            .map(restore -> Places.repository(restore.storage().destination()));
+    collectClusterIds();
+  }
+
+  /** Every round but the last one adds an id or a UID, so their number bounds the loop. */
+  private void collectClusterIds() {
+    clusterIds.add(clusterId());
+    Set<String> uids = new HashSet<>();
+    boolean grown = true;
+    while (grown) {
+      grown = false;
+      for (KvorumBackup backup : backups) {
+        String uid = backup.known().clusterUID();
+        if (takenByThisObject(backup) || uids.contains(uid) || isOwnId(idOf(backup))) {
+          grown |= clusterIds.add(idOf(backup));
+          grown |= !uid.isEmpty() && uids.add(uid);
+        }
+      }
+    }
+  }
+
+  /** Returns the cluster's present id, or the empty string before its first member runs. */
+  String clusterId() {
+    return cluster.getStatus() == null ? "" : cluster.getStatus().clusterID();
+  }
+
+  /** Returns whether the cluster has, or once had, this id. */
+  boolean isOwnId(String clusterId) {
+    return !clusterId.isEmpty() && clusterIds.contains(clusterId);
+  }
+
+  /** Returns whether this very KvorumCluster object took the backup. */
+  boolean takenByThisObject(KvorumBackup backup) {
+    KvorumBackupStatus status = backup.known();
+    if (!status.clusterUID().isEmpty()) {
+      return status.clusterUID().equals(cluster.getMetadata().getUid());
+    }
+    // Earlier releases recorded no UID. Neither is there one for what was found in a repository.
+    String created = cluster.getMetadata().getCreationTimestamp();
+    return !StoredStatus.isAdoptedFromRepository(status)
+        && Api.time(status.startedAt().isEmpty() ? status.completedAt() : status.startedAt())
+            .filter(taken -> created == null || !taken.isBefore(Instant.parse(created)))
+            .isPresent();
+  }
+
+  /** Returns whether retention may delete the backup, which has an artefact. */
+  boolean mayPrune(KvorumBackup backup) {
+    return StoredStatus.ownsData(backup.known())
+        && (isOwnId(idOf(backup)) || isSharingAllowed(backup.known().destination()));
+  }
+
+  /** Returns whether a KvorumBackup shows that the repository has a backup of this cluster. */
+  boolean hasBackupIn(Destination destination) {
+    return idsIn(destination).stream().anyMatch(this::isOwnId);
+  }
+
+  /**
+   * Returns whether a Job has to be told that it may write to the repository. A cluster that was
+   * put back to another cluster's backup does not descend from its own earlier backups.
+   */
+  boolean needsPermission(Destination destination) {
+    return isSharingAllowed(destination)
+        || (hasBackupIn(destination) && !idsIn(destination).contains(clusterId()));
+  }
+
+  /** Returns whether the user allows sharing, or the cluster was restored from the repository. */
+  boolean isSharingAllowed(Destination destination) {
+    return spec().map(BackupSpec::allowSharedRepository).orElse(false)
+        || isRestoredFrom(destination);
+  }
+
+  boolean isRestoredFrom(Destination destination) {
+    return restoredFrom.equals(Optional.of(Places.repository(destination)));
+  }
+
+  /** Returns whether the cluster begins with the data of the KvorumBackup of this name. */
+  boolean beginsWith(String backup) {
+    return recovery().filter(recovery -> recovery.backupRef().equals(backup)).isPresent();
+  }
+
+  private List<String> idsIn(Destination destination) {
+    String repository = Places.repository(destination);
+    return backups.stream()
+        .filter(backup -> Places.repository(backup.known().destination()).equals(repository))
+        .map(BackupOwnership::idOf)
+        .toList();
+  }
+
+  private static String idOf(KvorumBackup backup) {
+    return backup.known().artefact().clusterID();
+  }
+
+  private Optional<BackupSpec> spec() {
+    return Optional.ofNullable(cluster.getSpec().backup());
+  }
+
+  private Optional<BootstrapSpec.Recovery> recovery() {
+    return Optional.ofNullable(cluster.getSpec().bootstrap()).map(BootstrapSpec::recovery);
+  }
+}

@@ -1,0 +1,163 @@
+package io.kvorum.operator.backup;
+
+import io.kvorum.operator.api.BackupSpec.Destination;
+import io.kvorum.operator.api.Condition;
+import io.kvorum.operator.api.KvorumBackupStatus;
+import io.kvorum.operator.api.KvorumBackupStatus.Phase;
+import io.kvorum.operator.desired.BackupJob.Kind;
+import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.event.EventReason;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Lists the repository with a Job while a backup is still Pending. The list answers two questions.
+ *
+ * <ol>
+ *   <li>Was a backup of this name taken before? A GitOps tool that deletes and re-applies a
+ *       KvorumBackup brings back neither its status nor its annotations. The stored backup is then
+ *       adopted. This is not asked for backups that the operator or its tools named.
+ *   <li>Is the repository another cluster's? The images of earlier releases do not check that. This
+ *       is not asked once a KvorumBackup shows that the cluster has a backup there.
+ * </ol>
+ *
+ * <p>The condition RepositoryChecked records the answer, so a crash repeats at most the Job.
+ */
+final class RepositoryCheck {
+  private final Pass pass;
+  private final BackupRun run;
+  private final BackupOwnership ownership;
+
+  RepositoryCheck(Pass pass, BackupRun run) {
+    this.pass = pass;
+    this.run = run;
+    this.ownership = new BackupOwnership(pass.seen.cluster().orElseThrow(), pass.seen.backups());
+  }
+
+  /** Returns true if the backup may go on to wait for its turn, and false if the pass is over. */
+  boolean passed(Destination destination, String key) {
+    if (!destination.equals(pass.status.destination()) && pass.status.destination() != null) {
+      // The user has changed the cluster's destination, so the old answer and Job do not count.
+      if (!pass.status.job().isEmpty()) {
+        pass.act(new BackupAction.DeleteJob(pass.status.job()));
+      }
+      pass.step(Phase.PENDING);
+      pass.status.destination(null).conditions(List.of());
+      pass.requeue = Pass.PROMPT;
+      return false;
+    }
+    boolean checked = pass.status.build().condition(KvorumBackupStatus.REPOSITORY_CHECKED).isPresent();
+    if (checked || (pass.status.job().isEmpty() && !isNeeded(destination))) {
+      return true;
+    }
+    pass.status.destination(destination).encryptionKeySecretRef(key);
+    if (!pass.status.job().isEmpty()) {
+      pass.ended(Kind.LIST).ifPresent(this::ended);
+    } else if (pass.rested()) {
+      pass.start(Kind.LIST);
+    }
+    return false;
+  }
+
+  private boolean isNeeded(Destination destination) {
+    if (ownership.clusterId().isEmpty()) {
+      // The backup cannot begin yet, but the cluster may be waiting for it.
+      return ownership.beginsWith(pass.name);
+    }
+    return isNamedByUser()
+        || !(ownership.hasBackupIn(destination) || ownership.isSharingAllowed(destination));
+  }
+
+  private boolean isNamedByUser() {
+    Map<String, String> labels = pass.seen.backup().getMetadata().getLabels();
+    return labels == null || !labels.containsKey(Names.CLUSTER);
+  }
+
+  private void ended(JobState job) {
+    Optional<RepositoryListing> listing =
+        job.phase() == JobState.Phase.SUCCEEDED
+            ? RepositoryListing.parse(job.output())
+            : job.result()
+                .filter(result -> result.reason().equals(JobResult.NOT_FOUND))
+                .map(_ -> RepositoryListing.EMPTY);
+    if (listing.isPresent()) {
+      decide(listing.get());
+      pass.act(new BackupAction.DeleteJob(job.name()));
+      pass.requeue = Pass.PROMPT;
+    } else if (!run.again(job, false)) {
+      run.refuse(Pass.reason(job), Pass.message(job));
+    }
+  }
+
+  private void decide(RepositoryListing listing) {
+    Destination destination = pass.status.destination();
+    boolean holdsOwn =
+        ownership.hasBackupIn(destination)
+            || listing.backups().stream().anyMatch(one -> ownership.isOwnId(one.clusterID()));
+    Optional<JobResult> earlier = earlier(listing, holdsOwn);
+    if (earlier.isPresent()) {
+      adopt(earlier.get());
+    } else if (listing.backups().isEmpty()
+        || holdsOwn
+        || ownership.isSharingAllowed(destination)
+        || listing.guardsRepository()) {
+      pass.step(Phase.PENDING);
+      pass.well();
+      pass.condition(KvorumBackupStatus.REPOSITORY_CHECKED, Condition.Status.TRUE, "Listed", "");
+    } else {
+      JobResult newest = listing.backups().getLast();
+      run.refuse(
+          JobResult.FOREIGN_REPOSITORY,
+          foreign(
+              destination,
+              " (the newest one, %s, is of cluster %s, and this is cluster %s)"
+                  .formatted(newest.id(), newest.clusterID(), ownership.clusterId())));
+    }
+  }
+
+  /** Returns the message of a backup that was refused because of the repository's other backups. */
+  static String foreign(Destination destination, String details) {
+    return ("no backup was taken, because %s holds backups of another cluster%s. To get their data"
+            + " back, create the cluster with spec.bootstrap.recovery. To keep this cluster's data,"
+            + " choose another destination or set spec.backup.allowSharedRepository")
+        .formatted(Places.address(destination), details);
+  }
+
+  /** Returns the newest backup that a KvorumBackup of this name took, see {@link Pass#id}. */
+  private Optional<JobResult> earlier(RepositoryListing listing, boolean holdsOwn) {
+    if (!isNamedByUser() && !ownership.beginsWith(pass.name)) {
+      return Optional.empty();
+    }
+    List<JobResult> named =
+        listing.backups().reversed().stream().filter(one -> Pass.isIdOf(pass.name, one.id())).toList();
+    Destination destination = pass.status.destination();
+    boolean restored = ownership.beginsWith(pass.name) || ownership.isRestoredFrom(destination);
+    // In a shared repository, another cluster can have a backup of the same name.
+    boolean shared = !restored && (holdsOwn || ownership.isSharingAllowed(destination));
+    return named.stream()
+        .filter(one -> ownership.isOwnId(one.clusterID()))
+        .findFirst()
+        .or(() -> named.stream().filter(_ -> !shared).findFirst());
+  }
+
+  private void adopt(JobResult found) {
+    run.record(found);
+    String taken = found.takenAt().orElse(pass.status.completedAt());
+    pass.status.startedAt(taken).completedAt(taken).source(found.member());
+    String message =
+        ("no new backup was taken, because %s was taken under this name at %s, of cluster %s. For a"
+                + " new backup, create a KvorumBackup with another name")
+            .formatted(pass.status.artefact().uri(), taken, found.clusterID());
+    pass.condition(KvorumBackupStatus.COMPLETED, Condition.Status.TRUE, StoredStatus.FOUND, message);
+    if (!ownership.isOwnId(found.clusterID())) {
+      pass.condition(
+          KvorumBackupStatus.OWNS_DATA,
+          Condition.Status.FALSE,
+          "OtherCluster",
+          "it is a backup of another cluster, " + found.clusterID());
+    }
+    pass.status.message(message);
+    pass.event(EventReason.BACKUP_FOUND, message);
+  }
+}

@@ -1,0 +1,119 @@
+package io.kvorum.operator.backup;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.kvorum.operator.api.Api;
+import io.kvorum.operator.api.BackupSpec.Destination;
+import io.kvorum.operator.api.Condition;
+import io.kvorum.operator.api.KvorumBackup;
+import io.kvorum.operator.api.KvorumBackupStatus;
+import io.kvorum.operator.api.KvorumBackupStatus.Phase;
+import io.kvorum.operator.api.KvorumBackupStatusBuilder;
+import java.time.DateTimeException;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * A copy of a finished backup's status in an annotation. Tools such as Velero restore annotations
+ * but no status, and without the copy a restored KvorumBackup would be taken again.
+ *
+ * @param namespace of the object that wrote the copy
+ * @param name of that object; a renamed copy of a KvorumBackup is a new backup
+ * @param uid of that object, so that the annotation changes when the object is restored
+ */
+public record StoredStatus(String namespace, String name, String uid, KvorumBackupStatus status) {
+  /** The annotation that holds this record as JSON. */
+  public static final String ANNOTATION = Api.GROUP + "/stored-status";
+
+  /** Reason of the condition Completed for a backup that was found by its name in a repository. */
+  static final String FOUND = "FoundInRepository";
+
+  private static final ObjectMapper JSON =
+      new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+
+  /** Returns the annotation that the backup should get, or nothing if it needs no new one. */
+  public static Optional<String> update(KvorumBackup backup, KvorumBackupStatus status) {
+    ObjectMeta metadata = backup.getMetadata();
+    if (metadata.getDeletionTimestamp() != null || !isFinished(status)) {
+      return Optional.empty();
+    }
+    KvorumBackupStatusBuilder copy =
+        KvorumBackupStatusBuilder.builder(status)
+            .job("")
+            .attempts(0)
+            .retryAfter("")
+            .heartbeatAt("");
+    if (status.phase() == Phase.VERIFYING) {
+      copy.reason("").message("");
+    }
+    StoredStatus stored =
+        new StoredStatus(
+            metadata.getNamespace(), metadata.getName(), metadata.getUid(), copy.build());
+    try {
+      return Optional.of(JSON.writeValueAsString(stored))
+          .filter(text -> !text.equals(annotation(backup)));
+    } catch (JsonProcessingException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /** Returns what the backup's annotation holds, or nothing if that is absent or unusable. */
+  static Optional<StoredStatus> of(KvorumBackup backup) {
+    String text = annotation(backup);
+    if (text.isEmpty()) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.ofNullable(JSON.readValue(text, StoredStatus.class))
+          .filter(stored -> backup.getMetadata().getName().equals(stored.name()))
+          .filter(StoredStatus::isUsable);
+    } catch (JsonProcessingException | DateTimeException unreadable) {
+      // Anyone who may edit the object can edit the annotation. The repository is asked instead.
+      return Optional.empty();
+    }
+  }
+
+  private boolean isUsable() {
+    if (status == null || !isFinished(status) || Api.time(status.completedAt()).isEmpty()) {
+      return false;
+    }
+    Api.time(status.startedAt()); // Throws if it is no time.
+    if (status.artefact() != null && !Pass.isIdOf(name, status.artefact().id())) {
+      // An edited annotation must not let this object delete another backup's data.
+      return false;
+    }
+    Destination place = status.destination();
+    return place == null
+        ? status.artefact() == null
+        : Stream.of(place.s3(), place.gcs(), place.pvc()).filter(one -> one != null).count() == 1;
+  }
+
+  private static boolean isFinished(KvorumBackupStatus status) {
+    return status.phase() == Phase.FAILED
+        || (status.artefact() != null
+            && (status.phase().isFinal() || status.phase() == Phase.VERIFYING));
+  }
+
+  private static String annotation(KvorumBackup backup) {
+    return Optional.ofNullable(backup.getMetadata().getAnnotations())
+        .map(annotations -> annotations.get(ANNOTATION))
+        .orElse("");
+  }
+
+  /** Returns false if the stored data may belong to another KvorumBackup, and is never deleted. */
+  static boolean ownsData(KvorumBackupStatus status) {
+    return status
+        .condition(KvorumBackupStatus.OWNS_DATA)
+        .filter(condition -> condition.status() == Condition.Status.FALSE)
+        .isEmpty();
+  }
+
+  static boolean isAdoptedFromRepository(KvorumBackupStatus status) {
+    return status
+        .condition(KvorumBackupStatus.COMPLETED)
+        .filter(condition -> condition.reason().equals(FOUND))
+        .isPresent();
+  }
+}

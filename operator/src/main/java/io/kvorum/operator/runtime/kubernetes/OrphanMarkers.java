@@ -1,0 +1,104 @@
+package io.kvorum.operator.runtime.kubernetes;
+
+import io.fabric8.kubernetes.api.model.apps.ControllerRevision;
+import io.fabric8.kubernetes.api.model.apps.ControllerRevisionBuilder;
+import io.fabric8.kubernetes.api.model.runtime.RawExtension;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kvorum.operator.api.Api;
+import io.kvorum.operator.api.KvorumBackup;
+import io.kvorum.operator.api.KvorumBackupSpec.DeletionPolicy;
+import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.runtime.Owners;
+import java.net.HttpURLConnection;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Tells whether a KvorumBackup was deleted with {@code --cascade=orphan}.
+ *
+ * <p>The garbage collector removes the finalizer {@code orphan} within moments, possibly while the
+ * operator is down. The only lasting trace is that dependents lose their owner reference. So each
+ * backup whose deletion would delete stored data owns a marker. The marker is an empty
+ * ControllerRevision, the kind that Kubernetes offers for a controller's bookkeeping.
+ */
+final class OrphanMarkers {
+  /** Annotation of a marker: the UID of the backup that it was created for. */
+  private static final String BACKUP_UID = Api.GROUP + "/backup-uid";
+
+  private final KubernetesClient client;
+  private final Writes writes;
+
+  OrphanMarkers(KubernetesClient client, Writes writes) {
+    this.client = client;
+    this.writes = writes;
+  }
+
+  /** Creates the marker, in place of one that an earlier backup of the same name has left. */
+  void ensure(KvorumBackup backup) {
+    if (backup.getSpec().deletionPolicy() != DeletionPolicy.DELETE) {
+      return;
+    }
+    Optional<ControllerRevision> found = find(backup);
+    if (found.filter(marker -> isFor(backup, marker)).isEmpty()) {
+      found.ifPresent(this::delete);
+      writes.createOnce(marker(backup));
+    }
+  }
+
+  boolean isOrphaned(KvorumBackup backup) {
+    return backup.getSpec().deletionPolicy() == DeletionPolicy.DELETE
+        && (backup.getMetadata().getFinalizers().contains("orphan")
+            || orphanedMarker(backup).isPresent());
+  }
+
+  /** Deletes the marker of an orphaned backup, which the garbage collector leaves behind. */
+  void release(KvorumBackup backup) {
+    if (backup.getSpec().deletionPolicy() == DeletionPolicy.DELETE) {
+      find(backup).ifPresent(this::delete);
+    }
+  }
+
+  private Optional<ControllerRevision> orphanedMarker(KvorumBackup backup) {
+    return find(backup).filter(marker -> isFor(backup, marker) && !Owners.isOwner(backup, marker));
+  }
+
+  private Optional<ControllerRevision> find(KvorumBackup backup) {
+    ControllerRevision wanted = marker(backup);
+    try {
+      return Optional.ofNullable(client.resource(wanted).get())
+          .filter(found -> found.getMetadata().getAnnotations().containsKey(BACKUP_UID));
+    } catch (KubernetesClientException e) {
+      if (e.getCode() != HttpURLConnection.HTTP_FORBIDDEN) {
+        throw e;
+      }
+      // The operator runs with the RBAC rules of an earlier release, and has created no markers.
+      return Optional.empty();
+    }
+  }
+
+  private void delete(ControllerRevision marker) {
+    writes.noting(marker, () -> client.resource(marker).delete());
+  }
+
+  private static boolean isFor(KvorumBackup backup, ControllerRevision marker) {
+    return backup
+        .getMetadata()
+        .getUid()
+        .equals(marker.getMetadata().getAnnotations().get(BACKUP_UID));
+  }
+
+  private static ControllerRevision marker(KvorumBackup backup) {
+    return new ControllerRevisionBuilder()
+        .withNewMetadata()
+        .withName("kvorumbackup-" + backup.getMetadata().getName())
+        .withNamespace(backup.getMetadata().getNamespace())
+        .addToLabels(Names.BACKUP, Names.label(backup.getMetadata().getName()))
+        .addToAnnotations(BACKUP_UID, backup.getMetadata().getUid())
+        .withOwnerReferences(Owners.controlledBy(backup))
+        .endMetadata()
+        .withData(new RawExtension(Map.of()))
+        .withRevision(1L)
+        .build();
+  }
+}
