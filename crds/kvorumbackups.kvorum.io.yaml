@@ -257,7 +257,8 @@ spec:
                 maxLength: 64
                 type: "string"
               conditions:
-                description: "Completed and Verified, each true, false or unknown."
+                description: "Completed, Verified, RepositoryChecked, OwnsData and\
+                  \ DeletesData, each true, false or unknown."
                 items:
                   properties:
                     lastTransitionTime:

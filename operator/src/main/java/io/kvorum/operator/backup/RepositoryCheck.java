@@ -47,7 +47,8 @@ final class RepositoryCheck {
       pass.requeue = Pass.PROMPT;
       return false;
     }
-    boolean checked = pass.status.build().condition(KvorumBackupStatus.REPOSITORY_CHECKED).isPresent();
+    boolean checked =
+        pass.status.build().condition(KvorumBackupStatus.REPOSITORY_CHECKED).isPresent();
     if (checked || (pass.status.job().isEmpty() && !isNeeded(destination))) {
       return true;
     }
@@ -130,7 +131,9 @@ final class RepositoryCheck {
       return Optional.empty();
     }
     List<JobResult> named =
-        listing.backups().reversed().stream().filter(one -> Pass.isIdOf(pass.name, one.id())).toList();
+        listing.backups().reversed().stream()
+            .filter(one -> Pass.isIdOf(pass.name, one.id()))
+            .toList();
     Destination destination = pass.status.destination();
     boolean restored = ownership.beginsWith(pass.name) || ownership.isRestoredFrom(destination);
     // In a shared repository, another cluster can have a backup of the same name.
@@ -149,7 +152,8 @@ final class RepositoryCheck {
         ("no new backup was taken, because %s was taken under this name at %s, of cluster %s. For a"
                 + " new backup, create a KvorumBackup with another name")
             .formatted(pass.status.artefact().uri(), taken, found.clusterID());
-    pass.condition(KvorumBackupStatus.COMPLETED, Condition.Status.TRUE, StoredStatus.FOUND, message);
+    pass.condition(
+        KvorumBackupStatus.COMPLETED, Condition.Status.TRUE, StoredStatus.FOUND, message);
     if (!ownership.isOwnId(found.clusterID())) {
       pass.condition(
           KvorumBackupStatus.OWNS_DATA,

@@ -89,7 +89,7 @@ class RecreatedObjectsTest {
             .map(
                 entry ->
                     ("{\"id\":\"%s\",\"type\":\"full\",\"uri\":\"file:///{\\\"}\",\"toRevision\":42,"
-                            + "\"toTime\":\"2026-05-01T00:00:00.123456Z\",\"clusterID\":\"0000%s\"}")
+                         + "\"toTime\":\"2026-05-01T00:00:00.123456Z\",\"clusterID\":\"0000%s\"}")
                         .formatted(entry[0], entry[1]))
             .collect(Collectors.joining(",", "{\"ok\":true,\"backups\":[", "]}"));
   }
@@ -196,7 +196,9 @@ class RecreatedObjectsTest {
   void theUserCanAllowASharedRepository() {
     repositoryHolds("x-00000009 f1");
     setBackupSpec("allowSharedRepository", true);
-    assertThat(begin("x").phase()).as("the other cluster's x is not adopted").isEqualTo(Phase.RUNNING);
+    assertThat(begin("x").phase())
+        .as("the other cluster's x is not adopted")
+        .isEqualTo(Phase.RUNNING);
     assertThat(job().shared()).isTrue();
   }
 
@@ -365,7 +367,9 @@ class RecreatedObjectsTest {
     assertThat(found.phase()).isEqualTo(Phase.COMPLETED);
     assertThat(found.artefact().uri()).isEqualTo("s3://b/p/backups/monday-0000000b.json");
     assertThat(found.completedAt()).isEqualTo("2026-05-01T00:00:00.123Z");
-    assertThat(world.events).extracting(PlannedEvent::reason).containsExactly(EventReason.BACKUP_FOUND);
+    assertThat(world.events)
+        .extracting(PlannedEvent::reason)
+        .containsExactly(EventReason.BACKUP_FOUND);
     assertThat(world.actions).isEmpty();
     world.delete("monday");
     world.pass("monday");
@@ -427,7 +431,13 @@ class RecreatedObjectsTest {
         .put(
             "x-backup-1",
             new JobState(
-                "x-backup-1", Kind.BACKUP, JobState.Phase.FAILED, Optional.empty(), "why", true, ""));
+                "x-backup-1",
+                Kind.BACKUP,
+                JobState.Phase.FAILED,
+                Optional.empty(),
+                "why",
+                true,
+                ""));
     assertThat(world.pass("x").status().message()).isEqualTo("why");
     assertThat(world.jobs.get("x")).isEmpty();
   }
