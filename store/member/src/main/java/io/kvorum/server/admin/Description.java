@@ -9,12 +9,15 @@ import io.kvorum.server.apply.Alarms;
 import io.kvorum.server.base.DataSize;
 import io.kvorum.server.base.FeatureLevel;
 import io.kvorum.server.base.Kernel;
+import io.kvorum.server.base.MemoryShares;
 import io.kvorum.server.base.Version;
 import io.kvorum.server.cluster.ClusterView;
 import io.kvorum.server.cluster.Members;
 import io.kvorum.server.config.ServerConfig;
+import io.kvorum.server.propose.HeapQuota;
 import java.io.File;
 import java.io.IOException;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -22,6 +25,7 @@ import java.util.function.Supplier;
  * What a member is and holds.
  *
  * @param last newest entry of its log
+ * @param leases the number of leases
  * @param startedMillis when the process started, since 1970
  * @param clockMillis the wall clock, since 1970
  */
@@ -33,6 +37,7 @@ public record Description(
     Certificates certificates,
     DataFiles files,
     Supplier<SegmentedLog.Position> last,
+    IntSupplier leases,
     long startedMillis,
     LongSupplier clockMillis) {
   /**
@@ -79,6 +84,9 @@ public record Description(
         .setLogFiles(DataFiles.bytes(files.log()))
         .setDiskFree(disk.getUsableSpace())
         .setDiskTotal(disk.getTotalSpace())
+        .setDiskReserve(kernel.store().diskSpace().reserveBytes())
+        .setHeapData(HeapQuota.usedBytes(kernel.store().heapBytes(), leases.getAsInt()))
+        .setHeapQuota(MemoryShares.ofProcess().dataBytes())
         .build();
   }
 }

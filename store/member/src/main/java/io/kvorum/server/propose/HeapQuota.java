@@ -56,9 +56,14 @@ public final class HeapQuota implements Proposals {
     this.warnedNanos = new AtomicLong(nanoTime.getAsLong() - WARNING_INTERVAL_NANOS);
   }
 
+  /** Returns the heap that counts against the quota. */
+  public static long usedBytes(long storeBytes, int leases) {
+    return storeBytes + LEASE_BYTES * leases;
+  }
+
   @Override
   public <T> void propose(LogRequest.Builder request, Completion<T> completion) {
-    long usedBytes = storeBytes.getAsLong() + LEASE_BYTES * leases.getAsInt();
+    long usedBytes = usedBytes(storeBytes.getAsLong(), leases.getAsInt());
     if (usedBytes < limitBytes || PutCost.of(request) == 0) {
       log.propose(request, completion);
       return;

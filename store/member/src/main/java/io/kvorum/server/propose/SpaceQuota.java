@@ -93,7 +93,7 @@ public final class SpaceQuota {
       cause = "the disk has no room for the next WAL file";
     }
     LOG.warn(
-        "raising the NOSPACE alarm; writes are refused until you delete keys, compact and disarm the alarm",
+        "raising the NOSPACE alarm; writes are refused until you make room (delete keys and compact, or enlarge what is full) and disarm the alarm",
         "cause", cause,
         "free-bytes", space.freeBytes(),
         "reserve-bytes", space.reserveBytes(),

@@ -220,6 +220,8 @@ class AdminTest {
     assertThat(answer.getSizes().getLogFiles()).isGreaterThanOrEqualTo(256 << 10);
     assertThat(answer.getSizes().getHistoryFiles()).isPositive();
     assertThat(answer.getSizes().getDiskFree()).isPositive().isLessThanOrEqualTo(answer.getSizes().getDiskTotal());
+    assertThat(answer.getSizes().getDiskReserve()).isBetween(12L << 20, 300L << 20);
+    assertThat(answer.getSizes().getHeapData()).isPositive().isLessThan(answer.getSizes().getHeapQuota());
     assertThat(answer.getStartedMillis()).isPositive().isLessThan(System.currentTimeMillis());
     assertThat(answer.getClockMillis()).isGreaterThan(answer.getStartedMillis()).isLessThanOrEqualTo(System.currentTimeMillis());
     assertThat(answer.getCertificatesList()).extracting(Certificate::getRole).containsExactly(
