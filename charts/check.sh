@@ -56,7 +56,8 @@ fi
 cp -r kvorum "$t/reused"
 tar -xzOf ../e2e/operator/testdata/kvorum-0.1.0.tgz kvorum/values.yaml >"$t/reused/values.yaml"
 for settings in replicas=1 console.enabled=true,dashboards.enabled=true,serviceMonitor.enabled=true,prometheusRule.enabled=true updateKinds=false; do
-	render --api-versions security.openshift.io/v1 --set "$settings" --set architecture= >"$t/out"
+	render --api-versions security.openshift.io/v1 --set "$settings" --set architecture= \
+		--set resources.requests.cpu=50m,resources.requests.memory=256Mi >"$t/out"
 	template "$t/reused" --api-versions security.openshift.io/v1 --set "$settings" | diff -u "$t/out" - || {
 		echo "check.sh: --reuse-values --set $settings does not work with the values of the first release" >&2
 		failed=1

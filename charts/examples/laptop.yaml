@@ -12,6 +12,7 @@ spec:
     size: 1Gi
     retention:
       whenDeleted: Delete
+  quotaBytes: 536870912 # half of the volume
   tls:
     client:
       mode: Disabled

@@ -54,7 +54,7 @@ rules:
   verbs: [get, list, watch]
 ---
 # Source: kvorum/templates/rbac.yaml
-# What has no namespace: nodes, to see where members are; storage classes, to know whether volumes can be copied; the operator's own kinds.
+# What has no namespace: nodes, to see where members are; storage classes, to know whether they exist and whether volumes can be copied; the operator's own kinds.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -431,8 +431,8 @@ spec:
           limits:
             memory: 512Mi
           requests:
-            cpu: 50m
-            memory: 256Mi
+            cpu: 200m
+            memory: 384Mi
         securityContext:
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true

@@ -42,8 +42,8 @@ serviceAccount:
 
 resources:
   requests:
-    cpu: 50m
-    memory: 256Mi
+    cpu: 200m
+    memory: 384Mi
   limits:
     memory: 512Mi
 

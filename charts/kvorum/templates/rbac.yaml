@@ -1,5 +1,5 @@
 {{- include "kvorum.defaults" . -}}
-# What has no namespace: nodes, to see where members are; storage classes, to know whether volumes can be copied; the operator's own kinds.
+# What has no namespace: nodes, to see where members are; storage classes, to know whether they exist and whether volumes can be copied; the operator's own kinds.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -2,6 +2,8 @@
 apiVersion: "v1"
 kind: "PersistentVolumeClaim"
 metadata:
+  annotations:
+    kvorum.io/storage-class: ""
   labels:
     app.kubernetes.io/managed-by: "kvorum-operator"
     app.kubernetes.io/name: "kvorum"

@@ -5,6 +5,7 @@ metadata:
   annotations:
     cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: "tmp"
     kvorum.io/config-hash: "494127b4696bbeff751a86c65463e0a549941d1e199ae3cc19585b003a0cddbb"
+    kvorum.io/image: "store/kvorum:1.2.3"
     kvorum.io/start-mode: "EXISTING"
     kvorum.io/start-peers: "kv-4=https://kv-4.kv-peer.shop.svc:2380"
     kvorum.io/start-token: "token-2"

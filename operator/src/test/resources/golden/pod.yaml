@@ -5,6 +5,7 @@ metadata:
   annotations:
     cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: "tmp"
     kvorum.io/config-hash: "aa9dc7abfa22c05f7d7c1db3c21c7574d3a5fa84a4914a58dd67c395a1ace7fc"
+    kvorum.io/image: "kvorum:1.2.3"
     kvorum.io/start-mode: "EXISTING"
     kvorum.io/start-peers: "kv-0=https://kv-0.kv-peer.shop.svc:2380,kv-4=https://kv-4.kv-peer.shop.svc:2380"
     kvorum.io/start-token: "token-1"

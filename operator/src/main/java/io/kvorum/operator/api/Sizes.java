@@ -8,10 +8,9 @@ public final class Sizes {
 
   private Sizes() {}
 
-  /** Two significant digits and a binary unit, e.g. "310Mi". */
+  /** With a binary unit, rounded as the console rounds, e.g. "312Mi" or "1.5Gi". */
   public static String text(long bytes) {
-    long rounded = coarse(bytes);
-    double value = rounded;
+    double value = bytes;
     int unit = 0;
     while (value >= 1024 && unit < UNITS.length - 1) {
       value /= 1024;

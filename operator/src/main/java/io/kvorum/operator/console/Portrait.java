@@ -151,6 +151,11 @@ final class Portrait {
     String message = written.message();
     if (message.isEmpty() && leader.isEmpty()) {
       message = "No member leads: nothing can be written.";
+    } else if (message.isEmpty() && !sight.store().alarms().isEmpty()) {
+      message =
+          "Writes are refused: the "
+              + sight.store().alarms().getFirst().kind()
+              + " alarm is raised.";
     } else if (message.isEmpty() && !silent.isEmpty()) {
       message = "No answer from " + silent + ".";
     }
@@ -158,7 +163,10 @@ final class Portrait {
         written.namespace(),
         written.name(),
         written.phase(),
-        written.healthy() && leader.isPresent() && now.healthy() == now.voters(),
+        written.healthy()
+            && leader.isPresent()
+            && now.healthy() == now.voters()
+            && sight.store().alarms().isEmpty(),
         written.members(),
         now.healthy(),
         leader.map(MemberAnswer::member).orElse(null),
@@ -324,7 +332,8 @@ final class Portrait {
         known(status.lastScheduleTime()),
         known(status.nextScheduleTime()),
         known(status.lastSuccessfulBackup()),
-        status.message());
+        // The page says by itself that a schedule is suspended, and shows a message as a warning.
+        schedule.getSpec().suspend() ? "" : status.message());
   }
 
   /** A word for programs as people write it: RollingUpdate as "Rolling update". */

@@ -130,6 +130,7 @@ public final class MemberPod {
     annotations.putAll(cluster.getSpec().podTemplate().annotations());
     annotations.put(Names.TEMPLATE_HASH, TemplateHash.of(cluster, defaults, beginning.mode()));
     annotations.put(Names.VERSION, cluster.acceptedVersion());
+    annotations.put(Names.IMAGE, image(cluster, defaults));
     annotations.put(Names.START_MODE, beginning.mode().name());
     annotations.put(Names.START_TOKEN, beginning.clusterToken());
     annotations.put(Names.START_PEERS, String.join(",", beginning.initialPeers()));

@@ -39,6 +39,12 @@ public final class Names {
   /** Annotation of pods: the version of their image. */
   public static final String VERSION = Api.GROUP + "/version";
 
+  /** Annotation of pods: the image that the operator asked for. An admission policy may rewrite the container's. */
+  public static final String IMAGE = Api.GROUP + "/image";
+
+  /** Annotation of PVCs: the storage class that the operator asked for, empty for the default one. An admission policy may rewrite the PVC's. */
+  public static final String STORAGE_CLASS = Api.GROUP + "/storage-class";
+
   /** Annotation of pods: {@link io.kvorum.operator.api.StartMode} that they were started in. */
   public static final String START_MODE = Api.GROUP + "/start-mode";
 

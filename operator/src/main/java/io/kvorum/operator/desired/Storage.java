@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.api.model.PersistentVolumeClaimBuilder;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.kvorum.operator.api.KvorumCluster;
 import java.util.Map;
+import java.util.Objects;
 
 /** Volume claims. They have no owner: what happens to them is the operator's decision and never the garbage collector's. */
 public final class Storage {
@@ -23,6 +24,7 @@ public final class Storage {
         .withNamespace(cluster.getMetadata().getNamespace())
         .withLabels(Names.labels(cluster.getMetadata().getName(), member))
         .removeFromLabels(Names.INSTANCE)
+        .addToAnnotations(Names.STORAGE_CLASS, Objects.requireNonNullElse(cluster.getSpec().storage().storageClassName(), ""))
         .endMetadata()
         .withNewSpec()
         .withAccessModes("ReadWriteOnce")

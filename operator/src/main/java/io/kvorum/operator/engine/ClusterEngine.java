@@ -11,6 +11,7 @@ import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.plan.Plan;
 import io.kvorum.operator.runtime.ClusterRuntime;
 import io.kvorum.operator.runtime.RefusedException;
+import io.kvorum.operator.status.OperationStatuses;
 import io.kvorum.operator.status.Refusal;
 import io.kvorum.operator.status.RefusalConditions;
 import io.kvorum.operator.status.StatusWriter;
@@ -143,8 +144,9 @@ public final class ClusterEngine {
   }
 
   private void writeOperations(Observation seen, Plan plan, boolean ended) {
+    var statuses = OperationStatuses.of(seen, plan);
     for (KvorumOperation operation : seen.operations()) {
-      var status = plan.operations().get(operation.getMetadata().getName());
+      var status = statuses.get(operation.getMetadata().getName());
       if (status != null && status.phase().isFinal() == ended) {
         KvorumOperation changed = new KvorumOperation();
         changed.setMetadata(operation.getMetadata());

@@ -89,7 +89,7 @@ public record Observation(
    * How a member's container ended: its current state if that is terminated, or else its last state.
    *
    * @param reason the kubelet's, e.g. OOMKilled or Error
-   * @param message the end of the termination message, or empty
+   * @param message as the kubelet has it, at most 4 KiB, with line breaks and tabs; or empty
    * @param finishedAt the epoch if the kubelet does not know
    */
   public record Termination(String reason, int exitCode, String message, Instant finishedAt) {}
@@ -104,15 +104,16 @@ public record Observation(
    * @param fileSystemResizePending the volume has grown, and its file system does not follow while its pod runs
    * @param copied a finished copy of its data is kept
    * @param resizeProblem why it does not grow as it was asked to; empty when nothing speaks against it
+   * @param otherStorageClass the specification names another storage class than the claim has and was asked for with
    */
   public record ClaimState(
       String member, String name, String uid, boolean bound, boolean lost, boolean terminating, long requestedBytes, long actualBytes,
-      boolean fileSystemResizePending, boolean copied, Optional<ResizeProblem> resizeProblem) {
+      boolean fileSystemResizePending, boolean copied, Optional<ResizeProblem> resizeProblem, boolean otherStorageClass) {
     /** Of a claim that grows when asked to. */
     public ClaimState(
         String member, String name, String uid, boolean bound, boolean lost, boolean terminating, long requestedBytes, long actualBytes,
         boolean fileSystemResizePending, boolean copied) {
-      this(member, name, uid, bound, lost, terminating, requestedBytes, actualBytes, fileSystemResizePending, copied, Optional.empty());
+      this(member, name, uid, bound, lost, terminating, requestedBytes, actualBytes, fileSystemResizePending, copied, Optional.empty(), false);
     }
   }
 
@@ -169,10 +170,11 @@ public record Observation(
    * @param namespaceEnds the namespace is being deleted as well: nothing can be made in it any more
    * @param workloadProblems why workloads that ask for an agent do not get all that they need
    * @param turn whose roll is waited for before the members take over the image repository that is now the installation's; empty when they run from it, or may
+   * @param storageClassMissing a member needs a volume of the storage class that the specification names, and there is no such StorageClass
    */
   public record Facts(
       String templateHash, boolean templateByUser, String configHash, boolean configPublished, List<String> missingSecrets, Certificates certificates, boolean holdsLease,
-      int fleetRollouts, boolean namespaceEnds, List<String> workloadProblems, String turn) {
+      int fleetRollouts, boolean namespaceEnds, List<String> workloadProblems, String turn, boolean storageClassMissing) {
     public Facts {
       missingSecrets = List.copyOf(missingSecrets);
       workloadProblems = List.copyOf(workloadProblems);
@@ -182,7 +184,7 @@ public record Observation(
     public Facts(
         String templateHash, boolean templateByUser, String configHash, boolean configPublished, List<String> missingSecrets, Certificates certificates,
         boolean holdsLease, int fleetRollouts, boolean namespaceEnds, List<String> workloadProblems) {
-      this(templateHash, templateByUser, configHash, configPublished, missingSecrets, certificates, holdsLease, fleetRollouts, namespaceEnds, workloadProblems, "");
+      this(templateHash, templateByUser, configHash, configPublished, missingSecrets, certificates, holdsLease, fleetRollouts, namespaceEnds, workloadProblems, "", false);
     }
 
     /** In a namespace that stays. */

@@ -2,6 +2,7 @@ package io.kvorum.operator.observe;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -13,11 +14,12 @@ import java.util.Set;
  * @param membership the linearizable member list; empty when no quorum answered
  * @param alarms the active alarms, empty when they could not be read
  * @param authEnabled users and roles are enforced; empty when it could not be read
- * @param comparison of the members' data, the last that has ended; empty before the first of this process
+ * @param comparison of the members' data, the last one, without hashes while it runs; empty until the first of this process has ended
+ * @param failures by member name, why a member that was asked gave no answer; the text stays the same while the cause does
  */
 public record StoreState(
     List<MemberAnswer> answers, Optional<MemberList> membership, List<ActiveAlarm> alarms, Optional<Boolean> authEnabled,
-    Optional<HashComparison> comparison) {
+    Optional<HashComparison> comparison, Map<String, String> failures) {
 
   /** Nothing is known of the store. */
   public static final StoreState UNKNOWN = new StoreState(List.of(), Optional.empty(), List.of(), Optional.empty());
@@ -25,21 +27,22 @@ public record StoreState(
   public StoreState {
     answers = List.copyOf(answers);
     alarms = List.copyOf(alarms);
+    failures = Map.copyOf(failures);
   }
 
   /** Without a comparison. */
   public StoreState(List<MemberAnswer> answers, Optional<MemberList> membership, List<ActiveAlarm> alarms, Optional<Boolean> authEnabled) {
-    this(answers, membership, alarms, authEnabled, Optional.empty());
+    this(answers, membership, alarms, authEnabled, Optional.empty(), Map.of());
   }
 
   /** The same with other answers. */
   public StoreState withAnswers(List<MemberAnswer> others) {
-    return new StoreState(others, membership, alarms, authEnabled, comparison);
+    return new StoreState(others, membership, alarms, authEnabled, comparison, failures);
   }
 
   /** The same with this comparison. */
   public StoreState withComparison(Optional<HashComparison> other) {
-    return new StoreState(answers, membership, alarms, authEnabled, other);
+    return new StoreState(answers, membership, alarms, authEnabled, other, failures);
   }
 
   /**
@@ -54,11 +57,12 @@ public record StoreState(
    * @param configHash hash of the configuration that the process runs with
    * @param certificateFingerprints SHA-256 fingerprints, lower-case hex, of all certificates that it uses or trusts
    * @param clock how its wall clock stands to the operator's; empty when it does not tell
+   * @param capacity how much room it has; empty when its file system reports no size
    */
   public record MemberAnswer(
       String member, Instant at, long clusterId, long memberId, long leaderId, long term, long lastLogTerm, long raftIndex, long appliedIndex, long revision,
       long databaseBytes, long inUseBytes, boolean learner, boolean ready, String kvorumVersion, String clusterVersion, String configHash,
-      Set<String> certificateFingerprints, List<String> errors, Optional<ClockReading> clock) {
+      Set<String> certificateFingerprints, List<String> errors, Optional<ClockReading> clock, Optional<Capacity> capacity) {
 
     public MemberAnswer {
       certificateFingerprints = Set.copyOf(certificateFingerprints);
@@ -72,21 +76,36 @@ public record StoreState(
         Set<String> certificateFingerprints, List<String> errors) {
       this(
           member, at, clusterId, memberId, leaderId, term, lastLogTerm, raftIndex, appliedIndex, revision, databaseBytes, inUseBytes, learner, ready,
-          kvorumVersion, clusterVersion, configHash, certificateFingerprints, errors, Optional.empty());
+          kvorumVersion, clusterVersion, configHash, certificateFingerprints, errors, Optional.empty(), Optional.empty());
     }
 
     /** The same answer with another configuration hash. */
     public MemberAnswer withConfigHash(String hash) {
       return new MemberAnswer(
           member, at, clusterId, memberId, leaderId, term, lastLogTerm, raftIndex, appliedIndex, revision, databaseBytes, inUseBytes, learner, ready,
-          kvorumVersion, clusterVersion, hash, certificateFingerprints, errors, clock);
+          kvorumVersion, clusterVersion, hash, certificateFingerprints, errors, clock, capacity);
     }
 
     /** The same answer with other fingerprints. */
     public MemberAnswer withFingerprints(Set<String> fingerprints) {
       return new MemberAnswer(
           member, at, clusterId, memberId, leaderId, term, lastLogTerm, raftIndex, appliedIndex, revision, databaseBytes, inUseBytes, learner, ready,
-          kvorumVersion, clusterVersion, configHash, fingerprints, errors, clock);
+          kvorumVersion, clusterVersion, configHash, fingerprints, errors, clock, capacity);
+    }
+  }
+
+  /**
+   * How much room a member has for more data.
+   *
+   * @param totalBytes size of the file system on its volume
+   * @param reserveBytes with less free space than this, it refuses writes
+   * @param compacted it holds no history that a compaction could remove
+   * @param heapFull it refuses puts, because its keys and leases fill their share of the heap
+   */
+  public record Capacity(long totalBytes, long freeBytes, long reserveBytes, boolean compacted, boolean heapFull) {
+    /** The free space above the reserve; negative when the reserve is in use. */
+    public long headroomBytes() {
+      return freeBytes - reserveBytes;
     }
   }
 

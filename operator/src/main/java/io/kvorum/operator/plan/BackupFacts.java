@@ -54,7 +54,7 @@ public final class BackupFacts {
     String first = usable.stream().filter(backup -> backup.known().artefact().previous().isEmpty()).map(backup -> backup.known().completedAt())
         .findFirst().orElse("");
     BackupSpec spec = situation.spec().backup();
-    Long lag = spec == null || !spec.continuous() ? null : age(situation, newest.completedAt()).toMinutes() * 60;
+    Long lag = spec == null || !spec.continuous() || situation.spec().hibernated() ? null : age(situation, newest.completedAt()).toMinutes() * 60;
     return new KvorumClusterStatus.Backup(
         newest.completedAt(), verified.map(backup -> backup.known().verification()).map(one -> one.at()).orElse(""), first, newest.artefact().toRevision(), lag,
         verified.map(backup -> backup.getMetadata().getName()).orElse(""), verified.map(Chains::revision).orElse(null));

@@ -208,7 +208,7 @@ public final class Draft {
   /** The plan as it is carried out. @param rung that has decided */
   public Plan finish(String rung) {
     if (!guard.isEmpty() && progress.reason() == Reason.BLOCKED && !memory.blocked().equals(guard)) {
-      event(EventReason.BLOCKED, "", guard + " " + progress.message());
+      event(EventReason.BLOCKED, "", progress.text());
     }
     memory.blocked(progress.reason() == Reason.BLOCKED ? guard : "");
     return new Plan(rung, action, current, progress, clusterId, nextOrdinal, memory.build(), members, operations, events, requeue);

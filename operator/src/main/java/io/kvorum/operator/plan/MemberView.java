@@ -65,6 +65,11 @@ public record MemberView(
     return !podReady() && answer.isEmpty() && pod.filter(DataDamage::isReportedBy).isPresent();
   }
 
+  /** Its volume is of another storage class than the specification names. */
+  public boolean otherStorageClass() {
+    return claim.isPresent() && claim.get().otherStorageClass();
+  }
+
   /** Its pod runs, is not on its way out, and says that it serves. */
   public boolean podReady() {
     return pod.isPresent() && pod.get().ready() && !pod.get().terminating();

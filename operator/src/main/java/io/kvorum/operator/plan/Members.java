@@ -23,17 +23,17 @@ public final class Members {
   public static void refresh(Situation situation, Draft draft) {
     for (MemberView member : situation.members()) {
       KvorumMemberStatus status = refreshed(situation, member);
-      if (member.status().phase() == Phase.VOTING) {
-        tell(draft, member, status);
+      if (member.status().phase() == Phase.VOTING && situation.cluster().getMetadata().getDeletionTimestamp() == null) {
+        tell(situation, draft, member, status);
       }
       draft.member(member.name(), status);
     }
   }
 
-  private static void tell(Draft draft, MemberView member, KvorumMemberStatus now) {
+  private static void tell(Situation situation, Draft draft, MemberView member, KvorumMemberStatus now) {
     boolean before = member.status().unhealthySince().isEmpty();
     if (before && !now.unhealthySince().isEmpty()) {
-      draft.event(EventReason.MEMBER_UNHEALTHY, member.name(), member.name() + " does not serve");
+      draft.event(EventReason.MEMBER_UNHEALTHY, member.name(), MemberDiagnosis.of(situation, member));
     } else if (member.status().unhealthySince().compareTo(member.status().lastTransition()) > 0 && now.unhealthySince().isEmpty()) {
       draft.event(EventReason.MEMBER_RECOVERED, member.name(), member.name() + " serves again");
     }

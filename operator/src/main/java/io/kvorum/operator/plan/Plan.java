@@ -46,7 +46,12 @@ public record Plan(
    * @param guard the guard that holds it back, e.g. "G6", empty when nothing does
    * @param message for people
    */
-  public record Progress(Reason reason, String guard, String message) {}
+  public record Progress(Reason reason, String guard, String message) {
+    /** The message, behind the guard's number and name if there is one. */
+    public String text() {
+      return guard.isEmpty() ? message : Guard.label(guard) + " " + message;
+    }
+  }
 
   /** Reasons of the condition Progressing. */
   public enum Reason {

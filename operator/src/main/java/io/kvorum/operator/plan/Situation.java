@@ -261,7 +261,14 @@ public final class Situation {
   /** Voters that are wanted now. One that is the only one and shall be replaced needs a second beside it first. */
   public int wantedVoters() {
     boolean lastIsDeleted = voterCount() == 1 && voters().stream().anyMatch(MemberView::deletedByUser);
-    return lastIsDeleted ? Math.max(2, spec().replicas()) : spec().replicas();
+    return lastIsDeleted ? Math.max(2, spec().replicas()) : spec().replicas() + (replacementJoins() ? 1 : 0);
+  }
+
+  /** A member of the new storage class has begun to join, before one of the former class leaves. */
+  private boolean replacementJoins() {
+    boolean joining = currentAction().filter(action -> action.type() == CurrentAction.Type.ADD_MEMBER).isPresent()
+        || members.stream().anyMatch(member -> !member.voter(listed()) && !member.otherStorageClass());
+    return joining && voterCount() == spec().replicas() && voters().stream().anyMatch(MemberView::otherStorageClass);
   }
 
   /** {@code name=url} of all that the cluster has accepted, as a starting member needs them. */

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Who goes when there are too many: one that the user deleted, a learner, an unhealthy voter, one of an old template, one that no backup is read from, one that shares its zone or
- * node with another, the newest ordinal; the leader only when nobody else could.
+ * Who goes when there are too many: one that the user deleted, a learner, an unhealthy voter, one of a former storage class, one of an old template, one that no backup is read from, one that shares its zone or
+ * node with another, the newest ordinal; the leader only when nobody else could, or when it is the last of a former storage class.
  */
 public final class VictimChoice {
   private VictimChoice() {}
@@ -24,11 +24,13 @@ public final class VictimChoice {
 
   private static List<MemberView> order(Situation situation) {
     List<MemberView> candidates = situation.members().stream().filter(member -> member.listed().isPresent()).toList();
+    boolean oneLeft = candidates.stream().filter(MemberView::otherStorageClass).count() == 1;
     return candidates.stream()
         .sorted(Comparator.comparing((MemberView member) -> member.deletedByUser())
-            .thenComparing(member -> !situation.leads(member))
+            .thenComparing(member -> !situation.leads(member) || (oneLeft && member.otherStorageClass()))
             .thenComparing(member -> member.listed().get().learner())
             .thenComparing(member -> member.broken())
+            .thenComparing(member -> member.otherStorageClass())
             .thenComparing(member -> situation.outdated(member))
             .thenComparing(member -> !situation.backupSource(member))
             .thenComparing(member -> shares(candidates, member))

@@ -5,9 +5,12 @@ import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumClusterStatus;
+import io.kvorum.operator.plan.WriteRefusal;
 import io.kvorum.operator.status.TextTable;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /** A cluster's status as people read it. */
 final class StatusText {
@@ -21,6 +24,7 @@ final class StatusText {
     StringBuilder text = new StringBuilder();
     line(text, "Cluster", cluster.getMetadata().getName() + (status.clusterID().isEmpty() ? "" : "  (" + status.clusterID() + ")"));
     line(text, "Phase", word(status.phase()) + "  " + status.summary());
+    status.condition("Ready").filter(ready -> WriteRefusal.isReason(ready.reason())).ifPresent(ready -> line(text, "Writes", "refused (" + ready.reason() + ")"));
     if (status.version() != null) {
       line(text, "Version", either(status.version().cluster(), "unknown") + target(status.version()));
     }
@@ -41,13 +45,19 @@ final class StatusText {
       line(text, "Doing", doing(status.currentAction()));
     }
     text.append('\n').append(members(status.members()));
+    Set<String> printed = new HashSet<>();
     for (Condition condition : status.conditions()) {
-      if (condition.trouble()) {
+      if (condition.trouble() || waits(condition)) {
         text.append('\n').append(condition.type()).append(": ").append(word(condition.status())).append(", ").append(condition.reason());
-        text.append(condition.message().isEmpty() ? "" : ": " + condition.message());
+        text.append(condition.message().isEmpty() || !printed.add(condition.message()) ? "" : ": " + condition.message());
       }
     }
     return text.append(text.charAt(text.length() - 1) == '\n' ? "" : "\n").toString();
+  }
+
+  /** Progressing is false, and yet the cluster is not at rest. */
+  private static boolean waits(Condition condition) {
+    return condition.type().equals("Progressing") && !condition.message().isEmpty();
   }
 
   private static String target(KvorumClusterStatus.Version version) {

@@ -7,18 +7,19 @@ import io.kvorum.operator.api.KvorumMemberStatus;
 import io.kvorum.operator.api.KvorumMemberStatusBuilder;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.observe.Observation.Certificates;
-import io.kvorum.operator.observe.Observation.ClaimState;
-import io.kvorum.operator.observe.StoreState.ActiveAlarm;
-import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import io.kvorum.operator.plan.BackupFacts;
+import io.kvorum.operator.plan.MemberDiagnosis;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.SpecCheck;
+import io.kvorum.operator.plan.StorageHealth;
+import io.kvorum.operator.plan.WriteRefusal;
 import io.kvorum.operator.plan.rung.Authentication;
 import io.kvorum.operator.plan.rung.Identity;
 import io.kvorum.operator.plan.rung.QuorumLoss;
+import io.kvorum.operator.plan.rung.StorageClassChange;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -34,6 +35,9 @@ final class Conditions {
 
   /** What a status takes of what may be long. */
   private static final int MESSAGE = 2_000;
+
+  /** How long a member that ran out of memory keeps the cluster degraded after it serves again. */
+  private static final Duration OUT_OF_MEMORY_SHOWN = Duration.ofMinutes(10);
 
   private final Situation situation;
   private final Plan plan;
@@ -68,21 +72,30 @@ final class Conditions {
     String why = healthy ? "Serving" : member.volumeLost() ? "VolumeLost" : member.pod().isEmpty() ? "NoPod"
         : member.podReady() ? member.answer().isPresent() ? "NoLeader" : "NoAnswer" : "NotReady";
     boolean version = status.version().equals(situation.spec().version());
-    List<Condition> conditions = List.of(
-        carried(status.conditions(), "Ready", healthy ? Status.TRUE : Status.FALSE, why, StatusWriter.waiting(member), situation),
-        carried(status.conditions(), "VersionMatches", version ? Status.TRUE : Status.FALSE, version ? "Matches" : "Differs", "", situation));
+    String cause = MemberDiagnosis.of(situation, member);
+    List<Condition> conditions = new ArrayList<>(List.of(
+        carried(status.conditions(), "Ready", healthy ? Status.TRUE : Status.FALSE, why, cause, situation),
+        carried(status.conditions(), "VersionMatches", version ? Status.TRUE : Status.FALSE, version ? "Matches" : "Differs", "", situation)));
+    MemberDiagnosis.reachable(situation, member).ifPresent(reachable -> conditions.add(carried(
+        status.conditions(), MemberDiagnosis.REACHABLE, reachable, reachable == Status.TRUE ? "Answers" : "NoAnswer", reachable == Status.TRUE ? "" : cause,
+        situation)));
     return KvorumMemberStatusBuilder.builder(status).conditions(conditions).build();
   }
 
   private void ready() {
-    if (situation.spec().hibernated()) {
+    Optional<WriteRefusal> refusal = WriteRefusal.of(situation);
+    if (deleting() && situation.healthyVoters().size() < Math.max(1, situation.voterCount())) {
+      set("Ready", Status.FALSE, "Deleting", plan.progress().message());
+    } else if (situation.spec().hibernated()) {
       set("Ready", Status.FALSE, "Hibernated", "");
     } else if (plan.clusterId() == 0) {
       set("Ready", Status.FALSE, "Bootstrapping", bootstrapping(plan.progress().message()));
     } else if (!situation.quorumAvailable()) {
-      set("Ready", Status.FALSE, "QuorumLost", "");
+      set("Ready", Status.FALSE, "QuorumLost", withoutQuorum());
+    } else if (refusal.isPresent()) {
+      set("Ready", Status.FALSE, refusal.get().reason(), joined(refusal.get().message(), unhealthy()));
     } else if (situation.voterCount() != situation.spec().replicas() || !situation.learners().isEmpty()) {
-      set("Ready", Status.FALSE, "Scaling", situation.voterCount() + " voters, " + situation.learners().size() + " learners");
+      set("Ready", Status.FALSE, "Scaling", joined(situation.voterCount() + " voters, " + situation.learners().size() + " learners", allCauses()));
     } else if (situation.healthyVoters().size() < situation.voterCount()) {
       set("Ready", Status.FALSE, "MembersUnhealthy", unhealthy());
     } else if (situation.voters().stream().anyMatch(situation::outdated)) {
@@ -96,17 +109,35 @@ final class Conditions {
     }
   }
 
+  private boolean deleting() {
+    return situation.cluster().getMetadata().getDeletionTimestamp() != null;
+  }
+
   /** With what keeps the first member from running. */
   private String bootstrapping(String message) {
-    String waiting = situation.members().stream().map(StatusWriter::waiting).filter(text -> !text.isEmpty()).collect(Collectors.joining(", "));
-    boolean told = situation.members().stream().flatMap(member -> member.pod().stream()).map(pod -> pod.waitingReason())
-        .anyMatch(reason -> !reason.isEmpty() && message.contains(reason));
-    return told || waiting.isEmpty() ? message : message + "; " + waiting;
+    List<MemberView> untold = situation.members().stream()
+        .filter(member -> member.pod().filter(pod -> pod.waitingReason().isEmpty() || !message.contains(pod.waitingReason())).isPresent())
+        .filter(member -> member.answer().isEmpty()).toList();
+    return joined(message, MemberDiagnosis.of(situation, untold));
   }
 
   private String unhealthy() {
-    return situation.voters().stream().filter(voter -> !situation.healthy(voter))
-        .map(voter -> StatusWriter.waiting(voter).isEmpty() ? voter.name() : StatusWriter.waiting(voter)).collect(Collectors.joining(", "));
+    return MemberDiagnosis.of(situation, situation.voters());
+  }
+
+  private String allCauses() {
+    return MemberDiagnosis.of(situation, situation.members());
+  }
+
+  /** The members that answer are not at fault, unless all do. */
+  private String withoutQuorum() {
+    String silent = MemberDiagnosis.of(situation, situation.voters().stream().filter(voter -> voter.answer().isEmpty()).toList());
+    String causes = silent.isEmpty() ? unhealthy() : silent;
+    return causes.isEmpty() ? "the leader does not return the member list" : causes;
+  }
+
+  private static String joined(String first, String second) {
+    return first.isEmpty() || second.isEmpty() ? first + second : first + "; " + second;
   }
 
   private void quorum() {
@@ -119,11 +150,11 @@ final class Conditions {
       return;
     }
     switch (QuorumLoss.kind(situation)) {
-      case ELECTING -> set("QuorumAvailable", Status.FALSE, "LeaderElecting", "");
-      case TRANSIENT -> set("QuorumAvailable", Status.FALSE, "TransientLoss", "members are missing, but their volumes exist; bring their nodes and pods back");
+      case ELECTING -> set("QuorumAvailable", Status.FALSE, "LeaderElecting", "the members answer but agree on no leader; if this lasts, check that they reach each other's peer port");
+      case TRANSIENT -> set("QuorumAvailable", Status.FALSE, "TransientLoss", joined("too few members serve", withoutQuorum()));
       case PERMANENT -> set(
           "QuorumAvailable", Status.FALSE, "PermanentLoss", "a majority has lost its data, see status.survivors; " + BackupFacts.newestVerified(situation));
-      case UNOBSERVABLE -> set("QuorumAvailable", Status.UNKNOWN, "Unobservable", "the members' pods run, but do not answer the operator");
+      case UNOBSERVABLE -> set("QuorumAvailable", Status.UNKNOWN, "Unobservable", withoutQuorum());
     }
   }
 
@@ -133,25 +164,56 @@ final class Conditions {
       case STABLE, WAITING_FOR_USER, DEADLINE_EXCEEDED, PAUSED, FROZEN -> Status.FALSE;
       default -> Status.TRUE;
     };
-    String message = plan.clusterId() == 0 ? bootstrapping(plan.progress().message()) : plan.progress().message();
-    set("Progressing", status, Api.word(reason), plan.progress().guard().isEmpty() ? message : plan.progress().guard() + " " + message);
+    String message = plan.clusterId() == 0 ? bootstrapping(plan.progress().text()) : plan.progress().text();
+    if (reason == Reason.SCALING_UP) {
+      message = joined(message, MemberDiagnosis.of(situation, situation.learners()));
+    }
+    Optional<String> classChange = StorageClassChange.describe(situation).filter(text -> reason == Reason.SCALING_UP || reason == Reason.SCALING_DOWN);
+    if (classChange.isPresent()) {
+      set("Progressing", status, "ChangingStorageClass", joined(message, classChange.get()));
+    } else if (reason != Reason.STABLE || !expected() || unhealthy().isEmpty()) {
+      set("Progressing", status, Api.word(reason), message);
+    } else if (situation.voters().stream().anyMatch(voter -> voter.unreachable() && !situation.healthy(voter))) {
+      set("Progressing", Status.FALSE, "WaitingForNode",
+          unhealthy() + "; the operator waits for the node, and replaces the member after healing.replaceAfter (" + situation.spec().healing().replaceAfter() + ")");
+    } else {
+      set("Progressing", Status.FALSE, "WaitingForMember", unhealthy());
+    }
+  }
+
+  /** The members should be serving. */
+  private boolean expected() {
+    return situation.clusterId() != 0 && !situation.spec().hibernated() && !deleting();
   }
 
   private void degraded() {
-    boolean expected = situation.clusterId() != 0 && !situation.spec().hibernated();
+    boolean expected = expected();
+    Optional<WriteRefusal> refusal = WriteRefusal.of(situation);
+    String outOfMemory = recentlyOutOfMemory();
     int healthy = situation.healthyVoters().size();
-    boolean lagging = situation.healthyVoters().stream().anyMatch(voter -> !situation.caughtUp(voter));
-    if (expected && healthy < situation.voterCount()) {
+    List<String> lagging = situation.healthyVoters().stream().filter(voter -> !situation.caughtUp(voter)).map(MemberView::name).toList();
+    if (expected && refusal.isPresent()) {
+      set("Degraded", Status.TRUE, refusal.get().reason(), joined(refusal.get().message(), unhealthy()));
+    } else if (expected && healthy < situation.voterCount()) {
       set("Degraded", Status.TRUE, "MembersUnhealthy", unhealthy());
+    } else if (expected && !outOfMemory.isEmpty()) {
+      set("Degraded", Status.TRUE, "MemberOutOfMemory", outOfMemory);
     } else if (expected && situation.spec().replicas() >= 3 && situation.voterCount() < 3) {
       set("Degraded", Status.TRUE, "LowFaultTolerance", "writes stop if one more voter fails");
-    } else if (expected && lagging) {
-      set("Degraded", Status.TRUE, "MemberLagging", "");
+    } else if (expected && !lagging.isEmpty()) {
+      set("Degraded", Status.TRUE, "MemberLagging", "more than update.maxLagEntries behind the leader: " + String.join(", ", lagging));
     } else if (expected && ClockSkew.of(situation).isPresent()) {
       set("Degraded", Status.TRUE, "ClockSkew", ClockSkew.of(situation).get());
     } else {
       set("Degraded", Status.FALSE, "Healthy", "");
     }
+  }
+
+  private String recentlyOutOfMemory() {
+    Instant since = situation.at().minus(OUT_OF_MEMORY_SHOWN);
+    return situation.members().stream()
+        .filter(member -> MemberDiagnosis.outOfMemoryTermination(member).filter(ended -> ended.finishedAt().isAfter(since)).isPresent())
+        .flatMap(member -> MemberDiagnosis.outOfMemory(member).stream()).collect(Collectors.joining("; "));
   }
 
   private void accepted() {
@@ -178,17 +240,13 @@ final class Conditions {
   }
 
   private void storage() {
-    boolean full = situation.observation().store().alarms().stream().anyMatch(alarm -> alarm.kind() == ActiveAlarm.Kind.NOSPACE);
-    long used = situation.members().stream().flatMap(member -> member.answer().stream()).mapToLong(MemberAnswer::databaseBytes).max().orElse(0);
-    Optional<MemberView> stuck = situation.members().stream().filter(member -> member.claim().flatMap(ClaimState::resizeProblem).isPresent()).findFirst();
-    if (full) {
-      set("StorageHealthy", Status.FALSE, "QuotaExceeded", "the database has reached its quota; writes are refused until space is freed and the NOSPACE alarm is disarmed");
-    } else if (stuck.isPresent()) {
-      set("StorageHealthy", Status.FALSE, "ResizeFailed", stuck.get().name() + ": " + stuck.get().claim().orElseThrow().resizeProblem().orElseThrow().message());
-    } else if (used > situation.spec().effectiveQuota() / 10 * 9) {
-      set("StorageHealthy", Status.FALSE, "DiskNearlyFull", "the database uses more than 90 % of its quota");
+    Optional<Condition> before = situation.status().condition("StorageHealthy");
+    StorageHealth health = StorageHealth.of(situation);
+    if (situation.observation().store().answers().isEmpty() && before.isPresent() && health.state() == StorageHealth.State.ENOUGH_SPACE) {
+      // No member reports its sizes and alarms, so what was known last still holds.
+      set("StorageHealthy", before.get().status(), before.get().reason(), before.get().message());
     } else {
-      set("StorageHealthy", Status.TRUE, "EnoughSpace", "");
+      set("StorageHealthy", health.state() == StorageHealth.State.ENOUGH_SPACE ? Status.TRUE : Status.FALSE, health.state().reason(), health.message());
     }
   }
 
@@ -253,9 +311,26 @@ final class Conditions {
       set("OperatorAttention", Status.TRUE, "InterventionNeeded", plan.memory().hashMismatch() + "; replace the wrong member with kubectl kvorum replace " + name + " MEMBER");
     } else if (plan.progress().reason() == Reason.WAITING_FOR_USER || plan.progress().reason() == Reason.DEADLINE_EXCEEDED) {
       set("OperatorAttention", Status.TRUE, "InterventionNeeded", plan.progress().message());
+    } else if (!beyondRepair().isEmpty()) {
+      set("OperatorAttention", Status.TRUE, "InterventionNeeded", beyondRepair());
     } else {
       set("OperatorAttention", Status.FALSE, "None", "");
     }
+  }
+
+  /** Faults that no rung mends; empty for none. */
+  private String beyondRepair() {
+    if (deleting()) {
+      return "";
+    }
+    boolean mending = plan.progress().reason() == Reason.RELIEVING_QUOTA || plan.progress().reason() == Reason.RESIZING_VOLUMES;
+    String refused = WriteRefusal.of(situation).filter(refusal -> !mending && !refusal.reason().equals(WriteRefusal.CORRUPT)).map(WriteRefusal::message).orElse("");
+    return joined(refused, MemberDiagnosis.of(situation, situation.members().stream()
+        .filter(member -> MemberDiagnosis.unreachable(situation, member) || crashLoopsForMemory(member)).toList()));
+  }
+
+  private static boolean crashLoopsForMemory(MemberView member) {
+    return MemberDiagnosis.outOfMemoryTermination(member).isPresent() && !member.podReady() && member.pod().orElseThrow().restarts() > 1;
   }
 
   private void set(String type, Status status, String reason, String message) {

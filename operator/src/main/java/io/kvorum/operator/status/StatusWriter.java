@@ -16,7 +16,6 @@ import io.kvorum.operator.api.KvorumMemberStatus;
 import io.kvorum.operator.api.Sizes;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.Observation.DataReport;
-import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import io.kvorum.operator.plan.BackupFacts;
 import io.kvorum.operator.plan.MemberView;
@@ -25,6 +24,7 @@ import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.SpecCheck;
 import io.kvorum.operator.plan.Steps;
+import io.kvorum.operator.plan.WriteRefusal;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -122,6 +122,9 @@ public final class StatusWriter {
     if (!situation.quorumAvailable()) {
       return Phase.QUORUM_LOST;
     }
+    if (WriteRefusal.of(situation).isPresent()) {
+      return Phase.DEGRADED;
+    }
     return switch (reason) {
       case SCALING_UP, SCALING_DOWN -> Phase.SCALING;
       case ROLLING_UPDATE -> Phase.UPDATING;
@@ -186,7 +189,7 @@ public final class StatusWriter {
             .map(claim -> claim.requestedBytes() < situation.spec().storage().bytes() || claim.fileSystemResizePending()
                 || (claim.bound() && claim.actualBytes() < claim.requestedBytes())).orElse(false))
         .map(MemberView::name).toList();
-    return new Storage(Sizes.text(database), Sizes.text(used), (int) (used * 100 / situation.spec().effectiveQuota()), pending);
+    return new Storage(Sizes.text(Sizes.coarse(database)), Sizes.text(Sizes.coarse(used)), (int) (used * 100 / situation.spec().effectiveQuota()), pending);
   }
 
   private static long largest(Situation situation, ToLongFunction<MemberAnswer> size) {
@@ -210,10 +213,5 @@ public final class StatusWriter {
     return report
         .map(found -> new Survivor(member.name(), found.lastIndex(), found.lastTerm(), found.revision(), found.readable() ? volume : "Unreadable"))
         .orElseGet(() -> new Survivor(member.name(), null, null, null, volume));
-  }
-
-  /** Words on why a member's pod does not run, empty when it does. */
-  static String waiting(MemberView member) {
-    return member.pod().map(PodState::waitingReason).filter(reason -> !reason.isEmpty()).map(reason -> member.name() + ": " + reason).orElse("");
   }
 }

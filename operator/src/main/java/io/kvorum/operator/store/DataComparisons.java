@@ -29,7 +29,7 @@ final class DataComparisons implements AutoCloseable {
     this.clock = clock;
   }
 
-  /** The last one that has ended. */
+  /** Empty until the first one has ended. While a later one runs, it is shown without hashes, so that it does not stay due. */
   Optional<HashComparison> last() {
     return Optional.ofNullable(last.get());
   }
@@ -37,6 +37,7 @@ final class DataComparisons implements AutoCloseable {
   void begin(List<Endpoint> members, long revision) {
     Thread next = Thread.ofVirtual().name("compare-data").unstarted(() -> compare(members, revision));
     if (running.compareAndSet(null, next)) {
+      last.updateAndGet(before -> before == null ? null : new HashComparison(clock.instant(), revision, List.of()));
       next.start();
     }
   }

@@ -201,6 +201,12 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
     return call(endpoint, ClusterGrpc::newBlockingStub, stub -> stub.memberList(request).getMembersList());
   }
 
+  /** One bounded call with this token instead of the operator's, and without a login. */
+  <S extends AbstractBlockingStub<S>, T> T callWithToken(Endpoint endpoint, String token, Function<Channel, S> stub, Function<S, T> what) {
+    Channel channel = Headers.withToken(channels.to(endpoint, access.get()), token);
+    return what.apply(stub.apply(channel).withDeadlineAfter(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
+  }
+
   /** One bounded call, with the operator's credentials, and once more when they were not taken. */
   <S extends AbstractBlockingStub<S>, T> T call(Endpoint endpoint, Function<Channel, S> stub, Function<S, T> what) {
     return call(endpoint, stub, TIMEOUT, what);

@@ -16,7 +16,6 @@ import io.kvorum.protocol.etcdserverpb.AuthRoleGetRequest;
 import io.kvorum.protocol.etcdserverpb.AuthRoleGrantPermissionRequest;
 import io.kvorum.protocol.etcdserverpb.AuthRoleListRequest;
 import io.kvorum.protocol.etcdserverpb.AuthRoleRevokePermissionRequest;
-import io.kvorum.protocol.etcdserverpb.AuthStatusRequest;
 import io.kvorum.protocol.etcdserverpb.AuthStatusResponse;
 import io.kvorum.protocol.etcdserverpb.AuthUserAddRequest;
 import io.kvorum.protocol.etcdserverpb.AuthUserChangePasswordRequest;
@@ -35,10 +34,11 @@ import java.util.function.Function;
 
 /**
  * {@link UserAdmin} over etcd's Auth service, as root. What was read is kept for as long as neither the cluster nor its auth revision is another one, so that a look at a
- * cluster where nothing happened is one call. Not safe for several threads.
+ * cluster where nothing happened writes nothing to its log. Not safe for several threads.
  */
 public final class GrpcUserAdmin implements UserAdmin {
   private final GrpcStoreAdmin store;
+  private final AuthStatusCache authStatus;
   private Known known = new Known(0, -1, null);
 
   private record Known(long clusterId, long revision, Users users) {}
@@ -46,6 +46,7 @@ public final class GrpcUserAdmin implements UserAdmin {
   /** @param store whose connections and credentials are used */
   public GrpcUserAdmin(GrpcStoreAdmin store) {
     this.store = store;
+    this.authStatus = new AuthStatusCache(store);
   }
 
   @Override
@@ -54,7 +55,7 @@ public final class GrpcUserAdmin implements UserAdmin {
   }
 
   private Users read(Endpoint endpoint) {
-    AuthStatusResponse status = call(endpoint, stub -> stub.authStatus(AuthStatusRequest.getDefaultInstance()));
+    AuthStatusResponse status = authStatus.read(endpoint);
     long cluster = status.getHeader().getClusterId();
     if (known.users() != null && known.clusterId() == cluster && known.revision() == status.getAuthRevision() && known.users().enabled() == status.getEnabled()) {
       return known.users();

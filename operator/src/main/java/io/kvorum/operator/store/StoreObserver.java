@@ -1,6 +1,7 @@
 package io.kvorum.operator.store;
 
 import io.grpc.StatusRuntimeException;
+import io.kvorum.client.EtcdError;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.observe.StoreState.ActiveAlarm;
 import io.kvorum.operator.observe.StoreState.ClockReading;
@@ -9,11 +10,10 @@ import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import io.kvorum.operator.observe.StoreState.MemberList;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
 import io.kvorum.protocol.etcdserverpb.AlarmMember;
-import io.kvorum.protocol.etcdserverpb.AuthGrpc;
-import io.kvorum.protocol.etcdserverpb.AuthStatusRequest;
-import io.kvorum.protocol.etcdserverpb.AuthStatusResponse;
+import io.kvorum.protocol.etcdserverpb.ClusterGrpc;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.protocol.etcdserverpb.Member;
+import io.kvorum.protocol.etcdserverpb.MemberListRequest;
 import io.kvorum.protocol.etcdserverpb.StatusRequest;
 import io.kvorum.protocol.etcdserverpb.StatusResponse;
 import io.kvorum.protocol.v1.AdminGrpc;
@@ -25,12 +25,15 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -38,10 +41,14 @@ import java.util.stream.Stream;
 /**
  * Asks every member at the same time what it is, then those that answered for the member list, which is linearizable and so takes a quorum.
  * Each call has a bound of two seconds, so that both rounds take less than five.
+ *
+ * <p>None of the calls goes through the Raft log. Alarm and AuthStatus would, so the alarms come from Describe, and {@link #authEnabled} asks differently.
  */
 final class StoreObserver {
   /** Members asked for the list: the leader, and one more in case it has just gone. */
   private static final int LISTS = 2;
+
+  private static final String NEVER_ISSUED = "is-authentication-enabled";
 
   private final GrpcStoreAdmin store;
   private final Clock clock;
@@ -53,20 +60,24 @@ final class StoreObserver {
 
   StoreState observe(List<Endpoint> members) {
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      List<Answer> answers = all(threads, members, this::answer);
+      Map<String, String> failures = new HashMap<>();
+      List<Answer> answers = all(threads, members, this::answer, (member, e) -> failures.put(member.member(), CallFailure.describe(member, e)));
       if (answers.isEmpty()) {
-        return StoreState.UNKNOWN;
+        return new StoreState(List.of(), Optional.empty(), List.of(), Optional.empty(), Optional.empty(), failures);
       }
       List<Endpoint> first =
           answers.stream().sorted(Comparator.comparing(answer -> !answer.leads())).limit(LISTS).map(Answer::endpoint).toList();
       long clusterId = answers.getFirst().answer().clusterId();
-      Optional<MemberList> list =
-          all(threads, first, store::members).stream().findFirst().map(found -> new MemberList(clusterId, found.stream().map(StoreObserver::listed).toList()));
+      Optional<Listing> listing = all(threads, first, member -> new Listing(member, store.members(member)), (member, e) -> {}).stream().findFirst();
+      Optional<MemberList> list = listing.map(found -> new MemberList(clusterId, found.members().stream().map(StoreObserver::listed).toList()));
       // Alarms are replicated state: the member that has applied most knows them best.
       List<ActiveAlarm> alarms = answers.stream().max(Comparator.comparingLong(answer -> answer.answer().appliedIndex())).map(Answer::alarms).orElseThrow();
-      return new StoreState(answers.stream().map(Answer::answer).toList(), list, alarms, authEnabled(threads, first));
+      return new StoreState(
+          answers.stream().map(Answer::answer).toList(), list, alarms, listing.map(Listing::endpoint).flatMap(this::authEnabled), Optional.empty(), failures);
     }
   }
+
+  private record Listing(Endpoint endpoint, List<Member> members) {}
 
   private record Answer(Endpoint endpoint, MemberAnswer answer, List<ActiveAlarm> alarms) {
     boolean leads() {
@@ -75,16 +86,18 @@ final class StoreObserver {
   }
 
   /** The answers that came, in the order of those who were asked. */
-  private static <T> List<T> all(ExecutorService threads, List<Endpoint> members, Function<Endpoint, T> what) {
+  private static <T> List<T> all(
+      ExecutorService threads, List<Endpoint> members, Function<Endpoint, T> what, BiConsumer<Endpoint, StatusRuntimeException> failed) {
     List<Future<T>> asked = members.stream().map(endpoint -> threads.submit(() -> what.apply(endpoint))).toList();
     List<T> answers = new ArrayList<>();
-    for (Future<T> future : asked) {
+    for (int i = 0; i < asked.size(); i++) {
       try {
-        answers.add(future.get());
+        answers.add(asked.get(i).get());
       } catch (ExecutionException e) {
-        if (!(e.getCause() instanceof StatusRuntimeException)) {
+        if (!(e.getCause() instanceof StatusRuntimeException failure)) {
           throw new IllegalStateException(e.getCause());
         }
+        failed.accept(members.get(i), failure);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         return answers;
@@ -119,7 +132,8 @@ final class StoreObserver {
             described.getConfigHash(),
             described.getCertificatesList().stream().map(Certificate::getSha256).collect(Collectors.toSet()),
             List.copyOf(status.getErrorsList()),
-            reading(described.getClockMillis(), asked, answered));
+            reading(described.getClockMillis(), asked, answered),
+            Capacities.of(described));
     return new Answer(endpoint, answer, described.getAlarmsList().stream().flatMap(StoreObserver::alarm).toList());
   }
 
@@ -129,11 +143,18 @@ final class StoreObserver {
     return clockMillis == 0 ? Optional.empty() : Optional.of(new ClockReading(clockMillis - asked.toEpochMilli() - half, half));
   }
 
-  private Optional<Boolean> authEnabled(ExecutorService threads, List<Endpoint> members) {
-    return all(threads, members, endpoint -> store.call(endpoint, AuthGrpc::newBlockingStub, stub -> stub.authStatus(AuthStatusRequest.getDefaultInstance())))
-        .stream()
-        .findFirst()
-        .map(AuthStatusResponse::getEnabled);
+  /**
+   * A member ignores tokens while authentication is off, and refuses one that it never issued while it is on, whatever certificate comes with it.
+   *
+   * @param member has just served a linearizable read, so its state is current
+   */
+  private Optional<Boolean> authEnabled(Endpoint member) {
+    try {
+      store.callWithToken(member, NEVER_ISSUED, ClusterGrpc::newBlockingStub, stub -> stub.memberList(MemberListRequest.getDefaultInstance()));
+      return Optional.of(false);
+    } catch (StatusRuntimeException e) {
+      return EtcdError.INVALID_AUTH_TOKEN.is(e.getStatus()) ? Optional.of(true) : Optional.empty();
+    }
   }
 
   private static Stream<ActiveAlarm> alarm(AlarmMember alarm) {

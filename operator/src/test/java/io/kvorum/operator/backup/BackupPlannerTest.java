@@ -96,7 +96,7 @@ class BackupPlannerTest {
     assertThat(status.artefact().uri()).isEqualTo("s3://b/p/backups/x-uid1.json");
     assertThat(status.artefact().toRevision()).isEqualTo(42);
     assertThat(status.artefact().contentHashCompactRevision()).isEqualTo(-1);
-    assertThat(status.size()).isEqualTo("977Ki");
+    assertThat(status.size()).isEqualTo("1.0Mi");
     assertThat(status.condition(KvorumBackupStatus.COMPLETED).orElseThrow().status()).isEqualTo(Condition.Status.TRUE);
     assertThat(told()).containsExactly(EventReason.BACKUP_STARTED, EventReason.BACKUP_COMPLETED);
     world.pass("x");

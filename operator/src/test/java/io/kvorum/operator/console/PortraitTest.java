@@ -49,18 +49,17 @@ class PortraitTest {
         "1.2.3",
         "",
         Set.of(),
-        List.of(),
-        Optional.empty());
+        List.of());
   }
 
   private static Shown.Cluster portrait(String status, MemberAnswer... answers) {
+    return portrait(status, List.of(), answers);
+  }
+
+  private static Shown.Cluster portrait(
+      String status, List<ActiveAlarm> alarms, MemberAnswer... answers) {
     FakeEstate estate = new FakeEstate();
-    StoreState store =
-        new StoreState(
-            List.of(answers),
-            Optional.empty(),
-            List.of(new ActiveAlarm(2, ActiveAlarm.Kind.NOSPACE)),
-            Optional.empty());
+    StoreState store = new StoreState(List.of(answers), Optional.empty(), alarms, Optional.empty());
     return Portrait.of(
         new Portrait.Sight(
             estate.cluster(estate.put("shop", "kv", status)).orElseThrow(),
@@ -89,9 +88,21 @@ class PortraitTest {
     assertThat(roles(seen)).containsExactly("leader", "follower", "follower");
     Shown.Member second = seen.memberList().get(1);
     assertThat(second.lag()).isEqualTo("10");
-    assertThat(second.alarms()).containsExactly("NOSPACE");
+    assertThat(second.alarms()).isEmpty();
     assertThat(second.message()).isNull();
     assertThat(seen.certificates().getFirst().daysLeft()).isEqualTo(10);
+  }
+
+  @Test
+  void anAlarmIsSeenBeforeTheOperatorWritesIt() {
+    List<ActiveAlarm> alarms = List.of(new ActiveAlarm(2, ActiveAlarm.Kind.NOSPACE));
+    Shown.Cluster seen =
+        portrait(STATUS, alarms, answer(0, 0, 3, 100), answer(1, 0, 3, 90), answer(2, 0, 3, 100));
+
+    assertThat(seen.summary().healthy()).isFalse();
+    assertThat(seen.summary().message())
+        .isEqualTo("Writes are refused: the NOSPACE alarm is raised.");
+    assertThat(seen.memberList().get(1).alarms()).containsExactly("NOSPACE");
   }
 
   @Test

@@ -128,6 +128,7 @@ public final class History {
     return ready && status.currentAction() == null && last.action().isEmpty() && world.members.size() == world.cluster.getSpec().replicas()
         && world.members.values().stream().noneMatch(member -> member.getMetadata().getDeletionTimestamp() != null)
         && world.claims.values().stream().allMatch(claim -> claim.requested == world.cluster.getSpec().storage().bytes())
+        && world.claims.values().stream().noneMatch(world::otherClass)
         && world.claims.size() == world.members.size()
         && world.pods.values().stream().allMatch(pod -> pod.serves && pod.hash.equals(world.template))
         && world.members.keySet().stream().allMatch(name -> world.configOf(name).equals(world.config))
@@ -268,7 +269,12 @@ public final class History {
         note("hibernated " + hibernated);
         spec("hibernated", hibernated);
       }
-      case 8 -> spec("storage", Map.of("size", world.cluster.getSpec().storage().bytes() + 1048576));
+      case 8 -> {
+        long bytes = world.cluster.getSpec().storage().bytes() + 1048576;
+        // Every second growth also changes the storage class.
+        note("storage " + bytes);
+        spec("storage", Map.of("size", bytes, "storageClassName", "class-" + (bytes >> 21) % 3));
+      }
       case 9 -> world.config = "c" + ++serial;
       case 10 -> spec("leader", Map.of("preferredZones", List.of("zone" + random.nextInt(3))));
       default -> operation();

@@ -61,6 +61,7 @@ final class ModelWorld implements ClusterRuntime {
   static final class Claim {
     boolean lost;
     long requested;
+    String storageClass;
     boolean copied;
     boolean used;
     /** From a backup: once, whatever starts on it later. */
@@ -124,6 +125,11 @@ final class ModelWorld implements ClusterRuntime {
     String log = "{\"level\":\"fatal\",\"msg\":\"data is damaged; replace this member\",\"error\":\"the log is damaged\"}\n";
     return Optional.ofNullable(claims.get(name)).filter(claim -> claim.damaged || claim.faulty)
         .map(claim -> new Observation.Termination("Error", 1, claim.damaged ? log : "Input/output error", now));
+  }
+
+  boolean otherClass(Claim claim) {
+    String wanted = cluster.getSpec().storage().storageClassName();
+    return wanted != null && !wanted.equals(claim.storageClass);
   }
 
   boolean mute(String name) {
@@ -192,7 +198,7 @@ final class ModelWorld implements ClusterRuntime {
         pod.ended ? "Evicted" : pod.broken ? "CrashLoopBackOff" : "", 0, pod.serves, pod.ended, "", termination(name), 0)));
     List<ClaimState> claimStates = new ArrayList<>();
     claims.forEach((name, claim) ->
-        claimStates.add(new ClaimState(name, name, name, true, claim.lost, false, claim.requested, claim.requested, false, claim.copied)));
+        claimStates.add(new ClaimState(name, name, name, true, claim.lost, false, claim.requested, claim.requested, false, claim.copied, Optional.empty(), otherClass(claim))));
     List<KvorumOperation> open =
         operations.values().stream().filter(operation -> operation.getStatus() == null || !operation.getStatus().phase().isFinal()).toList();
     return new Observation(
@@ -250,6 +256,7 @@ final class ModelWorld implements ClusterRuntime {
     claims.computeIfAbsent(action.member(), name -> {
       Claim claim = new Claim();
       claim.requested = cluster.getSpec().storage().bytes();
+      claim.storageClass = cluster.getSpec().storage().storageClassName();
       return claim;
     });
   }

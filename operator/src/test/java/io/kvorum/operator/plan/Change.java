@@ -4,6 +4,8 @@ import io.kvorum.operator.observe.Observation.ClaimState;
 import io.kvorum.operator.observe.Observation.NodeState;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.Observation.ResizeProblem;
+import io.kvorum.operator.observe.Observation.Termination;
+import io.kvorum.operator.observe.StoreState.Capacity;
 import io.kvorum.operator.observe.StoreState.ClockReading;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import java.time.Instant;
@@ -49,14 +51,31 @@ final class Change {
 
   static ClaimState stuck(ClaimState claim, String message, Instant at) {
     return new ClaimState(claim.member(), claim.name(), claim.uid(), true, false, false, claim.requestedBytes(), claim.actualBytes(), false, false,
-        Optional.of(new ResizeProblem(message, at)));
+        Optional.of(new ResizeProblem(message, at)), false);
+  }
+
+  static ClaimState otherClass(ClaimState claim, boolean bound) {
+    return new ClaimState(claim.member(), claim.name(), claim.uid(), bound, false, false, claim.requestedBytes(), claim.actualBytes(), false, false,
+        Optional.empty(), true);
   }
 
   static MemberAnswer clock(MemberAnswer answer, long aheadMillis, long uncertaintyMillis) {
     return new MemberAnswer(answer.member(), answer.at(), answer.clusterId(), answer.memberId(), answer.leaderId(), answer.term(), answer.term(),
         answer.raftIndex(), answer.appliedIndex(), answer.revision(), answer.databaseBytes(), answer.inUseBytes(), answer.learner(), answer.ready(),
         answer.kvorumVersion(), answer.clusterVersion(), answer.configHash(), answer.certificateFingerprints(), answer.errors(),
-        Optional.of(new ClockReading(aheadMillis, uncertaintyMillis)));
+        Optional.of(new ClockReading(aheadMillis, uncertaintyMillis)), answer.capacity());
+  }
+
+  static MemberAnswer capacity(MemberAnswer answer, Capacity capacity) {
+    return new MemberAnswer(answer.member(), answer.at(), answer.clusterId(), answer.memberId(), answer.leaderId(), answer.term(), answer.term(),
+        answer.raftIndex(), answer.appliedIndex(), answer.revision(), answer.databaseBytes(), answer.inUseBytes(), answer.learner(), answer.ready(),
+        answer.kvorumVersion(), answer.clusterVersion(), answer.configHash(), answer.certificateFingerprints(), answer.errors(), answer.clock(),
+        Optional.of(capacity));
+  }
+
+  static PodState terminated(PodState pod, Termination termination, int restarts, long memoryLimitBytes) {
+    return new PodState(pod.member(), pod.uid(), pod.createdAt(), pod.templateHash(), pod.version(), pod.ready(), pod.started(), pod.terminating(), pod.node(),
+        pod.waitingReason(), restarts, pod.servesClients(), pod.ended(), pod.waitingWord(), Optional.of(termination), memoryLimitBytes);
   }
 
   static NodeState cordoned(NodeState node) {

@@ -56,6 +56,16 @@ class DataComparisonTest {
   }
 
   @Test
+  void aRunningOperatorRemembersItsComparisonsWithoutWritingTheStatus() {
+    Scene scene = Scene.of(3).memory(compared("2026-06-01T01:00:00Z", ""));
+    scene.comparison = Optional.of(new HashComparison(Scene.NOW.minusSeconds(3599), 900, List.of()));
+    assertThat(scene.plan().action()).isEmpty();
+    scene.comparison = Optional.of(new HashComparison(Scene.NOW.minusSeconds(3600), 900, List.of()));
+    assertThat(scene.plan().action().orElseThrow()).isInstanceOf(Action.CompareData.class);
+    assertThat(scene.plan().memory().lastComparison()).isEqualTo("2026-06-01T01:00:00Z");
+  }
+
+  @Test
   void aLargeDatabaseIsComparedLessOften() {
     Scene scene = Scene.of(3).memory(compared("2026-06-01T02:00:00Z", ""));
     scene.answer(1, answer -> Change.sizes(answer, 36L << 30, 1 << 30));

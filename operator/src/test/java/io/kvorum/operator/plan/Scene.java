@@ -84,6 +84,7 @@ final class Scene {
   boolean templateByUser = true;
   boolean lease = true;
   String turn = "";
+  boolean storageClassMissing;
   List<String> workloadProblems = List.of();
   private boolean namespaceEnds;
   final List<KvorumBackup> backups = new ArrayList<>();
@@ -92,6 +93,7 @@ final class Scene {
   Certificates certificates = Certificates.NONE;
   Optional<Boolean> auth = Optional.of(false);
   boolean listKnown = true;
+  final Map<String, String> failures = new HashMap<>();
   private CurrentAction current;
   List<Condition> conditions = List.of();
   Optional<HashComparison> comparison = Optional.empty();
@@ -215,8 +217,8 @@ final class Scene {
         new Observation.Backups(backups, schedules),
         new StoreState(
             present(one -> one.answer), listKnown && !list.isEmpty() ? Optional.of(new MemberList(CLUSTER, list)) : Optional.empty(), alarms, auth,
-            comparison),
-        new Observation.Facts(template, templateByUser, config, true, missingSecrets, certificates, lease, 0, namespaceEnds, workloadProblems, turn));
+            comparison, failures),
+        new Observation.Facts(template, templateByUser, config, true, missingSecrets, certificates, lease, 0, namespaceEnds, workloadProblems, turn, storageClassMissing));
   }
 
   private String clusterId() {

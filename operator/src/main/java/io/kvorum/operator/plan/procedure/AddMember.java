@@ -47,6 +47,14 @@ public final class AddMember implements Procedure {
     resume(situation, draft, name, why);
   }
 
+  /** Records the procedure and leaves its first step to the next pass, in which {@link Situation#wantedVoters} counts the new member. */
+  public static void beginNextPass(Situation situation, Draft draft, String why) {
+    String name = situation.cluster().getMetadata().getName() + "-" + draft.ordinal();
+    Duration bound = Duration.ofSeconds(situation.spec().update().progressDeadlineSeconds());
+    draft.current(Steps.begin(Type.ADD_MEMBER, name, CREATE, situation.at(), bound, "", why));
+    draft.progress(Reason.SCALING_UP, "adding " + name);
+  }
+
   /** Begins with, or goes on with, the member of this name. */
   public static void resume(Situation situation, Draft draft, String name, String why) {
     Duration bound = Duration.ofSeconds(situation.spec().update().progressDeadlineSeconds());
@@ -117,6 +125,9 @@ public final class AddMember implements Procedure {
     }
     if (situation.voterCount() >= situation.wantedVoters()) {
       return Optional.of("it is no longer needed");
+    }
+    if (member.otherStorageClass() && !member.claim().orElseThrow().bound()) {
+      return Optional.of("it waits for a volume of a storage class that is no longer wanted");
     }
     if (member.volumeLost() && member.listed().isPresent()) {
       return Optional.of("its volume is gone");

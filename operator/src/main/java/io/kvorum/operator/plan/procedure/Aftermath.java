@@ -25,9 +25,9 @@ public final class Aftermath {
   /** @param what has been reached */
   static void begin(Situation situation, KvorumOperation operation, Draft draft, String what) {
     if (situation.spec().backup() == null || situation.spec().backup().destination() == null) {
-      draft.operation(operation, Phase.SUCCEEDED, "", what + " and grows again; no backup is taken, because backup.destination is not set");
+      draft.operation(operation, Phase.SUCCEEDED, "", what + "; more members join if replicas asks for them; no backup is taken, because backup.destination is not set");
     } else {
-      draft.operation(operation, Phase.RUNNING, GROW, what + " and grows again; a backup follows", what);
+      draft.operation(operation, Phase.RUNNING, GROW, what + "; a backup follows once all members have joined", what);
     }
   }
 

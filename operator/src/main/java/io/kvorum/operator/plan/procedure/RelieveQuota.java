@@ -10,13 +10,14 @@ import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.Steps;
+import io.kvorum.operator.plan.StorageHealth;
 import java.util.List;
 import java.util.Optional;
 
 /**
  * Brings a full database back below its quota: compact to the newest revision, reclaim every member's space, disarm the alarms. When what is in
  * use is above
- * nine tenths of the quota even then, the alarm stays: disarming would only raise it again.
+ * nine tenths of the quota even then, or a volume is still nearly full, the alarm stays: disarming would only raise it again.
  */
 public final class RelieveQuota implements Procedure {
   /** First step. */
@@ -28,7 +29,7 @@ public final class RelieveQuota implements Procedure {
 
   @Override
   public void advance(Situation situation, CurrentAction action, Draft draft) {
-    draft.progress(Reason.RELIEVING_QUOTA, "the database has reached its quota");
+    draft.progress(Reason.RELIEVING_QUOTA, "compacting and defragmenting, because the NOSPACE alarm is raised");
     switch (action.step()) {
       case COMPACT -> {
         if (action.outcome().equals(CurrentAction.DONE)) {
@@ -57,12 +58,16 @@ public final class RelieveQuota implements Procedure {
     Optional<ActiveAlarm> alarm =
         situation.observation().store().alarms().stream().filter(raised -> raised.kind() == ActiveAlarm.Kind.NOSPACE).findFirst();
     if (alarm.isEmpty()) {
-      draft.event(EventReason.QUOTA_RELIEVED, "", "the database is below its quota again");
       draft.succeeded();
       return;
     }
     long limit = situation.spec().effectiveQuota() / 10 * 9;
     boolean full = situation.voters().stream().anyMatch(voter -> voter.answer().map(answer -> answer.inUseBytes() > limit).orElse(true));
+    if (StorageHealth.volumeShort(situation)) {
+      draft.event(EventReason.VOLUME_FULL, "", "compaction and defragmentation did not free enough of the volume: raise spec.storage.size or delete keys");
+      draft.failed();
+      return;
+    }
     if (full || action.attempt() >= ATTEMPTS * situation.members().size()) {
       draft.event(EventReason.QUOTA_EXCEEDED, "", "compaction and defragmentation did not help: raise quotaBytes or delete keys");
       draft.failed();

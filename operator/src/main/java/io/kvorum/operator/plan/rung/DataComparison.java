@@ -64,14 +64,18 @@ public final class DataComparison implements Rung {
       return false;
     }
     long revision = voters.stream().flatMap(voter -> voter.answer().stream()).mapToLong(MemberAnswer::revision).min().orElse(0);
-    draft.memory().lastComparison(Api.time(situation.at()));
+    // The status bounds how often a restarting operator compares. A running one remembers by itself, and so writes nothing at rest.
+    if (situation.observation().store().comparison().isEmpty() || !draft.memory().hashMismatch().isEmpty()) {
+      draft.memory().lastComparison(Api.time(situation.at()));
+    }
     draft.act(new Action.CompareData(voters.stream().map(MemberView::name).toList(), revision));
     return true;
   }
 
   private static Instant due(Situation situation, Draft draft) {
     Instant created = Instant.parse(situation.cluster().getMetadata().getCreationTimestamp());
-    Instant last = Api.time(draft.memory().lastComparison()).orElse(created);
+    Instant recorded = Api.time(draft.memory().lastComparison()).orElse(created);
+    Instant last = situation.observation().store().comparison().map(HashComparison::at).filter(recorded::isBefore).orElse(recorded);
     long largest = situation.voters().stream().flatMap(voter -> voter.answer().stream()).mapToLong(MemberAnswer::databaseBytes).max().orElse(0);
     Duration bySize = Duration.ofSeconds(largest / BYTES_PER_SECOND);
     Duration quiet = bySize.compareTo(EVERY) > 0 ? bySize : EVERY;

@@ -2,25 +2,73 @@ package io.kvorum.operator.plan.rung;
 
 import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.api.MaintenanceSpec.OnQuotaExceeded;
-import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.StoreState.ActiveAlarm;
+import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.Draft;
+import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.Steps;
+import io.kvorum.operator.plan.StorageHealth;
 import io.kvorum.operator.plan.procedure.RelieveQuota;
 import java.time.Duration;
 
-/** Rung 8: the NOSPACE alarm is raised. With the policy Alert it is only reported. */
+/**
+ * Handles the NOSPACE alarm.
+ *
+ * <ol>
+ *   <li>When a full volume has room again, the alarm is disarmed, whatever the policy.
+ *   <li>With the policy Alert, everything else is only reported.
+ *   <li>With CompactAndDefragment, an alarm without a cause is disarmed. Otherwise space is
+ *       reclaimed if there is any. After an attempt that did not help there is none, until somebody
+ *       deletes keys.
+ * </ol>
+ */
 public final class FullDatabase implements Rung {
   @Override
   public boolean decide(Situation situation, Draft draft) {
-    boolean full = situation.observation().store().alarms().stream().anyMatch(alarm -> alarm.kind() == ActiveAlarm.Kind.NOSPACE);
-    if (!full || situation.spec().maintenance().onQuotaExceeded() == OnQuotaExceeded.ALERT || !situation.mayBegin()) {
-      return false;
-    }
-    draft.event(EventReason.QUOTA_EXCEEDED, "", "the database has reached its quota; compacting and reclaiming space");
+    boolean automatic = situation.spec().maintenance().onQuotaExceeded() != OnQuotaExceeded.ALERT;
+    return switch (StorageHealth.of(situation).state()) {
+      case VOLUME_RELIEVED -> disarm(situation, draft);
+      // A member that does not answer may still be full.
+      case NO_SPACE_ALARM ->
+          automatic
+              && situation.healthyVoters().size() == situation.voterCount()
+              && disarm(situation, draft);
+      case VOLUME_FULL, QUOTA_EXCEEDED ->
+          automatic
+              && situation.mayBegin()
+              && StorageHealth.reclaimable(situation)
+              && reclaim(situation, draft);
+      case STORAGE_CLASS_NOT_FOUND,
+          RESIZE_FAILED,
+          VOLUME_NEARLY_FULL,
+          DISK_NEARLY_FULL,
+          ENOUGH_SPACE ->
+          false;
+    };
+  }
+
+  private static boolean disarm(Situation situation, Draft draft) {
+    ActiveAlarm alarm =
+        situation.observation().store().alarms().stream()
+            .filter(one -> one.kind() == ActiveAlarm.Kind.NOSPACE)
+            .findFirst()
+            .orElseThrow();
+    draft.progress(Reason.RELIEVING_QUOTA, "disarming the NOSPACE alarm");
+    draft.act(new Action.DisarmAlarm(alarm.memberId(), alarm.kind().name()));
+    return true;
+  }
+
+  private static boolean reclaim(Situation situation, Draft draft) {
     CurrentAction action =
-        Steps.begin(CurrentAction.Type.RELIEVE_QUOTA, "", RelieveQuota.COMPACT, situation.at(), Duration.ofHours(6), "", "quota exceeded");
+        Steps.begin(
+            CurrentAction.Type.RELIEVE_QUOTA,
+            "",
+            RelieveQuota.COMPACT,
+            situation.at(),
+            Duration.ofHours(6),
+            "",
+            "the NOSPACE alarm is raised");
     draft.current(action);
     new RelieveQuota().advance(situation, action, draft);
     return true;

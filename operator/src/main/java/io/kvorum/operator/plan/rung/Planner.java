@@ -5,6 +5,7 @@ import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.plan.Draft;
+import io.kvorum.operator.plan.HealthEvents;
 import io.kvorum.operator.plan.Members;
 import io.kvorum.operator.plan.Plan;
 import io.kvorum.operator.plan.Plan.Reason;
@@ -26,7 +27,7 @@ import java.util.Optional;
  *   <li>corrupt member; full database; unhealthy member; unfinished member; leader in the wrong
  *       place; a user's operation
  *   <li>scale up (more redundancy first); authentication; certificates; rolling update; scale down
- *       (never fewer members during a roll)
+ *       (never fewer members during a roll); a new storage class
  *   <li>scheduled maintenance; comparison of the members' data; upkeep
  * </ol>
  *
@@ -56,6 +57,7 @@ public final class Planner {
           new CertificatePhases(),
           new RollingUpdate(),
           new ScaleDown(),
+          new StorageClassChange(),
           new Maintenance(),
           new DataComparison(),
           new Upkeep());
@@ -65,6 +67,7 @@ public final class Planner {
     Situation situation = new Situation(observation);
     Draft draft = new Draft(situation);
     Members.refresh(situation, draft);
+    HealthEvents.add(situation, draft);
     specChecked(situation, draft);
     DataComparison.found(situation, draft);
     if (!situation.facts().holdsLease()) {

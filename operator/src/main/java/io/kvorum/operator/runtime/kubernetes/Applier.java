@@ -1,5 +1,7 @@
 package io.kvorum.operator.runtime.kubernetes;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -14,11 +16,12 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
- * Server-side apply of what is wanted, to objects that are not there or are ours. Something that was applied is applied again when it has changed, or after a minute,
- * so that what others did to it is put right; the API server writes nothing when nothing differs. One instance for each cluster; not safe for several threads.
+ * Server-side apply of what is wanted, to objects that are not there or are ours. Something that was applied is applied again when what is wanted has changed.
+ * Otherwise it is read once a minute, and applied again only if somebody has changed or deleted it. One instance for each cluster; not safe for several threads.
  */
 final class Applier {
   private static final Duration REPAIR = Duration.ofMinutes(1);
@@ -28,8 +31,12 @@ final class Applier {
   private final Clock clock;
   private final Map<String, Applied> applied = new HashMap<>();
 
-  /** @param uid of the object that it was applied to */
-  private record Applied(String text, Instant at, String uid) {}
+  /**
+   * @param uid of the object that it was applied to
+   * @param content what the API server made of it
+   * @param checked when the object last had that content
+   */
+  private record Applied(String text, Instant at, String uid, JsonNode content, Instant checked) {}
 
   Applier(KubernetesClient client, Refusals refusals, Clock clock) {
     this.client = client;
@@ -46,8 +53,15 @@ final class Applier {
     String text = Serialization.asJson(wanted);
     Applied before = applied.get(Refusals.name(wanted));
     Instant now = clock.instant();
-    if (before != null && before.text.equals(text) && now.isBefore(before.at.plus(REPAIR))) {
-      return;
+    if (before != null && before.text.equals(text)) {
+      if (now.isBefore(before.checked.plus(REPAIR))) {
+        return;
+      }
+      HasMetadata found = found(wanted);
+      if (found != null && content(found).equals(before.content)) {
+        applied.put(Refusals.name(wanted), new Applied(text, before.at, before.uid, before.content, now));
+        return;
+      }
     }
     HasMetadata written;
     try {
@@ -59,7 +73,15 @@ final class Applier {
       // The object that we know is gone, and another one may have its name.
       written = write(wanted, "");
     }
-    applied.put(Refusals.name(wanted), new Applied(text, now, written.getMetadata().getUid()));
+    applied.put(Refusals.name(wanted), new Applied(text, now, written.getMetadata().getUid(), content(written), now));
+  }
+
+  /** The object without what Kubernetes changes by itself. */
+  private JsonNode content(HasMetadata object) {
+    ObjectNode content = client.getKubernetesSerialization().convertValue(object, ObjectNode.class);
+    content.remove("status");
+    content.withObjectProperty("metadata").remove(List.of("resourceVersion", "managedFields"));
+    return content;
   }
 
   /** As {@link #apply}, also when it was applied a moment ago: somebody may have deleted it since. */

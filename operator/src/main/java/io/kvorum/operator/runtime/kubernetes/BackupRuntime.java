@@ -160,7 +160,7 @@ public final class BackupRuntime {
 
   /** Writes the status when it differs from what was read; a concurrent change makes it fail and ends the pass. */
   public void write(KvorumBackup backup, KvorumBackupStatus status) {
-    if (!status.equals(backup.getStatus())) {
+    if (Writes.changes(status, backup.getStatus())) {
       KvorumBackup changed = new KvorumBackup();
       changed.setMetadata(backup.getMetadata());
       changed.setSpec(backup.getSpec());
@@ -185,7 +185,7 @@ public final class BackupRuntime {
 
   /** Writes the status when it differs from what was read; a concurrent change makes it fail and ends the pass. */
   public void write(KvorumBackupSchedule schedule, KvorumBackupScheduleStatus status) {
-    if (!status.equals(schedule.getStatus())) {
+    if (Writes.changes(status, schedule.getStatus())) {
       KvorumBackupSchedule changed = new KvorumBackupSchedule();
       changed.setMetadata(schedule.getMetadata());
       changed.setSpec(schedule.getSpec());

@@ -231,7 +231,12 @@ record ImageTurns(
     return cluster.getMetadata().getNamespace() + "/" + cluster.getMetadata().getName();
   }
 
+  /** Returns the image that the operator asked for; pods of earlier releases do not record it. */
   private static String image(Pod pod) {
+    String requested = Surroundings.annotation(pod, Names.IMAGE);
+    if (!requested.isEmpty()) {
+      return requested;
+    }
     return pod.getSpec().getContainers().stream()
         .filter(one -> one.getName().equals(MemberPod.CONTAINER))
         .map(Container::getImage)

@@ -68,6 +68,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
   private final ClaimCopies copies;
   private final FinalBackupHold hold;
   private final ClaimGrowth growth;
+  private final StorageClasses storageClasses;
   private final EventPublisher events;
   private volatile StoreAccess access = StoreAccess.PLAIN;
   private KvorumCluster cluster;
@@ -127,6 +128,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     this.copies = new ClaimCopies(client, writes, installation.clock());
     this.hold = new FinalBackupHold(client, writes, installation.clock());
     this.growth = new ClaimGrowth(writes, installation.clock());
+    this.storageClasses = new StorageClasses(client, writes);
     this.events = new EventPublisher(client, installation.clock(), installation.instance());
   }
 
@@ -152,7 +154,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     List<NodeState> nodes = Surroundings.nodes(installation.caches().nodes(), podStates, cluster.getSpec().podTemplate().tolerations());
     seenRollouts = installation.rollouts().others(cluster.getMetadata().getUid(), rolling(), installation.clock().instant());
     return new Observation(
-        installation.clock().instant(), cluster, members, podStates, claimStates(claims), nodes, operations(), reports(), backups(), StoreState.UNKNOWN, facts(pods));
+        installation.clock().instant(), cluster, members, podStates, claimStates(claims), nodes, operations(), reports(), backups(), StoreState.UNKNOWN, facts(pods, claims));
   }
 
   private ImageTurns.Choice repository(List<Pod> pods) {
@@ -166,6 +168,11 @@ public final class KubernetesRuntime implements ClusterRuntime {
   /** What the members serve from is what they go on with until their cluster's turn comes, also when all of their pods are gone by then. */
   private void rememberImages() {
     List<Pod> pods = pods();
+    String template = TemplateHash.of(cluster, choice.defaults());
+    // A pod of an earlier release that has this template hash was asked for with this image.
+    pods.stream()
+        .filter(pod -> Surroundings.annotation(pod, Names.IMAGE).isEmpty() && Surroundings.annotation(pod, Names.TEMPLATE_HASH).equals(template))
+        .forEach(pod -> writes.annotate(pod, Map.of(Names.IMAGE, MemberPod.image(cluster, choice.defaults()))));
     for (KvorumMember member : members) {
       ImageTurns.served(member, pods)
           .filter(repository -> !repository.equals(Surroundings.annotation(member, ImageTurns.LAST)))
@@ -196,7 +203,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
 
   private List<ClaimState> claimStates(List<PersistentVolumeClaim> claims) {
     Instant now = installation.clock().instant();
-    return claims.stream().filter(claim -> !ClaimCopies.isCopy(claim)).map(claim -> Surroundings.claim(claim, claims, growth.problem(claim), now)).toList();
+    return claims.stream().filter(claim -> !ClaimCopies.isCopy(claim)).map(claim -> Surroundings.claim(claim, claims, growth.problem(claim), StorageClasses.differs(cluster, claim), now)).toList();
   }
 
   private List<KvorumOperation> operations() {
@@ -225,12 +232,12 @@ public final class KubernetesRuntime implements ClusterRuntime {
     return installation.caches().clusters().stream().filter(ImageTurns::rolls).map(one -> one.getMetadata().getUid()).collect(Collectors.toSet());
   }
 
-  private Observation.Facts facts(List<Pod> pods) {
+  private Observation.Facts facts(List<Pod> pods, List<PersistentVolumeClaim> claims) {
     return new Observation.Facts(
         TemplateHash.of(cluster, choice.defaults()), true, MemberConfig.sharedHash(cluster.getSpec()), base.configPublished(cluster, members, pods),
         certificates.missing(cluster), certificates.facts(cluster, members), installation.leads().getAsBoolean(), seenRollouts,
         cluster.getMetadata().getDeletionTimestamp() != null && BackupObjects.namespaceEnds(client, target.namespace()),
-        installation.caches().workloadProblems(target.namespace(), target.name()), choice.waits());
+        installation.caches().workloadProblems(target.namespace(), target.name()), choice.waits(), storageClasses.missing(cluster, members, claims));
   }
 
   @Override
@@ -285,6 +292,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
       rootPassword();
     }
     RefusedException.tolerate(this::rememberImages);
+    RefusedException.tolerate(() -> storageClasses.remember(cluster, members, installation.caches().claims(target.namespace(), target.name())));
     // Their cluster is gone, so nobody else would free their names. Their volumes stay.
     formerMembers.stream()
         .filter(member -> member.isMarkedForDeletion() && member.hasFinalizer(Api.FINALIZER))
@@ -301,7 +309,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
   @Override
   public KvorumCluster writeStatus(KvorumCluster changed) {
     takePlace(changed);
-    if (!changed.getStatus().equals(cluster.getStatus())) {
+    if (Writes.changes(changed.getStatus(), cluster.getStatus())) {
       cluster = client.resource(changed).updateStatus();
     }
     return cluster;
@@ -322,7 +330,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
   @Override
   public void writeMember(KvorumMember changed) {
     KvorumMemberStatus before = find(changed.getMetadata().getName()).map(KvorumMember::getStatus).orElse(null);
-    if (!changed.getStatus().equals(before)) {
+    if (Writes.changes(changed.getStatus(), before)) {
       client.resource(changed).updateStatus();
     }
   }
@@ -378,7 +386,8 @@ public final class KubernetesRuntime implements ClusterRuntime {
                         && claim.getStatus() != null
                         && "Bound".equals(claim.getStatus().getPhase()));
     MemberPod.Start start = new MemberPod.Start(beginning, true, !bound, action.restore());
-    writes.create(MemberPod.pod(cluster, member, Owners.controlledBy(member), choice.defaults(), start));
+    Pod pod = MemberPod.pod(cluster, member, Owners.controlledBy(member), choice.defaults(), start);
+    writes.create(StorageClasses.inPlaceOfNextToGo(pod, cluster, member, members, installation.caches().claims(target.namespace(), target.name())));
   }
 
   @Override

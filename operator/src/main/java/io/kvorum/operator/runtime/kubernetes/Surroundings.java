@@ -91,7 +91,7 @@ final class Surroundings {
         .map(ended -> new Termination(
             Objects.requireNonNullElse(ended.getReason(), ""),
             Objects.requireNonNullElse(ended.getExitCode(), 0),
-            Text.shown(tail(Objects.requireNonNullElse(ended.getMessage(), "").strip())),
+            Objects.requireNonNullElse(ended.getMessage(), "").strip(),
             ended.getFinishedAt() == null ? Instant.EPOCH : Instant.parse(ended.getFinishedAt())));
   }
 
@@ -213,7 +213,7 @@ final class Surroundings {
    * @param problem why it does not grow
    * @param now a file system that grows counts as one that waits for a restart only when that has lasted
    */
-  static ClaimState claim(PersistentVolumeClaim claim, List<PersistentVolumeClaim> all, Optional<ResizeProblem> problem, Instant now) {
+  static ClaimState claim(PersistentVolumeClaim claim, List<PersistentVolumeClaim> all, Optional<ResizeProblem> problem, boolean otherStorageClass, Instant now) {
     String phase = claim.getStatus() == null || claim.getStatus().getPhase() == null ? "Pending" : claim.getStatus().getPhase();
     boolean resize =
         claim.getStatus() != null
@@ -234,7 +234,8 @@ final class Surroundings {
         !annotation(claim, ClaimCopies.NO_COPY).isEmpty()
             || all.stream()
                 .anyMatch(one -> one.getMetadata().getName().equals(copy) && one.getStatus() != null && "Bound".equals(one.getStatus().getPhase())),
-        problem);
+        problem,
+        otherStorageClass);
   }
 
   private static boolean lasts(PersistentVolumeClaimCondition condition, Instant now) {

@@ -72,6 +72,11 @@ final class Writes {
     }
   }
 
+  /** Whether writing this status would change the stored one. Records would differ too often: an empty text comes back from the API server as null. */
+  static boolean changes(Object status, Object stored) {
+    return stored == null || !Serialization.asJson(status).equals(Serialization.asJson(stored));
+  }
+
   /** Deletes this very object, in the version that was read. */
   static void deleteThis(KubernetesClient client, HasMetadata object) {
     client.resource(object).lockResourceVersion(object.getMetadata().getResourceVersion()).delete();

@@ -4,6 +4,7 @@ import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.engine.ClusterEngine;
 import io.kvorum.operator.event.PlannedEvent;
+import io.kvorum.operator.plan.WriteRefusal;
 import io.kvorum.operator.plan.rung.Planner;
 import io.kvorum.operator.status.StatusWriter;
 import io.kvorum.operator.store.GrpcStoreAdmin;
@@ -50,6 +51,7 @@ public final class Up {
   private final CountDownLatch stopped = new CountDownLatch(1);
   private FileTime fileTime = FileTime.fromMillis(0);
   private String shown = "";
+  private boolean refusalShown;
   private String failure = "";
   private Optional<LocalConsole> console = Optional.empty();
 
@@ -187,6 +189,14 @@ public final class Up {
   /** Shows the members whenever the cluster has become ready as it now is. */
   private void show(LocalState state, LocalRuntime runtime) {
     KvorumClusterStatus status = state.cluster().getStatus();
+    // An Event has said it when it began, but not if that was in an earlier run.
+    if (shown.isEmpty() && !refusalShown) {
+      status.condition("Ready").filter(ready -> WriteRefusal.isReason(ready.reason())).ifPresent(ready -> {
+        out.print(MemberTable.render(status, runtime.endpoints()));
+        say("not ready: " + ready.message());
+        refusalShown = true;
+      });
+    }
     boolean whole = status.quorum() != null && status.quorum().voters() >= state.cluster().getSpec().replicas();
     if (status.phase() != KvorumClusterStatus.Phase.RUNNING || !whole) {
       return;

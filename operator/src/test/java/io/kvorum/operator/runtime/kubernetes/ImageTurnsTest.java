@@ -128,6 +128,23 @@ class ImageTurnsTest {
   }
 
   @Test
+  void aPolicyThatRewritesImagesMakesNoClusterWait() {
+    for (String name : List.of("a", "b")) {
+      cluster(name);
+      pod(name, "mirror/kvorum:0.1.0", "ready");
+      pods.get(name).getMetadata().setAnnotations(Map.of("kvorum.io/image", "old/kvorum:0.1.0"));
+      status(name, "Running", NEW);
+    }
+    assertThat(choice("a", OLD)).isEqualTo(new ImageTurns.Choice(OLD, ""));
+    assertThat(choice("b", OLD)).isEqualTo(new ImageTurns.Choice(OLD, ""));
+
+    status("b", "Running", OLD);
+    assertThat(choice("b", NEW).defaults()).as("it keeps what was asked for").isEqualTo(OLD);
+    pods.get("a").getMetadata().setAnnotations(Map.of("kvorum.io/image", "new/kvorum:0.1.0"));
+    assertThat(choice("b", NEW)).isEqualTo(new ImageTurns.Choice(NEW, ""));
+  }
+
+  @Test
   void whileTheFirstDoesNotServeNobodyFollowsAndASetBackValueHealsAll() {
     List.of("a", "b", "c").forEach(this::cluster);
     status("a", "QuorumLost", NEW);

@@ -72,8 +72,8 @@ class SurroundingsTest {
     String killed = "lastState: {terminated: {reason: OOMKilled, exitCode: 137, finishedAt: '2026-01-01T00:01:00Z'}}";
     assertThat(pod("{containerStatuses: [{name: kvorum, state: {running: {startedAt: t}}, " + killed + "}]}").lastTermination())
         .contains(new Observation.Termination("OOMKilled", 137, "", Instant.parse("2026-01-01T00:01:00Z")));
-    assertThat(pod("{containerStatuses: [{name: kvorum, state: {terminated: {reason: Error, exitCode: 3, message: damaged}}, " + killed + "}]}").lastTermination())
-        .contains(new Observation.Termination("Error", 3, "damaged", Instant.EPOCH));
+    assertThat(pod("{containerStatuses: [{name: kvorum, state: {terminated: {reason: Error, exitCode: 3, message: \"fatal\\tdamaged\"}}, " + killed + "}]}").lastTermination())
+        .contains(new Observation.Termination("Error", 3, "fatal\tdamaged", Instant.EPOCH));
     assertThat(pod("{containerStatuses: [{name: sidecar, " + killed + "}, {name: kvorum}]}").lastTermination()).isEmpty();
   }
 
@@ -86,7 +86,7 @@ class SurroundingsTest {
              status: {phase: Bound, conditions: [{type: FileSystemResizePending, status: 'True', lastTransitionTime: '2026-01-01T00:00:00Z'}]}}
             """,
             PersistentVolumeClaim.class);
-    return Surroundings.claim(claim, List.of(claim), Optional.empty(), now).fileSystemResizePending();
+    return Surroundings.claim(claim, List.of(claim), Optional.empty(), false, now).fileSystemResizePending();
   }
 
   @Test

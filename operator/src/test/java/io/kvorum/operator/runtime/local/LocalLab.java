@@ -146,6 +146,15 @@ final class LocalLab implements AutoCloseable {
     }
   }
 
+  /** One more pass of the operator that {@link #until} left running. */
+  void pass() {
+    new ClusterEngine(runtime, store, new Planner()::plan, StatusWriter::status, ClusterEngine.Progress.NONE).pass();
+  }
+
+  StoreState observe() {
+    return store.observe(endpoints());
+  }
+
   private void restart() throws IOException {
     if (store != null) {
       store.close();

@@ -1,0 +1,100 @@
+package io.kvorum.operator.plan;
+
+import io.kvorum.operator.api.Api;
+import io.kvorum.operator.api.Condition;
+import io.kvorum.operator.api.KvorumMemberStatusBuilder;
+import io.kvorum.operator.event.EventReason;
+import io.kvorum.operator.plan.StorageHealth.State;
+import java.util.Arrays;
+import java.util.Optional;
+
+/** Sends one Event when a fault begins, whichever rung decides the pass. */
+public final class HealthEvents {
+  private HealthEvents() {}
+
+  /** Compares what is observed with the stored statuses, and adds the Events to the draft. */
+  public static void add(Situation situation, Draft draft) {
+    if (situation.cluster().getMetadata().getDeletionTimestamp() != null) {
+      return;
+    }
+    for (MemberView member : situation.members()) {
+      outOfMemory(member, draft);
+      unreachable(situation, member, draft);
+    }
+    if (!situation.observation().store().answers().isEmpty()) {
+      storage(situation, draft);
+      heap(situation, draft);
+    }
+  }
+
+  private static void outOfMemory(MemberView member, Draft draft) {
+    MemberDiagnosis.outOfMemoryTermination(member)
+        .map(ended -> Api.time(ended.finishedAt()))
+        .filter(at -> !at.equals(member.status().lastOutOfMemory()))
+        .ifPresent(
+            at -> {
+              draft.event(
+                  EventReason.MEMBER_OUT_OF_MEMORY,
+                  member.name(),
+                  MemberDiagnosis.outOfMemory(member).orElseThrow());
+              draft.member(
+                  member.name(),
+                  KvorumMemberStatusBuilder.builder(draft.member(member.name()))
+                      .lastOutOfMemory(at)
+                      .build());
+            });
+  }
+
+  private static void unreachable(Situation situation, MemberView member, Draft draft) {
+    boolean known =
+        MemberDiagnosis.storedReachable(member)
+            .filter(before -> before.status() == Condition.Status.FALSE)
+            .isPresent();
+    if (!known && MemberDiagnosis.unreachable(situation, member)) {
+      // It is an Event of the cluster, because that is where users look first.
+      draft.event(EventReason.MEMBER_UNREACHABLE, "", MemberDiagnosis.of(situation, member));
+    }
+  }
+
+  private static void storage(Situation situation, Draft draft) {
+    StorageHealth now = StorageHealth.of(situation);
+    if (StorageHealth.was(situation, now.state())) {
+      return;
+    }
+    boolean refusedBefore =
+        Arrays.stream(State.values())
+            .anyMatch(state -> state.refusesWrites() && StorageHealth.was(situation, state));
+    if (refusedBefore && !now.state().refusesWrites()) {
+      draft.event(
+          EventReason.QUOTA_RELIEVED,
+          "",
+          "the NOSPACE alarm is disarmed, and writes are accepted again");
+    }
+    Optional<EventReason> warning =
+        switch (now.state()) {
+          case VOLUME_FULL -> Optional.of(EventReason.VOLUME_FULL);
+          case QUOTA_EXCEEDED -> Optional.of(EventReason.QUOTA_EXCEEDED);
+          case NO_SPACE_ALARM ->
+              refusedBefore ? Optional.empty() : Optional.of(EventReason.NO_SPACE_ALARM);
+          case STORAGE_CLASS_NOT_FOUND -> Optional.of(EventReason.STORAGE_CLASS_NOT_FOUND);
+          case RESIZE_FAILED -> Optional.of(EventReason.RESIZE_FAILED);
+          case VOLUME_NEARLY_FULL -> Optional.of(EventReason.VOLUME_NEARLY_FULL);
+          case DISK_NEARLY_FULL -> Optional.of(EventReason.DISK_NEARLY_FULL);
+          case VOLUME_RELIEVED, ENOUGH_SPACE -> Optional.empty();
+        };
+    warning.ifPresent(reason -> draft.event(reason, "", now.message()));
+  }
+
+  private static void heap(Situation situation, Draft draft) {
+    boolean known =
+        situation
+            .status()
+            .condition("Degraded")
+            .filter(before -> before.reason().equals(WriteRefusal.MEMORY))
+            .isPresent();
+    WriteRefusal.of(situation)
+        .filter(refusal -> !known && refusal.reason().equals(WriteRefusal.MEMORY))
+        .ifPresent(
+            refusal -> draft.event(EventReason.MEMORY_QUOTA_EXCEEDED, "", refusal.message()));
+  }
+}

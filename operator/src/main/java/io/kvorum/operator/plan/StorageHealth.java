@@ -1,0 +1,211 @@
+package io.kvorum.operator.plan;
+
+import io.kvorum.operator.api.Api;
+import io.kvorum.operator.api.Sizes;
+import io.kvorum.operator.observe.StoreState.ActiveAlarm;
+import io.kvorum.operator.observe.StoreState.Capacity;
+import io.kvorum.operator.observe.StoreState.MemberAnswer;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Whether the members have room for more data: the condition StorageHealthy.
+ *
+ * <p>A full volume and a reached quota raise the same NOSPACE alarm, and the alarm outlasts both.
+ * So the cause is derived from the sizes that the members report.
+ */
+public record StorageHealth(State state, String message) {
+  /** A volume is nearly full when less than this share of it is free above the reserve. */
+  private static final int NEARLY_FULL_PERCENT = 10;
+
+  /** The warning ends only at this share, because WAL files come and go. */
+  private static final int RECOVERED_PERCENT = 15;
+
+  /** The states, worst first. */
+  public enum State {
+    VOLUME_FULL,
+    QUOTA_EXCEEDED,
+    /** The volume was full and has room again, but the alarm is still raised. */
+    VOLUME_RELIEVED,
+    /** The alarm is raised, although no volume and no quota is full. */
+    NO_SPACE_ALARM,
+    STORAGE_CLASS_NOT_FOUND,
+    RESIZE_FAILED,
+    VOLUME_NEARLY_FULL,
+    /** The database is near its quota. */
+    DISK_NEARLY_FULL,
+    ENOUGH_SPACE;
+
+    /** Returns the reason of the condition. */
+    public String reason() {
+      return Api.word(this == VOLUME_RELIEVED ? VOLUME_FULL : this);
+    }
+
+    /** Whether the NOSPACE alarm is raised. */
+    public boolean refusesWrites() {
+      return compareTo(NO_SPACE_ALARM) <= 0;
+    }
+  }
+
+  /** Judges what the members reported in this pass. */
+  public static StorageHealth of(Situation situation) {
+    boolean alarm =
+        situation.observation().store().alarms().stream()
+            .anyMatch(one -> one.kind() == ActiveAlarm.Kind.NOSPACE);
+    return alarm ? alarmed(situation) : writable(situation);
+  }
+
+  /** Whether the last status gave this state's reason. */
+  public static boolean was(Situation situation, State state) {
+    return situation
+        .status()
+        .condition("StorageHealthy")
+        .filter(condition -> condition.reason().equals(state.reason()))
+        .isPresent();
+  }
+
+  /** Whether a member's volume is so full that disarming the alarm would soon raise it again. */
+  public static boolean volumeShort(Situation situation) {
+    return !answers(situation, room -> below(situation, room, NEARLY_FULL_PERCENT)).isEmpty();
+  }
+
+  /** Whether a compaction or a defragmentation could free space on some member. */
+  public static boolean reclaimable(Situation situation) {
+    return answers(situation).stream()
+        .anyMatch(
+            answer ->
+                !answer.capacity().map(Capacity::compacted).orElse(false)
+                    || answer.inUseBytes() < answer.databaseBytes() / 10 * 9);
+  }
+
+  /** Says that the StorageClass of the specification does not exist, and what to do. */
+  public static String missingClass(Situation situation) {
+    return "there is no StorageClass "
+        + situation.spec().storage().storageClassName()
+        + "; create it, or correct spec.storage.storageClassName";
+  }
+
+  private static StorageHealth alarmed(Situation situation) {
+    List<MemberAnswer> full = answers(situation, room -> room.headroomBytes() < 0);
+    if (full.isEmpty() && !nearQuota(situation)) {
+      // The member has deleted WAL files since it raised the alarm, or it refused a large request.
+      full = answers(situation, room -> below(situation, room, NEARLY_FULL_PERCENT));
+    }
+    if (!full.isEmpty()) {
+      return new StorageHealth(
+          State.VOLUME_FULL,
+          "writes are refused, because " + volumes(full, "full") + "; " + enlarge(situation));
+    }
+    boolean allKnown =
+        situation.voters().stream()
+            .allMatch(voter -> voter.answer().flatMap(MemberAnswer::capacity).isPresent());
+    if (!allKnown && !nearQuota(situation) && was(situation, State.VOLUME_FULL)) {
+      // The member with the full volume may be the one that does not answer.
+      return new StorageHealth(
+          State.VOLUME_FULL,
+          situation.status().condition("StorageHealthy").orElseThrow().message());
+    }
+    if (nearQuota(situation) || answers(situation, room -> true).isEmpty()) {
+      return new StorageHealth(
+          State.QUOTA_EXCEEDED,
+          "writes are refused, because the database has reached its quota of "
+              + Sizes.text(situation.spec().effectiveQuota())
+              + "; raise spec.quotaBytes, or delete keys and compact; then run etcdctl alarm"
+              + " disarm");
+    }
+    return was(situation, State.VOLUME_FULL)
+        ? new StorageHealth(
+            State.VOLUME_RELIEVED,
+            "writes are refused until the operator has disarmed the NOSPACE alarm; the volumes have"
+                + " room again")
+        : new StorageHealth(
+            State.NO_SPACE_ALARM,
+            "writes are refused, because the NOSPACE alarm is still raised; the members that answer"
+                + " have room, so run etcdctl alarm disarm");
+  }
+
+  private static StorageHealth writable(Situation situation) {
+    if (situation.facts().storageClassMissing()
+        && situation.members().stream().anyMatch(MemberView::otherStorageClass)) {
+      return new StorageHealth(State.STORAGE_CLASS_NOT_FOUND, missingClass(situation));
+    }
+    Optional<String> stuck = resizeProblem(situation);
+    if (stuck.isPresent()) {
+      return new StorageHealth(State.RESIZE_FAILED, stuck.get());
+    }
+    int percent =
+        was(situation, State.VOLUME_NEARLY_FULL) ? RECOVERED_PERCENT : NEARLY_FULL_PERCENT;
+    List<MemberAnswer> tight = answers(situation, room -> below(situation, room, percent));
+    if (!tight.isEmpty()) {
+      return new StorageHealth(
+          State.VOLUME_NEARLY_FULL, volumes(tight, "nearly full") + "; " + enlarge(situation));
+    }
+    return nearQuota(situation)
+        ? new StorageHealth(
+            State.DISK_NEARLY_FULL,
+            "the database uses more than 90 % of its quota; raise spec.quotaBytes, or delete keys"
+                + " and compact")
+        : new StorageHealth(State.ENOUGH_SPACE, "");
+  }
+
+  /** A large disk that members share with others has enough room while a whole quota fits. */
+  private static boolean below(Situation situation, Capacity room, int percent) {
+    long enough =
+        Math.min(
+            room.totalBytes(), situation.spec().effectiveQuota() * (100 / NEARLY_FULL_PERCENT));
+    return room.headroomBytes() < enough / 100 * percent;
+  }
+
+  private static boolean nearQuota(Situation situation) {
+    return answers(situation).stream()
+        .anyMatch(answer -> answer.databaseBytes() > situation.spec().effectiveQuota() / 10 * 9);
+  }
+
+  private static String volumes(List<MemberAnswer> members, String how) {
+    Capacity room = members.getFirst().capacity().orElseThrow();
+    String names = members.stream().map(MemberAnswer::member).collect(Collectors.joining(", "));
+    return (members.size() == 1
+            ? "the volume of " + names + " is "
+            : "the volumes of " + names + " are ")
+        + how
+        + " (size "
+        + Sizes.text(room.totalBytes())
+        + ", of which a member keeps "
+        + Sizes.text(room.reserveBytes() >> 20 << 20)
+        + " free)";
+  }
+
+  private static String enlarge(Situation situation) {
+    return resizeProblem(situation)
+        .map(
+            problem ->
+                "delete keys and compact, or set another spec.storage.storageClassName, because a"
+                    + " larger volume was refused for "
+                    + problem)
+        .orElse("raise spec.storage.size, or delete keys and compact");
+  }
+
+  private static Optional<String> resizeProblem(Situation situation) {
+    return situation.members().stream()
+        .flatMap(
+            member ->
+                member
+                    .claim()
+                    .flatMap(claim -> claim.resizeProblem())
+                    .map(problem -> member.name() + ": " + problem.message())
+                    .stream())
+        .findFirst();
+  }
+
+  private static List<MemberAnswer> answers(Situation situation) {
+    return situation.members().stream().flatMap(member -> member.answer().stream()).toList();
+  }
+
+  private static List<MemberAnswer> answers(Situation situation, Predicate<Capacity> which) {
+    return answers(situation).stream()
+        .filter(answer -> answer.capacity().filter(which).isPresent())
+        .toList();
+  }
+}

@@ -1,0 +1,75 @@
+package io.kvorum.operator.store;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.client.Login;
+import io.kvorum.operator.event.Text;
+import io.kvorum.operator.store.StoreAdmin.Endpoint;
+import java.net.ConnectException;
+import java.net.NoRouteToHostException;
+import java.net.URI;
+import java.net.UnknownHostException;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
+
+/**
+ * Says why a call to a member failed, as the rest of a sentence that begins with the member's name.
+ * gRPC's own descriptions contain timings, which would change the status in every pass.
+ */
+final class CallFailure {
+  private static final int CAUSES_MAX = 16;
+  private static final int DETAIL_BYTES = 300;
+  private static final String CHECK_NETWORK =
+      "; check that no NetworkPolicy or firewall blocks the operator";
+
+  private CallFailure() {}
+
+  static String describe(Endpoint member, StatusRuntimeException failure) {
+    Status status = failure.getStatus();
+    if (Login.wantsToken(status) || status.getCode() == Status.Code.PERMISSION_DENIED) {
+      return "refuses the operator's credentials ("
+          + detail(status.getDescription())
+          + "); check the Secret with root's password";
+    }
+    URI url = URI.create(member.clientUrl());
+    return "does not answer the operator at port " + url.getPort() + ": " + cause(status, url);
+  }
+
+  private static String cause(Status status, URI url) {
+    List<Throwable> causes =
+        Stream.iterate(status.getCause(), Objects::nonNull, Throwable::getCause)
+            .limit(CAUSES_MAX)
+            .toList();
+    if (has(causes, UnknownHostException.class)) {
+      return "DNS does not resolve " + url.getHost();
+    }
+    if (has(causes, SSLException.class)) {
+      return "the TLS handshake failed (" + detail(causes.getLast().getMessage()) + ")";
+    }
+    if (has(causes, NoRouteToHostException.class)) {
+      return "no route to host" + CHECK_NETWORK;
+    }
+    String root = causes.isEmpty() ? "" : detail(causes.getLast().getMessage());
+    if (status.getCode() == Status.Code.DEADLINE_EXCEEDED
+        || root.toLowerCase(Locale.ROOT).contains("timed out")) {
+      return "timeout" + CHECK_NETWORK;
+    }
+    if (has(causes, ConnectException.class)) {
+      return "connection refused";
+    }
+    return root.isEmpty() ? status.getCode() + " " + detail(status.getDescription()) : root;
+  }
+
+  private static boolean has(List<Throwable> causes, Class<?> type) {
+    return causes.stream().anyMatch(type::isInstance);
+  }
+
+  private static String detail(String text) {
+    return text == null
+        ? ""
+        : Text.bytes(Text.shown(text.lines().findFirst().orElse("")), DETAIL_BYTES);
+  }
+}

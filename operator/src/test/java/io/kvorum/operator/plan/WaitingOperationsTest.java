@@ -1,0 +1,70 @@
+package io.kvorum.operator.plan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.operator.api.CurrentAction;
+import io.kvorum.operator.api.KvorumOperationStatus;
+import io.kvorum.operator.status.OperationStatuses;
+import java.time.Duration;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** An operation that waits is Pending and says for what, whichever rung decides the pass. */
+class WaitingOperationsTest {
+  private final Scene scene = Scene.of(3).operation("first", Map.of("restart", Map.of()));
+
+  private Map<String, KvorumOperationStatus> statuses() {
+    return OperationStatuses.of(scene.observe(), scene.plan());
+  }
+
+  private String pendingMessage() {
+    KvorumOperationStatus status = statuses().get("first");
+    assertThat(status.phase()).isEqualTo(KvorumOperationStatus.Phase.PENDING);
+    assertThat(status.type()).isEqualTo("Restart");
+    assertThat(status.startedAt()).as("its deadline has not begun").isEmpty();
+    scene.operations.getFirst().setStatus(status);
+    assertThat(statuses()).as("it is written once").doesNotContainKey("first");
+    return status.message();
+  }
+
+  @Test
+  void behindAProcedure() {
+    scene
+        .spec("replicas", 5)
+        .current(
+            Steps.begin(
+                CurrentAction.Type.ADD_MEMBER,
+                "c-9",
+                "Create",
+                Scene.NOW,
+                Duration.ofHours(1),
+                "",
+                ""));
+    assertThat(pendingMessage()).isEqualTo("waits for the cluster (ScalingUp): adding c-9");
+  }
+
+  @Test
+  void behindAGuard() {
+    scene.answer(0, answer -> Change.applied(answer, 6_000_000));
+    assertThat(pendingMessage()).startsWith("waits for G7 (VotersCaughtUp) ");
+  }
+
+  @Test
+  void whileTheClusterIsPaused() {
+    scene.spec("paused", true);
+    assertThat(pendingMessage()).isEqualTo("waits until spec.paused of the cluster is false");
+  }
+
+  @Test
+  void withoutAQuorum() {
+    scene.dead(1, "").dead(2, "").listKnown = false;
+    assertThat(pendingMessage()).contains("quorum is not available");
+  }
+
+  @Test
+  void behindAnOlderOperation() {
+    scene.operation("second", Map.of("compact", Map.of()));
+    assertThat(statuses().get("first").phase()).isEqualTo(KvorumOperationStatus.Phase.RUNNING);
+    assertThat(statuses().get("second").message()).isEqualTo("waits for the older operation first");
+  }
+}

@@ -1,0 +1,34 @@
+package io.kvorum.operator.plugin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.api.KvorumClusterStatus;
+import io.kvorum.operator.desired.Examples;
+import org.junit.jupiter.api.Test;
+
+class StatusTextTest {
+  @Test
+  void refusedWritesComeFirstAndTheirCauseIsPrintedOnce() {
+    KvorumCluster cluster = Examples.cluster("");
+    cluster.setStatus(
+        Serialization.unmarshal(
+            """
+            phase: Degraded
+            summary: 3/3
+            conditions:
+            - {type: Ready, status: 'False', reason: VolumeFull, message: the volume is full}
+            - {type: Progressing, status: 'False', reason: WaitingForNode, message: n1 is not ready}
+            - {type: StorageHealthy, status: 'False', reason: VolumeFull, message: the volume is full}
+            """,
+            KvorumClusterStatus.class));
+
+    assertThat(StatusText.render(cluster))
+        .contains(
+            "Degraded  3/3\nWrites:    refused (VolumeFull)\n",
+            "WaitingForNode: n1 is not ready",
+            "StorageHealthy: False, VolumeFull\n")
+        .containsOnlyOnce("the volume is full");
+  }
+}

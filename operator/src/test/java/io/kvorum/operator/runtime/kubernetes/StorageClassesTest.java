@@ -1,0 +1,79 @@
+package io.kvorum.operator.runtime.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.api.model.LabelSelectorRequirement;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.Quantity;
+import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.api.KvorumMember;
+import io.kvorum.operator.desired.Examples;
+import io.kvorum.operator.desired.MemberPod;
+import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.desired.Storage;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class StorageClassesTest {
+  private static KvorumCluster cluster(String storageClass) {
+    return Examples.cluster(
+        "  replicas: 1\n  storage: {size: 1Gi, storageClassName: " + storageClass + "}\n");
+  }
+
+  private static PersistentVolumeClaim claim(String storageClass) {
+    return Storage.claim(cluster(storageClass), "kv-4", "data-kv-4-11111111", new Quantity("1Gi"));
+  }
+
+  @Test
+  void aClaimIsReplacedOnlyWhenTheUserNamesAnotherClass() {
+    assertThat(StorageClasses.differs(cluster("fast"), claim("slow"))).isTrue();
+    assertThat(StorageClasses.differs(cluster("fast"), claim("fast"))).isFalse();
+    assertThat(StorageClasses.differs(cluster("null"), claim("slow"))).isFalse();
+
+    PersistentVolumeClaim defaulted = claim("null");
+    defaulted.getSpec().setStorageClassName("standard");
+    assertThat(StorageClasses.differs(cluster("fast"), defaulted)).isTrue();
+    assertThat(StorageClasses.differs(cluster("standard"), defaulted)).isFalse();
+  }
+
+  @Test
+  void aClassThatAPolicyRewroteIsNotReplacedOverAndOver() {
+    PersistentVolumeClaim claim = claim("fast");
+    claim.getSpec().setStorageClassName("encrypted");
+    assertThat(StorageClasses.differs(cluster("fast"), claim)).isFalse();
+    claim.getMetadata().setAnnotations(null);
+    assertThat(StorageClasses.differs(cluster("fast"), claim))
+        .as("made by an earlier release")
+        .isFalse();
+  }
+
+  @Test
+  void theSchedulerDoesNotCountTheMemberThatIsReplaced() {
+    KvorumCluster cluster = cluster("fast");
+    KvorumMember joining = Examples.member("Learner");
+    List<KvorumMember> members = List.of(Examples.member("Leader"));
+    Pod pod =
+        MemberPod.pod(
+            cluster,
+            joining,
+            Examples.owner(),
+            Examples.DEFAULTS,
+            new MemberPod.Start(Examples.joining(), true, true));
+
+    assertThat(
+            StorageClasses.inPlaceOfNextToGo(
+                pod, cluster, joining, members, List.of(claim("fast"))))
+        .isEqualTo(pod);
+    assertThat(
+            StorageClasses.inPlaceOfNextToGo(pod, cluster, joining, members, List.of(claim("slow")))
+                .getSpec()
+                .getTopologySpreadConstraints())
+        .hasSize(2)
+        .allSatisfy(
+            constraint ->
+                assertThat(constraint.getLabelSelector().getMatchExpressions())
+                    .containsExactly(
+                        new LabelSelectorRequirement(Names.MEMBER, "NotIn", List.of("kv-4"))));
+  }
+}

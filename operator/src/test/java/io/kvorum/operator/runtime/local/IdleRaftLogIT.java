@@ -1,0 +1,66 @@
+package io.kvorum.operator.runtime.local;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.operator.observe.StoreState;
+import io.kvorum.operator.store.GrpcUserAdmin;
+import io.kvorum.operator.workload.Workload;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The operator appends nothing to the Raft log of a real cluster at rest. */
+class IdleRaftLogIT {
+  private static final int PASSES = 10;
+
+  @TempDir Path folder;
+
+  @ParameterizedTest
+  @CsvSource({"false, Optional", "true, Optional", "true, Required"})
+  void passesAndReadsOfTheUsersLeaveTheRaftIndexAlone(boolean auth, String clientAuth)
+      throws Exception {
+    try (LocalLab lab = new LocalLab(folder)) {
+      lab.security(
+          "tls: {client: {mode: Managed, clientAuth: "
+              + clientAuth
+              + "}}\n  auth: {enabled: "
+              + auth
+              + "}");
+      lab.want(1, List.of("bcrypt-cost", "4"));
+      lab.until(
+          "a cluster",
+          status ->
+              status.currentAction() == null
+                  && status
+                      .condition("Ready")
+                      .filter(ready -> ready.reason().equals("AllHealthy"))
+                      .isPresent());
+      GrpcUserAdmin users = lab.users();
+      // The first passes log in, prove root's password and read the users.
+      passes(lab, users, auth);
+      long before = index(lab, auth);
+
+      passes(lab, users, auth);
+
+      assertThat(index(lab, auth)).isEqualTo(before);
+      users.addRole(lab.endpoints(), Workload.USER_PREFIX + "late");
+      assertThat(users.read(lab.endpoints()).roles()).containsKey(Workload.USER_PREFIX + "late");
+      assertThat(index(lab, auth)).isGreaterThan(before);
+    }
+  }
+
+  private static void passes(LocalLab lab, GrpcUserAdmin users, boolean auth) throws Exception {
+    for (int i = 0; i < PASSES; i++) {
+      lab.pass();
+      assertThat(users.read(lab.endpoints()).enabled()).isEqualTo(auth);
+    }
+  }
+
+  private static long index(LocalLab lab, boolean auth) {
+    StoreState seen = lab.observe();
+    assertThat(seen.authEnabled()).contains(auth);
+    return seen.answers().getFirst().raftIndex();
+  }
+}
