@@ -20,6 +20,8 @@ var scenarios = []scenario{
 	{"hibernate", 1, hibernate},
 	{"native", 1, native},
 	{"certificates", 1, certificates},
+	{"connect-an-application", 1, connectAnApplication},
+	{"restore-application-users", 1, restoreApplicationUsers},
 	{"inject", 1, inject},
 	{"inject-fail-open", 1, failOpen},
 	{"discovery", 1, discovery},

@@ -9,6 +9,7 @@ import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.javaoperatorsdk.operator.processing.event.source.IndexerResourceCache;
 import io.javaoperatorsdk.operator.processing.event.source.informer.InformerEventSource;
 import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.runtime.kubernetes.WorkloadCaches;
 import io.kvorum.operator.workload.AgentSecret;
 import io.kvorum.operator.workload.Declaration;
@@ -45,7 +46,17 @@ public final class WorkloadInformers implements WorkloadCaches {
                 .withNamespacesInheritedFromController()
                 .build(),
             context);
-    return List.of(pods, secrets);
+    // A new CA must reach the Secrets of clients before the members show certificates of it.
+    InformerEventSource<Secret, KvorumCluster> authorities =
+        new InformerEventSource<>(
+            InformerEventSourceConfiguration.from(Secret.class, KvorumCluster.class)
+                .withName("cluster-secrets")
+                .withLabelSelector(Names.CLUSTER + ",!" + Names.MEMBER)
+                .withSecondaryToPrimaryMapper(secret -> Set.of(new ResourceID(secret.getMetadata().getLabels().get(Names.CLUSTER), secret.getMetadata().getNamespace())))
+                .withNamespacesInheritedFromController()
+                .build(),
+            context);
+    return List.of(pods, secrets, authorities);
   }
 
   private static Set<ResourceID> asked(Pod pod) {

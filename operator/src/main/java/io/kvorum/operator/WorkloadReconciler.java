@@ -10,8 +10,10 @@ import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.runtime.kubernetes.WorkloadRuntime;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
@@ -19,7 +21,7 @@ import java.util.function.Function;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/** One pass over the workloads of a cluster for each event of it, of their pods and Secrets, or of time. One cluster is never in two passes. */
+/** One pass over the workloads and KvorumUsers of a cluster for each event of it, of their pods and Secrets, or of time. One cluster is never in two passes. */
 @ControllerConfiguration(name = "kvorumworkload")
 public final class WorkloadReconciler implements Reconciler<KvorumCluster> {
   private static final Logger LOG = Logger.getLogger(WorkloadReconciler.class.getName());
@@ -29,6 +31,7 @@ public final class WorkloadReconciler implements Reconciler<KvorumCluster> {
   private static final int DOUBLINGS = 5;
 
   private final WorkloadInformers informers;
+  private final Optional<UserInformers> users;
   private final Function<ResourceID, WorkloadRuntime> runtimes;
   private final BiConsumer<ResourceID, List<String>> problems;
   private final Map<ResourceID, Unit> known = new ConcurrentHashMap<>();
@@ -51,18 +54,23 @@ public final class WorkloadReconciler implements Reconciler<KvorumCluster> {
   }
 
   /**
+   * @param users empty where the API server does not serve KvorumUsers
    * @param runtimes makes what acts for a cluster
    * @param problems is told after each pass what its status should say
    */
-  public WorkloadReconciler(WorkloadInformers informers, Function<ResourceID, WorkloadRuntime> runtimes, BiConsumer<ResourceID, List<String>> problems) {
+  public WorkloadReconciler(
+      WorkloadInformers informers, Optional<UserInformers> users, Function<ResourceID, WorkloadRuntime> runtimes, BiConsumer<ResourceID, List<String>> problems) {
     this.informers = informers;
+    this.users = users;
     this.runtimes = runtimes;
     this.problems = problems;
   }
 
   @Override
   public List<EventSource<?, KvorumCluster>> prepareEventSources(EventSourceContext<KvorumCluster> context) {
-    return informers.sources(context);
+    List<EventSource<?, KvorumCluster>> sources = new ArrayList<>(informers.sources(context));
+    users.ifPresent(found -> sources.addAll(found.sources(context)));
+    return sources;
   }
 
   @Override

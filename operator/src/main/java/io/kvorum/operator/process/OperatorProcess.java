@@ -18,6 +18,8 @@ import io.kvorum.operator.ClusterReconciler;
 import io.kvorum.operator.Informers;
 import io.kvorum.operator.OperationAdmission;
 import io.kvorum.operator.ScheduleReconciler;
+import io.kvorum.operator.UserAdmission;
+import io.kvorum.operator.UserInformers;
 import io.kvorum.operator.WorkloadInformers;
 import io.kvorum.operator.WorkloadReconciler;
 import io.kvorum.operator.console.kubernetes.KubernetesConsole;
@@ -30,6 +32,7 @@ import io.kvorum.operator.runtime.kubernetes.BackupRuntime;
 import io.kvorum.operator.runtime.kubernetes.Kinds;
 import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime;
 import io.kvorum.operator.runtime.kubernetes.OrphanedSecrets;
+import io.kvorum.operator.runtime.kubernetes.UserObjects;
 import io.kvorum.operator.runtime.kubernetes.WorkloadRuntime;
 import io.kvorum.operator.status.StatusWriter;
 import io.kvorum.operator.store.GrpcStoreAdmin;
@@ -117,13 +120,17 @@ public final class OperatorProcess {
     made.register(new BackupReconciler(backups, runtime), override -> watch(override, settings).withReconciliationMaxInterval(LOOK_SELDOM));
     made.register(new ScheduleReconciler(backups, runtime), override -> watch(override, settings));
     WorkloadInformers workloads = new WorkloadInformers();
+    Optional<UserInformers> users = UserObjects.served(client, settings.namespaces()) ? Optional.of(new UserInformers()) : Optional.empty();
+    if (users.isPresent()) {
+      made.register(new UserAdmission(installation, settings.namespaces()), override -> watch(override, settings));
+    }
     made.register(
         new WorkloadReconciler(
-            workloads, id -> new WorkloadRuntime(installation, workloads, settings.namespaces(), new ClusterRef(id.getNamespace().orElseThrow(), id.getName())),
+            workloads, users, id -> new WorkloadRuntime(installation, workloads, users, settings.namespaces(), new ClusterRef(id.getNamespace().orElseThrow(), id.getName())),
             informers::workloadProblems),
         override -> watch(override, settings));
     made.register(
-        new AgentSecretReconciler(new OrphanedSecrets(client)), override -> watch(override, settings).withReconciliationMaxInterval(LOOK_AT_ORPHANS));
+        new AgentSecretReconciler(new OrphanedSecrets(client, clock)), override -> watch(override, settings).withReconciliationMaxInterval(LOOK_AT_ORPHANS));
     if (!settings.webhookService().isEmpty()) {
       WebhookProcess process = new WebhookProcess(settings, client, vertx, clock, leads);
       made.register(process.watch(), override -> watch(override, settings).withReconciliationMaxInterval(LOOK_SELDOM));

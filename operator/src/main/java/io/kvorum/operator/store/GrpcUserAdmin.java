@@ -4,10 +4,12 @@ import io.grpc.StatusRuntimeException;
 import io.kvorum.client.EtcdError;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
 import io.kvorum.operator.store.StoreAdmin.StoreException;
+import io.kvorum.operator.workload.Account;
 import io.kvorum.operator.workload.Permission;
 import io.kvorum.operator.workload.Permission.Access;
 import io.kvorum.operator.workload.Users;
 import io.kvorum.operator.workload.Workload;
+import io.kvorum.protocol.authpb.UserAddOptions;
 import io.kvorum.protocol.etcdserverpb.AuthGrpc;
 import io.kvorum.protocol.etcdserverpb.AuthGrpc.AuthBlockingStub;
 import io.kvorum.protocol.etcdserverpb.AuthRoleAddRequest;
@@ -31,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * {@link UserAdmin} over etcd's Auth service, as root. What was read is kept for as long as neither the cluster nor its auth revision is another one, so that a look at a
@@ -60,23 +63,23 @@ public final class GrpcUserAdmin implements UserAdmin {
     if (known.users() != null && known.clusterId() == cluster && known.revision() == status.getAuthRevision() && known.users().enabled() == status.getEnabled()) {
       return known.users();
     }
-    Map<String, Set<String>> users = new HashMap<>();
-    for (String name : call(endpoint, stub -> stub.userList(AuthUserListRequest.getDefaultInstance())).getUsersList()) {
-      if (name.startsWith(Workload.USER_PREFIX)) {
-        AuthUserGetRequest request = AuthUserGetRequest.newBuilder().setName(name).build();
-        users.put(name, new HashSet<>(call(endpoint, stub -> stub.userGet(request)).getRolesList()));
-      }
-    }
     Map<String, Set<Permission>> roles = new HashMap<>();
     for (String name : call(endpoint, stub -> stub.roleList(AuthRoleListRequest.getDefaultInstance())).getRolesList()) {
-      if (name.startsWith(Workload.USER_PREFIX)) {
+      if (Account.isManagedRole(name)) {
         Set<Permission> permissions = new HashSet<>();
         AuthRoleGetRequest request = AuthRoleGetRequest.newBuilder().setRole(name).build();
         call(endpoint, stub -> stub.roleGet(request)).getPermList().forEach(one -> permissions.add(permission(one)));
         roles.put(name, permissions);
       }
     }
-    known = new Known(cluster, status.getAuthRevision(), new Users(cluster, status.getEnabled(), users, roles));
+    Set<String> managed = roles.keySet().stream().map(Account::userOfRole).collect(Collectors.toSet());
+    Map<String, Set<String>> users = new HashMap<>();
+    for (String name : call(endpoint, stub -> stub.userList(AuthUserListRequest.getDefaultInstance())).getUsersList()) {
+      AuthUserGetRequest request = AuthUserGetRequest.newBuilder().setName(name).build();
+      boolean ours = name.startsWith(Workload.USER_PREFIX) || managed.contains(name);
+      users.put(name, ours ? new HashSet<>(call(endpoint, stub -> stub.userGet(request)).getRolesList()) : Set.of());
+    }
+    known = new Known(cluster, status.getAuthRevision(), new Users(cluster, status.getAuthRevision(), status.getEnabled(), users, roles));
     return known.users();
   }
 
@@ -115,7 +118,8 @@ public final class GrpcUserAdmin implements UserAdmin {
 
   @Override
   public void addUser(List<Endpoint> through, String user, String password) throws StoreException {
-    AuthUserAddRequest request = AuthUserAddRequest.newBuilder().setName(user).setPassword(password).build();
+    UserAddOptions options = UserAddOptions.newBuilder().setNoPassword(password.isEmpty()).build();
+    AuthUserAddRequest request = AuthUserAddRequest.newBuilder().setName(user).setPassword(password).setOptions(options).build();
     done(EtcdError.USER_NAME_ALREADY_EXISTS, through, stub -> stub.userAdd(request));
   }
 
@@ -140,7 +144,7 @@ public final class GrpcUserAdmin implements UserAdmin {
           try {
             return !call(endpoint, stub -> stub.authenticate(request)).getToken().isEmpty();
           } catch (StatusRuntimeException e) {
-            if (EtcdError.AUTHENTICATION_FAILED.is(e.getStatus())) {
+            if (EtcdError.AUTHENTICATION_FAILED.is(e.getStatus()) || EtcdError.NO_PASSWORD_USER.is(e.getStatus())) {
               return false;
             }
             throw e;

@@ -7,12 +7,12 @@ import io.kvorum.operator.workload.Users;
 import java.util.List;
 
 /**
- * Users and roles of workloads in the store. Each call asks at most three members, each for {@link StoreAdmin#TIMEOUT}, and is done already when it is repeated. No
+ * Users and roles in the store. Each call asks at most three members, each for {@link StoreAdmin#TIMEOUT}, and is done already when it is repeated. No
  * password is in any error's text.
  */
 public interface UserAdmin {
 
-  /** All users and roles whose names begin as workloads' do. */
+  /** All users, and the roles that the operator manages. It adds nothing to the Raft log of a cluster that is at rest. */
   Users read(List<Endpoint> through) throws StoreException;
 
   void addRole(List<Endpoint> through, String role) throws StoreException;
@@ -22,7 +22,7 @@ public interface UserAdmin {
 
   void revoke(List<Endpoint> through, String role, Permission permission) throws StoreException;
 
-  /** Adds a user; one that exists stays as it is. */
+  /** Adds a user, without a password if that is empty; one that exists stays as it is. */
   void addUser(List<Endpoint> through, String user, String password) throws StoreException;
 
   void giveRole(List<Endpoint> through, String user, String role) throws StoreException;

@@ -10,6 +10,8 @@ import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.desired.ServerOptions;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,6 +28,12 @@ public final class AgentSecret {
 
   /** Annotation: name of the workload. */
   public static final String WORKLOAD = Api.GROUP + "/workload";
+
+  /** Annotation: the Secret's own uid. A restore keeps the annotation and changes the uid. */
+  public static final String UID = Api.GROUP + "/written-as";
+
+  /** How long a restored Secret waits for its workload. */
+  private static final Duration RESTORE_WAIT = Duration.ofMinutes(10);
 
   /** X.509's bound of a common name. */
   private static final int COMMON_NAME = 64;
@@ -82,6 +90,16 @@ public final class AgentSecret {
     return new Content(
         Secrets.value(secret, Secrets.AUTHORITY), Secrets.value(secret, Secrets.PASSWORD),
         pair.certificate().isEmpty() ? Optional.empty() : Optional.of(pair));
+  }
+
+  /** Whether the operator has written this very object, and not only the one that it is a copy of. */
+  public static boolean marked(Secret secret) {
+    return secret.getMetadata().getUid().equals(secret.getMetadata().getAnnotations().get(UID));
+  }
+
+  /** Whether it came from a backup so recently that its workload may still be on the way. */
+  public static boolean justRestored(Secret secret, Instant now) {
+    return !marked(secret) && now.isBefore(Instant.parse(secret.getMetadata().getCreationTimestamp()).plus(RESTORE_WAIT));
   }
 
   /** The cluster that a Secret was made for; empty when the operator did not make it. */

@@ -18,8 +18,13 @@ public record Permission(ByteString key, ByteString end, Access access) {
     READWRITE
   }
 
-  /** Of all keys that begin with a text, which is not empty. */
+  /** Of all keys that begin with a text. */
   public static Permission prefix(String prefix, Access access) {
+    if (prefix.isEmpty()) {
+      // This is how etcd's API writes "all keys".
+      ByteString zero = ByteString.copyFrom(new byte[1]);
+      return new Permission(zero, zero, access);
+    }
     byte[] end = prefix.getBytes(StandardCharsets.UTF_8);
     // No byte of UTF-8 is 255, so that the last one has a successor.
     end[end.length - 1]++;

@@ -73,6 +73,11 @@ public record Workload(String namespace, String name) {
     return USER_PREFIX + namespace + ":" + name;
   }
 
+  /** Its user and its role. */
+  public Account account() {
+    return new Account(user(), user());
+  }
+
   /** The Secret in its namespace with what its agents show to the cluster; a name that is too long is cut and ends with a hash of the whole. */
   public String secret() {
     return Names.shortened(SECRET_PREFIX + name, SECRET_NAME);

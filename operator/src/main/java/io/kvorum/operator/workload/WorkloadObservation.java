@@ -51,8 +51,13 @@ public record WorkloadObservation(
    * @param cluster that it was made for; empty when the operator did not make it
    * @param credentials it has a user and a password
    * @param current its authorities and, when clients must show one, its certificate are as they should be
+   * @param restored see {@link AgentSecret#justRestored}
    */
-  public record SecretSeen(Optional<ClusterRef> cluster, boolean credentials, boolean current) {}
+  public record SecretSeen(Optional<ClusterRef> cluster, boolean credentials, boolean current, boolean restored) {
+    public SecretSeen(Optional<ClusterRef> cluster, boolean credentials, boolean current) {
+      this(cluster, credentials, current, false);
+    }
+  }
 
   /**
    * What became of the owner of a workload that has no pod any more.

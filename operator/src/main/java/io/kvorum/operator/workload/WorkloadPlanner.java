@@ -24,6 +24,7 @@ import java.util.stream.Stream;
  *   <li>Without pods, the templates of its owner count: a Deployment of no replicas keeps its user. With no owner that is labelled and allowed, user, role and Secret go.
  *   <li>The Secret is written before the user is made, so that a password is never lost; the user goes before the Secret, so that an interrupted revocation is found
  *       again by the user's name, or by the Secret's labels.
+ *   <li>A Secret that has just been restored keeps itself and its user while the rest of its namespace arrives.
  *   <li>The newest pod of a workload says whose cluster the Secret is for.
  * </ol>
  */
@@ -60,7 +61,11 @@ public final class WorkloadPlanner {
         (workload, wish) -> {
           switch (wish) {
             case Wanted.Permissions(Set<Permission> all) -> serve(workload, all, granted.containsKey(workload), seen, actions, problems);
-            case Wanted.Nothing() -> revoke(workload, seen, actions);
+            case Wanted.Nothing() -> {
+              if (!awaited(workload, seen)) {
+                revoke(workload, seen, actions);
+              }
+            }
             case Wanted.Unknown() -> problems.add(workload + ": its owner could not be looked up");
           }
         });
@@ -122,6 +127,16 @@ public final class WorkloadPlanner {
     return found;
   }
 
+  /** The Secret has just been restored, and neither pods nor an owner have followed yet. */
+  private static boolean awaited(Workload workload, WorkloadObservation seen) {
+    SecretSeen secret = seen.secrets().get(workload);
+    return secret != null
+        && secret.restored()
+        && seen.injection().admits(seen.cluster().namespace(), workload.namespace())
+        && seen.owners().get(workload).declarations().isEmpty()
+        && seen.pods().stream().noneMatch(pod -> pod.workload().equals(workload));
+  }
+
   private static boolean watches(WorkloadObservation seen, Workload workload) {
     return seen.watched().isEmpty() || seen.watched().contains(workload.namespace());
   }
@@ -174,32 +189,8 @@ public final class WorkloadPlanner {
   }
 
   private static void user(Workload workload, Set<Permission> wanted, Users users, WorkloadObservation seen, List<WorkloadAction> actions) {
-    String name = workload.user();
-    Set<Permission> has = users.roles().get(name);
-    if (has == null) {
-      actions.add(new WorkloadAction.AddRole(workload));
-    }
-    Set<Permission> before = has == null ? Set.of() : has;
-    sorted(wanted).filter(one -> !before.contains(one)).forEach(one -> actions.add(new WorkloadAction.Grant(workload, one)));
-    sorted(before)
-        .filter(one -> wanted.stream().noneMatch(one::sameRange))
-        .forEach(one -> actions.add(new WorkloadAction.Revoke(workload, one)));
-    Set<String> roles = users.users().get(name);
-    if (roles == null) {
-      actions.add(new WorkloadAction.AddUser(workload));
-    } else {
-      roles.stream().filter(role -> !role.equals(name)).sorted().forEach(role -> actions.add(new WorkloadAction.TakeRole(workload, role)));
-      if (users.enabled() && !seen.proven().contains(name)) {
-        actions.add(new WorkloadAction.Prove(workload));
-      }
-    }
-    if (roles == null || !roles.contains(name)) {
-      actions.add(new WorkloadAction.GiveRole(workload));
-    }
-  }
-
-  private static Stream<Permission> sorted(Set<Permission> permissions) {
-    return permissions.stream().sorted(Comparator.comparing(Permission::toString));
+    Account.Login login = seen.proven().contains(workload.user()) ? Account.Login.CHECKED_PASSWORD : Account.Login.UNCHECKED_PASSWORD;
+    workload.account().converge(wanted, login, users).forEach(change -> actions.add(new WorkloadAction.InStore(workload, change)));
   }
 
   private static void revoke(Workload workload, WorkloadObservation seen, List<WorkloadAction> actions) {
@@ -207,13 +198,7 @@ public final class WorkloadPlanner {
       // The Secret names what is left to be revoked.
       return;
     }
-    Users users = seen.users().get();
-    if (users.users().containsKey(workload.user())) {
-      actions.add(new WorkloadAction.RemoveUser(workload));
-    }
-    if (users.roles().containsKey(workload.user())) {
-      actions.add(new WorkloadAction.RemoveRole(workload));
-    }
+    workload.account().remove(seen.users().get()).forEach(change -> actions.add(new WorkloadAction.InStore(workload, change)));
     SecretSeen secret = seen.secrets().get(workload);
     if (secret != null && secret.cluster().equals(Optional.of(seen.cluster()))) {
       actions.add(new WorkloadAction.DeleteSecret(workload));

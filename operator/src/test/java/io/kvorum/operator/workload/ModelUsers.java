@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 
 /** The store's users in memory, by the store's rules. */
@@ -15,6 +16,7 @@ public final class ModelUsers implements UserAdmin {
   public final Map<String, String> passwords = new HashMap<>();
   public final Map<String, Set<Permission>> roles = new HashMap<>();
   public boolean reachable = true;
+  public boolean enabled = true;
 
   private void reach() throws StoreException {
     if (!reachable) {
@@ -33,7 +35,7 @@ public final class ModelUsers implements UserAdmin {
   @Override
   public Users read(List<Endpoint> through) throws StoreException {
     reach();
-    return new Users(1, true, users, roles);
+    return new Users(1, Objects.hash(users, passwords, roles), enabled, users, roles);
   }
 
   @Override

@@ -107,7 +107,7 @@ class WorkloadHistoriesTest {
 
     private WorkloadObservation observe() {
       Map<Workload, SecretSeen> seen = secrets.keySet().stream().collect(Collectors.toMap(one -> one, one -> new SecretSeen(Optional.of(KV), true, true)));
-      Optional<Users> read = reachable ? Optional.of(new Users(clusterId, true, users, roles)) : Optional.empty();
+      Optional<Users> read = reachable ? Optional.of(new Users(clusterId, 1, true, users, roles)) : Optional.empty();
       proven.retainAll(users.keySet());
       return new WorkloadObservation(KV, injection, true, pods, seen, read, proven, Set.of(), Map.of());
     }
@@ -144,29 +144,36 @@ class WorkloadHistoriesTest {
           assertThat(users).as("seed %d: the user goes before the Secret", seed).doesNotContainKey(name);
           secrets.remove(workload);
         }
-        case WorkloadAction.AddRole one -> roles.putIfAbsent(name, new HashSet<>());
-        case WorkloadAction.Grant one -> {
+        case WorkloadAction.InStore one -> execute(workload, one.change());
+      }
+    }
+
+    private void execute(Workload workload, AuthChange change) {
+      String name = workload.user();
+      switch (change) {
+        case AuthChange.AddRole one -> roles.putIfAbsent(name, new HashSet<>());
+        case AuthChange.Grant one -> {
           assertThat(wishes(workload)).as("seed %d: granted is only what is declared and allowed", seed).anyMatch(wish -> wish.sameRange(one.permission()));
           roles.get(name).removeIf(one.permission()::sameRange);
           roles.get(name).add(one.permission());
         }
-        case WorkloadAction.Revoke one -> roles.get(name).remove(one.permission());
-        case WorkloadAction.AddUser one -> {
+        case AuthChange.Revoke one -> roles.get(name).remove(one.permission());
+        case AuthChange.AddUser one -> {
           assertThat(secrets).as("seed %d: the Secret is there before the user", seed).containsKey(workload);
           users.putIfAbsent(name, new HashSet<>());
           passwords.putIfAbsent(name, secrets.get(workload));
         }
-        case WorkloadAction.GiveRole one -> users.get(name).add(name);
-        case WorkloadAction.TakeRole one -> users.get(name).remove(one.role());
-        case WorkloadAction.Prove one -> {
+        case AuthChange.GiveRole one -> users.get(name).add(name);
+        case AuthChange.TakeRole one -> users.get(name).remove(one.role());
+        case AuthChange.Prove one -> {
           passwords.put(name, secrets.get(workload));
           proven.add(name);
         }
-        case WorkloadAction.RemoveUser one -> {
+        case AuthChange.RemoveUser one -> {
           users.remove(name);
           passwords.remove(name);
         }
-        case WorkloadAction.RemoveRole one -> roles.remove(name);
+        case AuthChange.RemoveRole one -> roles.remove(name);
       }
     }
 

@@ -51,6 +51,17 @@ class WorkloadPlannerTest {
   }
 
   @Test
+  void aSecretThatIsRestoredBeforeItsWorkloadKeepsItselfAndItsUser() {
+    served(SERVICES, A);
+    owners.put(WEB, new Owner(true, List.of()));
+    secrets.put(WEB, new SecretSeen(Optional.of(KV), true, false, true));
+    assertThat(plan()).isEmpty();
+
+    injection = new InjectionSpec(false, List.of());
+    assertThat(plan()).as("unless the cluster gives no agents any more").containsExactly("RemoveUser db/web", "RemoveRole db/web", "DeleteSecret db/web");
+  }
+
+  @Test
   void aServedWorkloadGetsNothingMore() {
     pod("web-1", "a/", 1);
     served(SERVICES, A);
@@ -319,7 +330,7 @@ class WorkloadPlannerTest {
   }
 
   private WorkloadPlan planned() {
-    Optional<Users> read = answers ? Optional.of(new Users(1, true, users, roles)) : Optional.empty();
+    Optional<Users> read = answers ? Optional.of(new Users(1, 1, true, users, roles)) : Optional.empty();
     WorkloadObservation seen = new WorkloadObservation(KV, injection, wantsUsers, pods, secrets, read, proven, watched, Map.of());
     WorkloadPlanner planner = new WorkloadPlanner();
     Map<Workload, Owner> asked = planner.undecided(seen).stream().filter(owners::containsKey).collect(Collectors.toMap(one -> one, owners::get));
@@ -331,12 +342,13 @@ class WorkloadPlannerTest {
   }
 
   private static String text(WorkloadAction action) {
-    String name = action.getClass().getSimpleName() + " " + action.workload();
-    return switch (action) {
+    Object step = action instanceof WorkloadAction.InStore one ? one.change() : action;
+    String name = step.getClass().getSimpleName() + " " + action.workload();
+    return switch (step) {
       case WorkloadAction.WriteSecret one -> name + " " + one.credentials();
-      case WorkloadAction.Grant one -> name + " " + one.permission();
-      case WorkloadAction.Revoke one -> name + " " + one.permission();
-      case WorkloadAction.TakeRole one -> name + " " + one.role();
+      case AuthChange.Grant one -> name + " " + one.permission();
+      case AuthChange.Revoke one -> name + " " + one.permission();
+      case AuthChange.TakeRole one -> name + " " + one.role();
       default -> name;
     };
   }

@@ -8,15 +8,18 @@ import io.kvorum.operator.workload.Declaration;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.kvorum.operator.workload.Workload;
 import io.kvorum.operator.workload.WorkloadObservation.Owner;
+import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
 
 /** Deletes a workload's Secret when neither its cluster nor the workload is there any more. While the cluster is there, the pass over its workloads decides. */
 public final class OrphanedSecrets {
   private final KubernetesClient client;
+  private final Clock clock;
   private final WorkloadOwners owners;
 
-  public OrphanedSecrets(KubernetesClient client) {
+  public OrphanedSecrets(KubernetesClient client, Clock clock) {
+    this.clock = clock;
     this.client = client;
     this.owners = new WorkloadOwners(client);
   }
@@ -26,6 +29,9 @@ public final class OrphanedSecrets {
     Optional<ClusterRef> cluster = AgentSecret.cluster(secret);
     Optional<Workload> workload = AgentSecret.workload(secret);
     if (cluster.isEmpty() || workload.isEmpty() || secret.getMetadata().getDeletionTimestamp() != null || exists(cluster.get())) {
+      return;
+    }
+    if (AgentSecret.justRestored(secret, clock.instant())) {
       return;
     }
     boolean pods =

@@ -11,21 +11,24 @@ import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.TlsSpec;
 import io.kvorum.operator.certificates.Issuer;
 import io.kvorum.operator.certificates.KeyPairPem;
+import io.kvorum.operator.certificates.Leaf;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.PodConfig;
 import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.runtime.CertificateKeeper;
-import io.kvorum.operator.runtime.WorkloadUsers;
+import io.kvorum.operator.runtime.StoreUsers;
 import io.kvorum.operator.store.GrpcStoreAdmin;
 import io.kvorum.operator.store.GrpcUserAdmin;
 import io.kvorum.operator.store.StoreAccess;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
 import io.kvorum.operator.store.StoreAdmin.StoreException;
 import io.kvorum.operator.store.UserAdmin;
+import io.kvorum.operator.users.ClusterFacts;
 import io.kvorum.operator.workload.AgentSecret;
 import io.kvorum.operator.workload.AgentSecret.Content;
+import io.kvorum.operator.workload.AuthChange;
 import io.kvorum.operator.workload.Declaration;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.kvorum.operator.workload.Users;
@@ -47,10 +50,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** The workloads that ask one cluster for agents: their Secrets on the API server, their users in the store. Not safe for several threads. */
+/** The workloads that ask one cluster for agents, and its KvorumUsers: their Secrets on the API server, their users in the store. Not safe for several threads. */
 public final class WorkloadRuntime implements AutoCloseable {
   private static final int PASSWORD_BYTES = 32;
   private static final Set<String> ENDED = Set.of("Succeeded", "Failed");
@@ -65,7 +69,8 @@ public final class WorkloadRuntime implements AutoCloseable {
   private final EventPublisher events;
   private final WorkloadPlanner planner = new WorkloadPlanner();
   private final GrpcStoreAdmin store;
-  private final WorkloadUsers users;
+  private final StoreUsers users;
+  private final Optional<UserRuntime> kvorumUsers;
   /** Refusals whose Event was sent, as long as the pods are there. */
   private final Set<String> told = new HashSet<>();
 
@@ -82,14 +87,18 @@ public final class WorkloadRuntime implements AutoCloseable {
    */
   public record Outcome(List<String> problems, boolean again, boolean more) {}
 
-  /** @param watched namespaces that are looked after, empty for all */
-  public WorkloadRuntime(KubernetesRuntime.Installation installation, WorkloadCaches caches, Set<String> watched, ClusterRef ref) {
-    this(installation, caches, watched, ref, GrpcUserAdmin::new);
+  /**
+   * @param userCaches empty where the API server does not serve KvorumUsers
+   * @param watched namespaces that are looked after, empty for all
+   */
+  public WorkloadRuntime(KubernetesRuntime.Installation installation, WorkloadCaches caches, Optional<? extends UserCaches> userCaches, Set<String> watched, ClusterRef ref) {
+    this(installation, caches, userCaches, watched, ref, GrpcUserAdmin::new);
   }
 
   /** With another way to the store's users. */
   WorkloadRuntime(
-      KubernetesRuntime.Installation installation, WorkloadCaches caches, Set<String> watched, ClusterRef ref, Function<GrpcStoreAdmin, UserAdmin> admin) {
+      KubernetesRuntime.Installation installation, WorkloadCaches caches, Optional<? extends UserCaches> userCaches, Set<String> watched, ClusterRef ref,
+      Function<GrpcStoreAdmin, UserAdmin> admin) {
     this.installation = installation;
     this.caches = caches;
     this.watched = Set.copyOf(watched);
@@ -102,7 +111,8 @@ public final class WorkloadRuntime implements AutoCloseable {
     this.owners = new WorkloadOwners(client);
     this.events = new EventPublisher(client, installation.clock(), installation.instance());
     this.store = new GrpcStoreAdmin(() -> access, installation.clock());
-    this.users = new WorkloadUsers(admin.apply(store));
+    this.users = new StoreUsers(admin.apply(store));
+    this.kvorumUsers = userCaches.map(found -> new UserRuntime(installation, found, watched, users, this::newPassword));
   }
 
   /** Observes, decides and acts once. */
@@ -110,16 +120,23 @@ public final class WorkloadRuntime implements AutoCloseable {
     cluster = seen;
     certificates.read(cluster);
     access = certificates.access(cluster);
-    TlsSpec.Plane plane = cluster.getSpec().tls().client();
-    boolean awaited = plane.on() && trusted().isEmpty();
-    if (cluster.getSpec().paused() || awaited) {
-      // Without authorities a Secret would make agents believe that the cluster speaks plain text.
-      return new Outcome(List.of(), awaited, false);
-    }
     endpoints = endpoints();
     store.keepOnly(endpoints);
     List<String> failures = new ArrayList<>();
-    WorkloadObservation observed = observe(users(failures));
+    ClusterFacts facts = facts(failures);
+    // Without authorities a Secret would make agents believe that the cluster speaks plain text.
+    Outcome agents = facts.frozen() ? new Outcome(List.of(), !cluster.getSpec().paused(), false) : agents(facts.store(), failures);
+    // A user that is made before the operator has switched authentication on could have been tampered with.
+    boolean early = cluster.getSpec().wantsAuth() && facts.store().filter(read -> !read.enabled()).isPresent();
+    return kvorumUsers
+        .map(runtime -> runtime.pass(early ? facts.withoutStore("the cluster has not enabled authentication yet") : facts, endpoints))
+        .map(others -> new Outcome(agents.problems(), agents.again() || others.again(), agents.more() || others.more()))
+        .orElse(agents);
+  }
+
+  private Outcome agents(Optional<Users> read, List<String> failures) {
+    TlsSpec.Plane plane = cluster.getSpec().tls().client();
+    WorkloadObservation observed = observe(read);
     if (observed.pods().stream().noneMatch(this::asksUs) && observed.secrets().values().stream().noneMatch(secret -> secret.cluster().equals(Optional.of(ref)))) {
       // Nobody waits for a store that is still being made, say.
       failures.clear();
@@ -141,17 +158,23 @@ public final class WorkloadRuntime implements AutoCloseable {
     return pod.declaration().cluster().equals(ref);
   }
 
-  private Optional<Users> users(List<String> failures) {
+  private ClusterFacts facts(List<String> failures) {
+    Optional<BiFunction<KeyPairPem, Leaf, KeyPairPem>> issuer =
+        certificates.issuesForClients(cluster) ? Optional.of((present, leaf) -> certificates.clientCertificate(cluster, present, leaf)) : Optional.empty();
+    ClusterFacts facts = new ClusterFacts(cluster, trusted(), issuer, Optional.empty(), "the cluster has no running member");
+    if (facts.frozen()) {
+      return facts.withoutStore(cluster.getSpec().paused() ? "the cluster is paused" : "the cluster has no CA certificate yet");
+    }
     if (endpoints.isEmpty() || cluster.getSpec().hibernated()) {
-      return Optional.empty();
+      return facts;
     }
     try {
-      return Optional.of(users.read(endpoints));
+      return facts.withStore(users.read(endpoints));
     } catch (StoreException e) {
       if (cluster.getSpec().wantsAuth()) {
         failures.add("the store's users could not be read: " + e.getMessage());
       }
-      return Optional.empty();
+      return facts.withoutStore("the operator cannot read the users of the store; see the conditions of the cluster");
     }
   }
 
@@ -193,8 +216,8 @@ public final class WorkloadRuntime implements AutoCloseable {
 
   private SecretSeen seen(Workload workload, Secret secret) {
     Content now = AgentSecret.content(secret);
-    boolean current = now.trusted().equals(trusted()) && Objects.equals(now.certificate(), certificate(workload, now));
-    return new SecretSeen(AgentSecret.cluster(secret), !now.password().isEmpty(), current);
+    boolean current = now.trusted().equals(trusted()) && Objects.equals(now.certificate(), certificate(workload, now)) && AgentSecret.marked(secret);
+    return new SecretSeen(AgentSecret.cluster(secret), !now.password().isEmpty(), current, AgentSecret.justRestored(secret, installation.clock().instant()));
   }
 
   private String trusted() {
@@ -239,13 +262,13 @@ public final class WorkloadRuntime implements AutoCloseable {
     switch (action) {
       case WorkloadAction.WriteSecret one -> write(one);
       case WorkloadAction.DeleteSecret one -> delete(one.workload());
-      default -> users.execute(action, endpoints, password(action));
+      case WorkloadAction.InStore one -> users.execute(one.change(), endpoints, password(one));
     }
   }
 
   /** Read anew: a password is made the user's only once it is stored. */
-  private Optional<String> password(WorkloadAction action) {
-    if (!(action instanceof WorkloadAction.AddUser) && !(action instanceof WorkloadAction.Prove)) {
+  private Optional<String> password(WorkloadAction.InStore action) {
+    if (!(action.change() instanceof AuthChange.AddUser) && !(action.change() instanceof AuthChange.Prove)) {
       return Optional.empty();
     }
     return stored(action.workload())
@@ -268,15 +291,15 @@ public final class WorkloadRuntime implements AutoCloseable {
     Content now = ours ? AgentSecret.content(stored.get()) : new Content("", "", Optional.empty());
     String password = now.password().isEmpty() && action.credentials() ? newPassword() : now.password();
     Secret wanted = AgentSecret.of(workload, ref, new Content(trusted(), password, certificate(workload, now)));
-    if (stored.isEmpty()) {
-      client.resource(wanted).create();
-      return;
-    }
+    Secret present = stored.orElseGet(() -> client.resource(wanted).create());
     Map<String, Object> data = new HashMap<>(wanted.getData());
-    Set<String> old = stored.get().getData() == null ? Set.of() : stored.get().getData().keySet();
+    Set<String> old = present.getData() == null ? Set.of() : present.getData().keySet();
     old.stream().filter(key -> !wanted.getData().containsKey(key)).forEach(key -> data.put(key, null));
-    Map<String, Object> about = Map.of("labels", wanted.getMetadata().getLabels(), "resourceVersion", stored.get().getMetadata().getResourceVersion());
-    client.resource(stored.get()).patch(PatchContext.of(PatchType.JSON_MERGE), Serialization.asJson(Map.of("metadata", about, "data", data)));
+    Map<String, Object> about =
+        Map.of(
+            "labels", wanted.getMetadata().getLabels(), "annotations", Map.of(AgentSecret.UID, present.getMetadata().getUid()), "resourceVersion",
+            present.getMetadata().getResourceVersion());
+    client.resource(present).patch(PatchContext.of(PatchType.JSON_MERGE), Serialization.asJson(Map.of("metadata", about, "data", data)));
   }
 
   private String newPassword() {
@@ -291,9 +314,9 @@ public final class WorkloadRuntime implements AutoCloseable {
   }
 
   private void publish(WorkloadAction action) {
-    if (action instanceof WorkloadAction.GiveRole) {
+    if (action instanceof WorkloadAction.InStore(_, AuthChange.GiveRole _)) {
       events.publish(new PlannedEvent(EventReason.WORKLOAD_ADMITTED, "", action.workload() + " now has its own user in the store"), cluster);
-    } else if (action instanceof WorkloadAction.RemoveUser) {
+    } else if (action instanceof WorkloadAction.InStore(_, AuthChange.RemoveUser _)) {
       events.publish(new PlannedEvent(EventReason.WORKLOAD_REVOKED, "", "the user of " + action.workload() + " was removed from the store"), cluster);
     }
   }

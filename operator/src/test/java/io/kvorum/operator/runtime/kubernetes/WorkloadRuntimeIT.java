@@ -29,6 +29,7 @@ import java.security.SecureRandom;
 import java.time.Clock;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -55,7 +56,7 @@ class WorkloadRuntimeIT extends ApiServerFixture {
     KubernetesRuntime.Installation installation =
         new KubernetesRuntime.Installation(
             client, new FreshCaches(client), new Defaults("kvorum/kvorum", "cluster.local"), Clock.systemUTC(), new SecureRandom(), "it");
-    return new WorkloadRuntime(installation, new FreshWorkloads(), Set.of(), new ClusterRef(namespace, "kv"), store -> users);
+    return new WorkloadRuntime(installation, new FreshWorkloads(), Optional.empty(), Set.of(), new ClusterRef(namespace, "kv"), store -> users);
   }
 
   private static final class FreshWorkloads implements WorkloadCaches {
@@ -254,7 +255,7 @@ class WorkloadRuntimeIT extends ApiServerFixture {
   void aSecretOutlivesItsClusterOnlyAsLongAsTheWorkload() {
     pod(namespace, "web", Map.of());
     look();
-    OrphanedSecrets orphans = new OrphanedSecrets(client);
+    OrphanedSecrets orphans = new OrphanedSecrets(client, Clock.systemUTC());
     orphans.deleteIfOver(secret());
     assertThat(secret()).as("the cluster is there").isNotNull();
 
@@ -266,6 +267,30 @@ class WorkloadRuntimeIT extends ApiServerFixture {
     delete("web");
     orphans.deleteIfOver(secret());
     assertThat(secret()).isNull();
+  }
+
+  @Test
+  void aSecretThatIsRestoredBeforeItsClusterAndItsPodKeepsItsPassword() {
+    pod(namespace, "web", Map.of());
+    look();
+    String password = text(SECRET, "password");
+    Secret saved = new SecretBuilder(secret()).editMetadata().withUid(null).withResourceVersion(null).endMetadata().build();
+    delete("web");
+    client.resource(saved).delete();
+    client.resource(saved).create();
+
+    Secret withoutCluster = new SecretBuilder(secret()).editMetadata().addToLabels(AgentSecret.CLUSTER, "not-restored-yet").endMetadata().build();
+    new OrphanedSecrets(client, Clock.systemUTC()).deleteIfOver(withoutCluster);
+    look();
+    assertThat(users.passwords).containsEntry(user(), password);
+    pod(namespace, "web", Map.of());
+    look();
+    assertThat(text(SECRET, "password")).isEqualTo(password);
+    assertThat(users.passwords).containsEntry(user(), password);
+
+    delete("web");
+    look();
+    assertThat(secret()).as("once it has served its workload it ends with it").isNull();
   }
 
   @Test

@@ -9,7 +9,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
 import io.kvorum.operator.api.InjectionSpec;
-import io.kvorum.operator.runtime.WorkloadUsers;
+import io.kvorum.operator.runtime.StoreUsers;
 import io.kvorum.operator.store.StoreAdmin.StoreException;
 import io.kvorum.operator.workload.Declaration;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
@@ -56,7 +56,7 @@ class WorkloadUsersIT {
   private final List<PodSeen> pods = new ArrayList<>();
   private final Map<Workload, String> secrets = new HashMap<>();
   private LocalLab lab;
-  private WorkloadUsers operator;
+  private StoreUsers operator;
   private ManagedChannel channel;
 
   @BeforeEach
@@ -65,7 +65,7 @@ class WorkloadUsersIT {
     lab.security("auth: {enabled: true}");
     lab.want(1, List.of());
     lab.until("a cluster with users", status -> status.condition("Ready").filter(ready -> ready.reason().equals("AllHealthy")).isPresent());
-    operator = new WorkloadUsers(lab.users());
+    operator = new StoreUsers(lab.users());
     URI url = URI.create(lab.endpoints().getFirst().clientUrl());
     channel = Grpc.newChannelBuilderForAddress(url.getHost(), url.getPort(), lab.kv().credentials()).build();
   }
@@ -113,7 +113,7 @@ class WorkloadUsersIT {
     // The pods went while no operator was there; the next one finds the user by its name.
     String password = secrets.get(WEB);
     pods.removeIf(pod -> pod.workload().equals(WEB));
-    operator = new WorkloadUsers(lab.users());
+    operator = new StoreUsers(lab.users());
     settle();
     refused(() -> get(web, "new/a", ""), "UNAUTHENTICATED: etcdserver: invalid auth token");
     refused(() -> login(WEB, password), "INVALID_ARGUMENT: etcdserver: authentication failed, invalid user ID or password");
@@ -133,7 +133,6 @@ class WorkloadUsersIT {
     pods.add(pod(WEB, "web/", ""));
     settle();
     lab.users().changePassword(lab.endpoints(), WEB.user(), "by hand");
-    operator = new WorkloadUsers(lab.users());
     settle();
     put(login(WEB, secrets.get(WEB)), "web/a", "1");
 
@@ -184,7 +183,7 @@ class WorkloadUsersIT {
     switch (action) {
       case WorkloadAction.WriteSecret one -> secrets.putIfAbsent(one.workload(), "password-" + System.nanoTime());
       case WorkloadAction.DeleteSecret one -> secrets.remove(one.workload());
-      default -> operator.execute(action, lab.endpoints(), Optional.ofNullable(secrets.get(action.workload())));
+      case WorkloadAction.InStore one -> operator.execute(one.change(), lab.endpoints(), Optional.ofNullable(secrets.get(action.workload())));
     }
   }
 

@@ -1,0 +1,56 @@
+package io.kvorum.operator;
+
+import io.javaoperatorsdk.operator.api.reconciler.Context;
+import io.javaoperatorsdk.operator.api.reconciler.ControllerConfiguration;
+import io.javaoperatorsdk.operator.api.reconciler.Reconciler;
+import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
+import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.api.KvorumUser;
+import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime;
+import io.kvorum.operator.runtime.kubernetes.UserObjects;
+import io.kvorum.operator.users.UserStatus;
+import java.util.Set;
+
+/**
+ * Reports on KvorumUsers whose cluster does not exist. All others get their status from the pass
+ * over their cluster's users, in {@link WorkloadReconciler}.
+ */
+@ControllerConfiguration(name = "kvorumuser")
+public final class UserAdmission implements Reconciler<KvorumUser> {
+  private final KubernetesRuntime.Installation installation;
+  private final Set<String> watched;
+  private final UserObjects objects;
+
+  /** Looks for clusters in the watched namespaces, or in all if none is given. */
+  public UserAdmission(KubernetesRuntime.Installation installation, Set<String> watched) {
+    this.installation = installation;
+    this.watched = Set.copyOf(watched);
+    this.objects = new UserObjects(installation);
+  }
+
+  @Override
+  public UpdateControl<KvorumUser> reconcile(KvorumUser user, Context<KvorumUser> context) {
+    if (!user.isMarkedForDeletion() && !hasCluster(user)) {
+      objects.writeStatus(
+          user,
+          UserStatus.withReady(
+              user, UserStatus.clusterNotFound(user), installation.clock().instant()));
+    }
+    return UpdateControl.noUpdate();
+  }
+
+  private boolean hasCluster(KvorumUser user) {
+    if (!watched.isEmpty() && !watched.contains(user.clusterNamespace())) {
+      return false;
+    }
+    // Not from the cache of another controller, which may still be empty.
+    KvorumCluster cluster =
+        installation
+            .client()
+            .resources(KvorumCluster.class)
+            .inNamespace(user.clusterNamespace())
+            .withName(user.getSpec().clusterRef())
+            .get();
+    return cluster != null && !cluster.isMarkedForDeletion();
+  }
+}

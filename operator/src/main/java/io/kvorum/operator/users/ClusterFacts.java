@@ -1,0 +1,57 @@
+package io.kvorum.operator.users;
+
+import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.api.TlsSpec;
+import io.kvorum.operator.certificates.KeyPairPem;
+import io.kvorum.operator.certificates.Leaf;
+import io.kvorum.operator.workload.Users;
+import java.util.Optional;
+import java.util.function.BiFunction;
+
+/**
+ * What one pass knows about the cluster of its KvorumUsers.
+ *
+ * @param trusted the CA bundle for clients; empty without TLS, or until the CA exists
+ * @param issuer returns the given certificate while it is valid for the leaf, and else a new one;
+ *     empty if the operator does not issue this cluster's certificates
+ * @param store its users and roles; empty if they could not be read
+ * @param unavailable why they could not be read
+ */
+public record ClusterFacts(
+    KvorumCluster object,
+    String trusted,
+    Optional<BiFunction<KeyPairPem, Leaf, KeyPairPem>> issuer,
+    Optional<Users> store,
+    String unavailable) {
+
+  /** The same cluster after its users were read again. */
+  public ClusterFacts withStore(Users read) {
+    return new ClusterFacts(object, trusted, issuer, Optional.of(read), "");
+  }
+
+  /** The same cluster after its store has stopped answering. */
+  public ClusterFacts withoutStore(String why) {
+    return new ClusterFacts(object, trusted, issuer, Optional.empty(), why);
+  }
+
+  /** Whether Secrets must stay as they are: the cluster is paused, or its CA is not known. */
+  public boolean frozen() {
+    return object.getSpec().paused() || (object.getSpec().tls().client().on() && trusted.isEmpty());
+  }
+
+  boolean demandsCertificates() {
+    TlsSpec.Plane client = object.getSpec().tls().client();
+    return client.on() && client.clientAuth() == TlsSpec.ClientAuth.REQUIRED;
+  }
+
+  /** Whether a KvorumUser in this namespace may have access to the keys with this prefix. */
+  boolean allows(String namespace, String prefix) {
+    String own = object.getMetadata().getNamespace();
+    return own.equals(namespace) || object.getSpec().injection().allows(own, namespace, prefix);
+  }
+
+  boolean admits(String namespace) {
+    String own = object.getMetadata().getNamespace();
+    return own.equals(namespace) || object.getSpec().injection().admits(own, namespace);
+  }
+}

@@ -1,0 +1,40 @@
+package io.kvorum.operator.users;
+
+import io.fabric8.kubernetes.api.model.Secret;
+import io.kvorum.operator.api.KvorumUser;
+import io.kvorum.operator.api.KvorumUserStatus;
+import io.kvorum.operator.event.PlannedEvent;
+import io.kvorum.operator.workload.AuthChange;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * What one pass does for one KvorumUser, in the order of the components.
+ *
+ * @param passwords by username, for the changes that need one
+ * @param secret the Secret to write; empty if it is as it should be
+ * @param marker the value to write to the annotation {@link UserPlanner#SERVED}
+ * @param issues the Secret gets new credentials
+ * @param repairs neither the object nor a rotation explains the changes, so they undo drift
+ */
+public record UserPlan(
+    List<AuthChange> changes,
+    Map<String, String> passwords,
+    Optional<Secret> secret,
+    Optional<String> marker,
+    KvorumUserStatus status,
+    List<PlannedEvent> events,
+    boolean issues,
+    boolean repairs) {
+
+  /** Whether there is nothing to write for this object. */
+  public boolean idle(KvorumUser user) {
+    return changes.isEmpty() && secret.isEmpty() && marker.isEmpty() && status.equals(user.known());
+  }
+
+  @Override
+  public String toString() {
+    return "UserPlan" + changes;
+  }
+}

@@ -1,0 +1,274 @@
+package io.kvorum.operator.users;
+
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.OwnerReference;
+import io.fabric8.kubernetes.api.model.OwnerReferenceBuilder;
+import io.fabric8.kubernetes.api.model.Secret;
+import io.fabric8.kubernetes.api.model.SecretBuilder;
+import io.kvorum.operator.api.Api;
+import io.kvorum.operator.api.KvorumUser;
+import io.kvorum.operator.api.KvorumUserSpec;
+import io.kvorum.operator.api.KvorumUserSpec.SecretTemplate;
+import io.kvorum.operator.certificates.KeyPairPem;
+import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.desired.PodConfig;
+import io.kvorum.operator.desired.Secrets;
+import io.kvorum.operator.users.Credentials.Login;
+import io.kvorum.operator.users.Credentials.Previous;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The stored form of a KvorumUser's Secret. */
+public final class UserSecret {
+  /** Label: name of the KvorumUser. */
+  public static final String USER = Api.GROUP + "/user";
+
+  /** Label: name of its cluster. */
+  public static final String CLUSTER = Api.GROUP + "/user-of";
+
+  /** Label: namespace of its cluster. */
+  public static final String CLUSTER_NAMESPACE = Api.GROUP + "/user-of-namespace";
+
+  static final String ISSUED_AT = Api.GROUP + "/issued-at";
+  static final String PREVIOUS = "previous-credentials";
+  private static final String REQUEST = Api.GROUP + "/rotation-request";
+
+  /** Annotations: the keys that came from the template, so that they go when it drops them. */
+  private static final String TEMPLATE_LABELS = Api.GROUP + "/template-labels";
+
+  private static final String TEMPLATE_ANNOTATIONS = Api.GROUP + "/template-annotations";
+  private static final String KIND = HasMetadata.getKind(KvorumUser.class);
+  private static final Set<String> KEYS =
+      Set.of(
+          "endpoints",
+          "host",
+          "port",
+          Secrets.AUTHORITY,
+          Secrets.USERNAME,
+          Secrets.PASSWORD,
+          Secrets.CERTIFICATE,
+          Secrets.KEY);
+
+  private UserSecret() {}
+
+  /** Whose a Secret with the wanted name is. */
+  enum Owner {
+    /** This object's. It has no owner reference after a restore or an orphan deletion. */
+    OURS,
+    /** That of a deleted object with this name. Kubernetes deletes it in a moment. */
+    FORMER,
+    OTHERS
+  }
+
+  static Owner owner(Secret secret, KvorumUser user) {
+    Optional<OwnerReference> controller = controller(secret);
+    boolean ours =
+        controller
+            .map(owner -> owner.getUid().equals(user.getMetadata().getUid()))
+            .orElseGet(() -> isFor(secret, user.getMetadata().getName()));
+    if (ours) {
+      return secret.isMarkedForDeletion() ? Owner.FORMER : Owner.OURS;
+    }
+    return controller
+            .filter(owner -> owner.getKind().equals(KIND))
+            .filter(owner -> owner.getName().equals(user.getMetadata().getName()))
+            .isPresent()
+        ? Owner.FORMER
+        : Owner.OTHERS;
+  }
+
+  /** Whether it is labelled as the Secret of the KvorumUser with this name. */
+  public static boolean isFor(Secret secret, String user) {
+    return user.equals(secret.getMetadata().getLabels().get(USER));
+  }
+
+  static Optional<OwnerReference> controller(Secret secret) {
+    return secret.getMetadata().getOwnerReferences().stream()
+        .filter(owner -> Boolean.TRUE.equals(owner.getController()))
+        .findFirst();
+  }
+
+  /**
+   * The credentials in a Secret. Anybody who may edit it can write any name there, so only those
+   * logins count that {@code valid} accepts.
+   */
+  static Optional<Credentials> read(Secret secret, Predicate<Login> valid) {
+    Login current =
+        new Login(Secrets.value(secret, Secrets.USERNAME), Secrets.value(secret, Secrets.PASSWORD));
+    if (!valid.test(current)) {
+      return Optional.empty();
+    }
+    List<Previous> previous = new ArrayList<>();
+    Set<String> names = new TreeSet<>(Set.of(current.username()));
+    for (String line : Secrets.value(secret, PREVIOUS).lines().limit(Rotation.KEPT_MAX).toList()) {
+      String[] parts = line.split(" ", 3);
+      if (parts.length == 3) {
+        Login login = new Login(parts[1], decoded(parts[2]));
+        if (valid.test(login) && names.add(login.username())) {
+          time(parts[0]).ifPresent(at -> previous.add(new Previous(login, at)));
+        }
+      }
+    }
+    Map<String, String> annotations = secret.getMetadata().getAnnotations();
+    Instant issuedAt =
+        time(annotations.getOrDefault(ISSUED_AT, ""))
+            .orElseGet(() -> Instant.parse(secret.getMetadata().getCreationTimestamp()));
+    return Optional.of(
+        new Credentials(current, issuedAt, annotations.getOrDefault(REQUEST, ""), previous));
+  }
+
+  /** The Secret as it should be. Labels, annotations and owners of others stay on it. */
+  static Secret wanted(
+      UserObservation seen, Credentials credentials, Optional<KeyPairPem> certificate) {
+    KvorumUser user = seen.user();
+    SecretTemplate template = user.getSpec().secretTemplate();
+    Secret secret =
+        seen.secret()
+            .map(SecretBuilder::new)
+            .orElseGet(() -> new SecretBuilder().withType("Opaque"))
+            .editOrNewMetadata()
+            .withName(user.secretName())
+            .withNamespace(user.getMetadata().getNamespace())
+            .endMetadata()
+            .withData(data(seen, credentials, certificate))
+            .build();
+    Map<String, String> labels = new TreeMap<>(secret.getMetadata().getLabels());
+    Map<String, String> annotations = new TreeMap<>(secret.getMetadata().getAnnotations());
+    labels.put("app.kubernetes.io/managed-by", Names.FIELD_MANAGER);
+    put(annotations, TEMPLATE_LABELS, apply(template.labels(), labels, annotations.get(TEMPLATE_LABELS)));
+    put(annotations, TEMPLATE_ANNOTATIONS, apply(template.annotations(), annotations, annotations.get(TEMPLATE_ANNOTATIONS)));
+    labels.put(USER, user.getMetadata().getName());
+    labels.put(CLUSTER, user.getSpec().clusterRef());
+    labels.put(CLUSTER_NAMESPACE, user.clusterNamespace());
+    annotations.put(ISSUED_AT, Api.time(credentials.issuedAt()));
+    put(annotations, REQUEST, credentials.request());
+    secret.getMetadata().setLabels(labels);
+    secret.getMetadata().setAnnotations(annotations);
+    if (controller(secret).isEmpty()) {
+      List<OwnerReference> owners = new ArrayList<>(secret.getMetadata().getOwnerReferences());
+      owners.add(
+          new OwnerReferenceBuilder()
+              .withApiVersion(user.getApiVersion())
+              .withKind(KIND)
+              .withName(user.getMetadata().getName())
+              .withUid(user.getMetadata().getUid())
+              .withController(true)
+              .withBlockOwnerDeletion(true)
+              .build());
+      secret.getMetadata().setOwnerReferences(owners);
+    }
+    return secret;
+  }
+
+  /** Replaces the entries that the template gave before, and returns the keys that it gives now. */
+  private static String apply(Map<String, String> template, Map<String, String> to, String before) {
+    if (before != null) {
+      to.keySet().removeAll(List.of(before.split(",")));
+    }
+    Map<String, String> allowed = new TreeMap<>(template);
+    allowed.keySet().removeIf(UserSecret::reserved);
+    to.putAll(allowed);
+    return String.join(",", allowed.keySet());
+  }
+
+  private static Map<String, String> data(
+      UserObservation seen, Credentials credentials, Optional<KeyPairPem> certificate) {
+    KvorumUser user = seen.user();
+    Map<String, String> data = new TreeMap<>();
+    data.put("endpoints", PodConfig.serviceUrl(seen.cluster().object()));
+    data.put(
+        "host",
+        Names.clientService(user.getSpec().clusterRef()) + "." + user.clusterNamespace() + ".svc");
+    data.put("port", Integer.toString(PodConfig.CLIENT_PORT));
+    put(data, Secrets.AUTHORITY, seen.cluster().trusted());
+    data.put(Secrets.USERNAME, credentials.current().username());
+    put(data, Secrets.PASSWORD, credentials.current().password());
+    certificate.ifPresent(
+        pair -> {
+          data.put(Secrets.CERTIFICATE, pair.certificate());
+          data.put(Secrets.KEY, pair.key());
+        });
+    user.getSpec()
+        .secretTemplate()
+        .extraKeys()
+        .forEach(
+            (key, source) -> {
+              if (isCopy(key, source)) {
+                put(data, key, data.getOrDefault(source, ""));
+              }
+            });
+    put(
+        data,
+        PREVIOUS,
+        credentials.previous().stream().map(UserSecret::line).collect(Collectors.joining()));
+    data.replaceAll((key, text) -> encoded(text));
+    return data;
+  }
+
+  private static String line(Previous one) {
+    return "%s %s %s\n"
+        .formatted(
+            Api.time(one.replacedAt()), one.login().username(), encoded(one.login().password()));
+  }
+
+  /** The first entry of the template that is left out of the Secret, and why. */
+  static Optional<String> templateProblem(KvorumUserSpec spec) {
+    SecretTemplate template = spec.secretTemplate();
+    Stream<String> marks =
+        Stream.concat(template.labels().keySet().stream(), template.annotations().keySet().stream())
+            .filter(UserSecret::reserved)
+            .map(key -> key + " is reserved for the operator; remove it from spec.secretTemplate");
+    Stream<String> keys =
+        template.extraKeys().entrySet().stream()
+            .filter(one -> !isCopy(one.getKey(), one.getValue()))
+            .map(
+                one ->
+                    "spec.secretTemplate.extraKeys.%s must be a new key whose value is one of %s"
+                        .formatted(one.getKey(), String.join(", ", new TreeSet<>(KEYS))));
+    return Stream.concat(marks, keys).sorted().findFirst();
+  }
+
+  private static boolean isCopy(String key, String source) {
+    return KEYS.contains(source) && !KEYS.contains(key) && !key.equals(PREVIOUS);
+  }
+
+  private static boolean reserved(String key) {
+    return key.startsWith(Api.GROUP + "/");
+  }
+
+  private static void put(Map<String, String> map, String key, String value) {
+    map.compute(key, (unused, before) -> value.isEmpty() ? null : value);
+  }
+
+  private static String encoded(String text) {
+    return Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static String decoded(String text) {
+    try {
+      return new String(Base64.getDecoder().decode(text), StandardCharsets.UTF_8);
+    } catch (IllegalArgumentException edited) {
+      return "";
+    }
+  }
+
+  private static Optional<Instant> time(String text) {
+    try {
+      return Api.time(text);
+    } catch (DateTimeParseException edited) {
+      return Optional.empty();
+    }
+  }
+}

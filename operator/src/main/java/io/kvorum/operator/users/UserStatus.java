@@ -1,0 +1,149 @@
+package io.kvorum.operator.users;
+
+import io.kvorum.operator.api.Api;
+import io.kvorum.operator.api.Condition;
+import io.kvorum.operator.api.Condition.Status;
+import io.kvorum.operator.api.KvorumUser;
+import io.kvorum.operator.api.KvorumUserStatus;
+import io.kvorum.operator.event.EventReason;
+import io.kvorum.operator.event.PlannedEvent;
+import io.kvorum.operator.event.Text;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Makes the status of a KvorumUser, and the Warning Events that follow from a change of it. */
+public final class UserStatus {
+  static final String READY = "Ready";
+  static final String ROTATED = "Rotated";
+  private static final int MESSAGE_BYTES = 1024;
+  private static final int REQUEST_BYTES = 253;
+
+  private UserStatus() {}
+
+  /** The reasons of both conditions. */
+  public enum Reason {
+    PROVISIONED(false),
+    CLUSTER_NOT_FOUND(true),
+    CLUSTER_UNAVAILABLE(false),
+    AUTH_DISABLED(true),
+    PREFIX_NOT_ALLOWED(true),
+    USERNAME_TAKEN(true),
+    SECRET_TAKEN(true),
+    SECRET_REFUSED(true),
+    CHANGE_REFUSED(true),
+    WAITING_FOR_SECRET(false),
+    CERTIFICATE_UNAVAILABLE(true),
+    INVALID_SECRET_TEMPLATE(true),
+    COMPLETE(false),
+    GRACE_PERIOD(false),
+    ROTATION_PENDING(false),
+    PODS_NOT_RESTARTED(true),
+    INVALID_SCHEDULE(true);
+
+    private final boolean warning;
+
+    Reason(boolean warning) {
+      this.warning = warning;
+    }
+  }
+
+  /** What one condition says. */
+  public record Finding(Status status, Reason reason, String message) {
+    /** A condition that does not hold. */
+    public static Finding no(Reason reason, String message) {
+      return new Finding(Status.FALSE, reason, message);
+    }
+
+    /** The store cannot be asked, so nobody knows whether the credentials work. */
+    public static Finding unavailable(String why) {
+      return new Finding(Status.UNKNOWN, Reason.CLUSTER_UNAVAILABLE, why);
+    }
+  }
+
+  /** Other namespaces are not told whether a cluster that does not list them exists. */
+  public static Finding clusterNotFound(KvorumUser user) {
+    String namespace = user.getMetadata().getNamespace();
+    String listed =
+        namespace.equals(user.clusterNamespace())
+            ? ""
+            : " and that lists the namespace " + namespace + " in spec.injection.namespaces";
+    return Finding.no(
+        Reason.CLUSTER_NOT_FOUND,
+        "there is no KvorumCluster %s/%s that this operator watches%s"
+            .formatted(user.clusterNamespace(), user.getSpec().clusterRef(), listed));
+  }
+
+  /** The stored status with another condition Ready. */
+  public static KvorumUserStatus withReady(KvorumUser user, Finding ready, Instant now) {
+    KvorumUserStatus before = user.known();
+    List<Condition> conditions = new ArrayList<>(List.of(condition(user, READY, ready, now)));
+    before.condition(ROTATED).ifPresent(conditions::add);
+    return new KvorumUserStatus(
+        user.getMetadata().getGeneration(),
+        before.secretName(),
+        before.username(),
+        before.issueTime(),
+        before.nextRotationTime(),
+        before.rotationRequest(),
+        before.previousUsernames(),
+        conditions);
+  }
+
+  /** The status of a user whose Secret holds these credentials. */
+  static KvorumUserStatus of(UserObservation seen, Credentials credentials, Finding ready) {
+    KvorumUser user = seen.user();
+    Rotation rotation = new Rotation(seen);
+    return new KvorumUserStatus(
+        user.getMetadata().getGeneration(),
+        user.secretName(),
+        credentials.current().username(),
+        Api.time(credentials.issuedAt()),
+        rotation.next(credentials).map(Api::time).orElse(""),
+        Text.bytes(credentials.request(), REQUEST_BYTES),
+        credentials.previous().stream().map(one -> one.login().username()).toList(),
+        List.of(
+            condition(user, READY, ready, seen.now()),
+            condition(user, ROTATED, rotation.finding(credentials), seen.now())));
+  }
+
+  /** One Warning for each condition that has a new reason which asks for somebody's action. */
+  public static List<PlannedEvent> warnings(KvorumUserStatus before, KvorumUserStatus after) {
+    List<PlannedEvent> events = new ArrayList<>();
+    for (Condition condition : after.conditions()) {
+      Optional<String> former = before.condition(condition.type()).map(Condition::reason);
+      if (isWarning(condition.reason()) && !former.equals(Optional.of(condition.reason()))) {
+        events.add(
+            new PlannedEvent(
+                condition.type().equals(READY)
+                    ? EventReason.USER_NOT_READY
+                    : EventReason.ROTATION_BLOCKED,
+                "",
+                condition.reason() + ": " + condition.message()));
+      }
+    }
+    return events;
+  }
+
+  private static boolean isWarning(String reason) {
+    return List.of(Reason.values()).stream()
+        .anyMatch(one -> one.warning && Api.word(one).equals(reason));
+  }
+
+  private static Condition condition(KvorumUser user, String type, Finding finding, Instant now) {
+    String since =
+        user.known()
+            .condition(type)
+            .filter(before -> before.status() == finding.status())
+            .map(Condition::lastTransitionTime)
+            .orElseGet(() -> Api.time(now));
+    return new Condition(
+        type,
+        finding.status(),
+        Api.word(finding.reason()),
+        Text.bytes(Text.shown(finding.message()), MESSAGE_BYTES),
+        since,
+        user.getMetadata().getGeneration());
+  }
+}
