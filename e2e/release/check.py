@@ -265,6 +265,7 @@ def plugin(place: Place) -> str:
     environment["PATH"] = f"{links}:{environment['PATH']}"
     command = ["kubectl", "kvorum"] if shutil.which("kubectl", path=environment["PATH"]) else ["kubectl-kvorum"]
     expect(call("env", *command, "--help", env=environment), "Usage: kubectl kvorum", "its help")
+    expect(call("env", *command, "--version", env=environment), f"kubectl kvorum {place.version}", "its version")
     return " ".join(command)
 
 

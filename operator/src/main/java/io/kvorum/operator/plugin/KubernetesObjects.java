@@ -118,6 +118,11 @@ final class KubernetesObjects implements Objects {
   }
 
   @Override
+  public KubernetesApi api() {
+    return new HttpKubernetesApi(client, namespace);
+  }
+
+  @Override
   public void close() {
     client.close();
   }

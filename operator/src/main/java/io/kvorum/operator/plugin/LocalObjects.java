@@ -14,8 +14,10 @@ import java.util.concurrent.Callable;
 /** Of a cluster of this machine. */
 final class LocalObjects implements Objects {
   private final LocalFolder folder;
+  private final Path data;
 
   LocalObjects(Path data) {
+    this.data = data;
     try {
       this.folder = LocalFolder.open(data);
     } catch (IOException e) {
@@ -69,6 +71,11 @@ final class LocalObjects implements Objects {
     throw new PluginException(
         "kvorum up cannot take or restore backups; do it with these commands:"
             + " kvorum backup --endpoints=URL,... --destination=DIRECTORY, then kvorum restore --destination=DIRECTORY --latest --data-dir=NEW");
+  }
+
+  @Override
+  public KubernetesApi api() {
+    throw new PluginException("logs and report are for Kubernetes; the members of kvorum up write their logs to the files in " + data.resolve("logs"));
   }
 
   @Override

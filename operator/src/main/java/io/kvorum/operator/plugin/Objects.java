@@ -31,6 +31,9 @@ interface Objects extends AutoCloseable {
     // An operator takes them.
   }
 
+  /** The API server, for logs and reports; a {@link PluginException} where there is none. */
+  KubernetesApi api();
+
   @Override
   void close();
 }

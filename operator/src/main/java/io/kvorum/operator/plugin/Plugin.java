@@ -9,9 +9,12 @@ import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.api.KvorumOperationSpec;
 import io.kvorum.operator.api.KvorumOperationSpecBuilder;
 import io.kvorum.operator.api.KvorumOperationStatus;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -19,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -64,11 +68,21 @@ public final class Plugin {
 
   /** Exit code: 0 done, 1 failed or refused, 2 wrong arguments. */
   public static void main(String... arguments) {
-    System.exit(commandLine(new Plugin()).execute(arguments));
+    // System.out would hide that the reader of a pipe has gone, and logs --follow would never end.
+    PrintWriter out = new PrintWriter(new FileOutputStream(FileDescriptor.out), true, System.out.charset());
+    System.exit(commandLine(new Plugin()).setOut(out).execute(arguments));
+  }
+
+  /** From the manifest of the jar; classes that are not packaged have none. */
+  static String version() {
+    return Optional.ofNullable(Plugin.class.getPackage().getImplementationVersion()).orElse("(not packaged)");
   }
 
   static CommandLine commandLine(Plugin plugin) {
-    return new CommandLine(plugin)
+    CommandLine root = new CommandLine(plugin);
+    root.getCommandSpec().version("kubectl kvorum " + version());
+    root.getSubcommands().values().forEach(command -> command.getCommandSpec().version(root.getCommandSpec().version()));
+    return root
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setExecutionExceptionHandler(
             (failure, line, parsed) -> {
@@ -104,6 +118,29 @@ public final class Plugin {
       } while (watch);
     }
     return 0;
+  }
+
+  @Command(description = "Prints the logs of all members, or of those that are named, ordered by time.", mixinStandardHelpOptions = true)
+  int logs(
+      @Parameters(index = "0", paramLabel = "CLUSTER") String cluster, @Parameters(index = "1..*", arity = "0..*", paramLabel = "MEMBER") List<String> members,
+      @Mixin LogOptions options)
+      throws InterruptedException {
+    if (options.follow && options.previous) {
+      throw new CommandLine.ParameterException(spec.subcommands().get("logs"), "--follow and --previous cannot be combined");
+    }
+    try (Objects objects = objects()) {
+      KubernetesApi api = objects.api();
+      cluster(objects, cluster);
+      return new MemberLogs(api, cluster, members == null ? List.of() : members, options, out(), spec.commandLine().getErr()).run(MemberLogs.POLL);
+    }
+  }
+
+  @Command(description = "Writes a support bundle without secrets: objects, Events, logs and versions.", mixinStandardHelpOptions = true)
+  int report(@Parameters(paramLabel = "CLUSTER") String cluster, @Mixin ReportCommand report) {
+    try (Objects objects = objects()) {
+      report.run(objects.api(), cluster, Instant.now(), out(), spec.commandLine().getErr());
+      return 0;
+    }
   }
 
   @Command(name = "transfer-leader", description = "Moves leadership to another member.", mixinStandardHelpOptions = true)

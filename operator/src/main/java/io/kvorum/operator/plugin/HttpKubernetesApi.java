@@ -1,0 +1,65 @@
+package io.kvorum.operator.plugin;
+
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.http.HttpRequest;
+import io.fabric8.kubernetes.client.http.HttpResponse;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.net.HttpURLConnection;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** {@link KubernetesApi} over the connection and the login of the user's kubeconfig. */
+record HttpKubernetesApi(KubernetesClient client, String namespace) implements KubernetesApi {
+  private static final Duration HEADERS_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration BODY_TIMEOUT = Duration.ofMinutes(5);
+  private static final int ERROR_BYTES = 16 * 1024;
+
+  @Override
+  public InputStream open(String path, boolean endless) throws IOException {
+    String server = client.getMasterUrl().toString().replaceAll("/+$", "");
+    HttpRequest request = client.getHttpClient().newHttpRequestBuilder().uri(server + path).build();
+    HttpResponse<InputStream> response = send(request);
+    InputStream body = response.body();
+    if (!endless || !response.isSuccessful()) {
+      CompletableFuture.delayedExecutor(BODY_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+          .execute(() -> ContainerLog.closeQuietly(body));
+    }
+    if (response.isSuccessful()) {
+      return body;
+    }
+    throw new StatusException(response.code(), message(response.code(), body));
+  }
+
+  private HttpResponse<InputStream> send(HttpRequest request) throws IOException {
+    var response = client.getHttpClient().sendAsync(request, InputStream.class);
+    try {
+      return response.get(HEADERS_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted");
+    } catch (TimeoutException e) {
+      response.cancel(true);
+      throw new IOException(
+          "the API server did not answer within " + HEADERS_TIMEOUT.toSeconds() + " s", e);
+    } catch (ExecutionException e) {
+      throw new IOException("cannot reach the API server: " + e.getCause().getMessage(), e);
+    }
+  }
+
+  private static String message(int code, InputStream body) {
+    String fallback =
+        code == HttpURLConnection.HTTP_NOT_FOUND
+            ? "the API server does not have this resource"
+            : "the API server answered with status " + code;
+    try (body) {
+      return JSON.readTree(body.readNBytes(ERROR_BYTES)).path("message").asText(fallback);
+    } catch (IOException notJson) {
+      return fallback;
+    }
+  }
+}
