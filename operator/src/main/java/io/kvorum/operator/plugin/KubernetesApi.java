@@ -75,7 +75,8 @@ interface KubernetesApi {
    */
   default List<JsonNode> list(String path, String labels) throws IOException {
     List<JsonNode> items = new ArrayList<>();
-    String query = "?limit=" + PAGE_SIZE + (labels.isEmpty() ? "" : "&labelSelector=" + encoded(labels));
+    String query =
+        "?limit=" + PAGE_SIZE + (labels.isEmpty() ? "" : "&labelSelector=" + encoded(labels));
     String next = "";
     for (int pages = 0; pages == 0 || (pages < PAGES_MAX && !next.isEmpty()); pages++) {
       JsonNode page = get(path + query + (next.isEmpty() ? "" : "&continue=" + encoded(next)));

@@ -49,7 +49,8 @@ final class LogOptions {
       try {
         return Api.duration(text);
       } catch (IllegalArgumentException e) {
-        throw new TypeConversionException("'" + text + "' is not a duration such as 30s, 5m or 1h30m");
+        throw new TypeConversionException(
+            "'" + text + "' is not a duration such as 30s, 5m or 1h30m");
       }
     }
   }

@@ -66,10 +66,12 @@ final class MemberLogs {
       throw new PluginException(
           cluster + " has no pods; see why with: kubectl kvorum status " + cluster);
     }
-    Optional<String> unknown = members.stream().filter(one -> !names.contains(one)).sorted().findFirst();
+    Optional<String> unknown =
+        members.stream().filter(one -> !names.contains(one)).sorted().findFirst();
     if (unknown.isPresent() && !all.isEmpty()) {
       throw new PluginException(
-          "%s has no pod %s; its pods are %s".formatted(cluster, unknown.get(), String.join(", ", names)));
+          "%s has no pod %s; its pods are %s"
+              .formatted(cluster, unknown.get(), String.join(", ", names)));
     }
     return options.follow ? follow(all, poll) : print(chosen(all));
   }
@@ -97,7 +99,8 @@ final class MemberLogs {
     List<JsonNode> pods =
         chosen.stream().filter(pod -> !options.previous || restarted(pod)).toList();
     if (pods.isEmpty()) {
-      throw new PluginException("there is no previous log, because no such container has restarted");
+      throw new PluginException(
+          "there is no previous log, because no such container has restarted");
     }
     PriorityQueue<Head> heads =
         new PriorityQueue<>(
@@ -106,7 +109,9 @@ final class MemberLogs {
     for (JsonNode pod : pods) {
       String member = KubernetesApi.name(pod);
       try {
-        complete &= advance(member, new ContainerLog(api, pod, options.container, options.selection()), heads);
+        complete &=
+            advance(
+                member, new ContainerLog(api, pod, options.container, options.selection()), heads);
       } catch (IOException e) {
         complete = false;
         warn(member, e);
@@ -160,7 +165,9 @@ final class MemberLogs {
                 "the pod " + KubernetesApi.name(pod) + " has no container " + options.container);
           }
         }
-        followers.entrySet().removeIf(one -> !present.contains(one.getKey()) && one.getValue().idle());
+        followers
+            .entrySet()
+            .removeIf(one -> !present.contains(one.getKey()) && one.getValue().idle());
         if (followers.values().stream().anyMatch(follower -> follower.forbidden)) {
           return 1;
         }
@@ -263,7 +270,10 @@ final class MemberLogs {
 
   private void warn(String about, IOException e) {
     err.println(
-        "kubectl kvorum: cannot read the log of " + about + ": " + Text.shown(String.valueOf(e.getMessage())));
+        "kubectl kvorum: cannot read the log of "
+            + about
+            + ": "
+            + Text.shown(String.valueOf(e.getMessage())));
     err.flush();
   }
 }

@@ -39,10 +39,16 @@ final class Redactor {
               + SENSITIVE
               + "\\\\?[\"']?(?:=|:[ \\t]*)|--[-\\w.]{0,64}"
               + SENSITIVE
-              + "[ \\t]+|--user[= ][^\\s:]{1,256}:)"
-              + "(?:\\\\\"[^\"]*+\"|\"(?:[^\"\\\\]|\\\\.)*+\"|'[^']*+'|(?:bearer |basic )?[^\\s\"']++)");
-  private static final Pattern URL_USER = Pattern.compile("(://)[^\\s/\"]{1,1024}@");
-  private static final Pattern URL_QUERY = Pattern.compile("(://[^\\s?\"']{1,2048}+\\?)[^\\s\"'\\\\]++");
+              + "[ \\t]+|--user[="
+              + " ][^\\s:]{1,256}:)(?:\\\\\"[^\"]*+\"|\"(?:[^\"\\\\]|\\\\.)*+\"|'[^']*+'|(?:bearer"
+              + " |basic )?[^\\s\"']++)");
+
+  /** People leave a slash in a password unescaped. The digest of an image is no host. */
+  private static final Pattern URL_USER =
+      Pattern.compile("(://)(?:[^\\s/\":]{0,256}:[^\\s\",]{1,1024}|[^\\s/\"]{1,1024})@(?!sha256:)");
+
+  private static final Pattern URL_QUERY =
+      Pattern.compile("(://[^\\s?\"']{1,2048}+\\?)[^\\s\"'\\\\]++");
   private static final Pattern BEARER = Pattern.compile("(?i)(bearer )[-\\w.~+/=]{8,}");
   private static final Pattern PRIVATE_KEY =
       Pattern.compile("(?s)-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(?:-----END [A-Z ]*-----|\\z)");
@@ -54,7 +60,9 @@ final class Redactor {
   /** Values of variables with sensitive names, longest first. A log may repeat them. */
   private final Set<String> literals =
       new TreeSet<>(
-          Comparator.comparingInt(String::length).reversed().thenComparing(Comparator.naturalOrder()));
+          Comparator.comparingInt(String::length)
+              .reversed()
+              .thenComparing(Comparator.naturalOrder()));
 
   /** Notes the credentials in an object's variables, so that {@link #text} removes them too. */
   void learn(JsonNode node) {
@@ -123,7 +131,8 @@ final class Redactor {
               String name = property.getKey();
               boolean freeText =
                   (kind.endsWith("annotations") && !isKnownAnnotation(name))
-                      || ((kind.endsWith("env") || kind.equals("httpheaders")) && name.equals("value"));
+                      || ((kind.endsWith("env") || kind.equals("httpheaders"))
+                          && name.equals("value"));
               if (freeText) {
                 copy.put(name, REDACTED);
               } else if (!name.equals("managedFields")) {

@@ -66,10 +66,12 @@ final class ReportCollector {
    */
   void collect(String pluginVersion, Optional<String> operatorNamespace, Duration since) {
     List<JsonNode> clusters =
-        keep("kvorumcluster", () -> List.of(api.get(api.path(KVORUM, "kvorumclusters/" + cluster))));
+        keep(
+            "kvorumcluster", () -> List.of(api.get(api.path(KVORUM, "kvorumclusters/" + cluster))));
     String own = Names.selector(cluster);
     list(KVORUM, "kvorummembers", own, _ -> true);
-    for (String kind : List.of("kvorumoperations", "kvorumbackups", "kvorumbackupschedules", "kvorumusers")) {
+    for (String kind :
+        List.of("kvorumoperations", "kvorumbackups", "kvorumbackupschedules", "kvorumusers")) {
       list(KVORUM, kind, "", this::refersToCluster);
     }
     List<JsonNode> members = list(CORE, "pods", own, _ -> true);
@@ -89,22 +91,34 @@ final class ReportCollector {
     List<JsonNode> inspections =
         keep("inspection-pods", () -> api.list(pods, Names.INSPECTION + "=" + cluster));
     Set<String> names =
-        files.values().stream().flatMap(List::stream).map(KubernetesApi::name).collect(Collectors.toSet());
+        files.values().stream()
+            .flatMap(List::stream)
+            .map(KubernetesApi::name)
+            .collect(Collectors.toSet());
     keep("nodes", () -> nodes(members));
     List<JsonNode> operators = keep("operator-pods", () -> operators(operatorNamespace));
     files.values().forEach(objects -> objects.forEach(redactor::learn));
 
-    archive.add("versions.txt", redactor.text(versions(pluginVersion, clusters, members, operators)));
+    archive.add(
+        "versions.txt", redactor.text(versions(pluginVersion, clusters, members, operators)));
     files.forEach(this::write);
-    events("events.txt", api.namespace(), about -> names.contains(about) || about.startsWith(cluster + "-"));
-    Set<String> operatorNames = operators.stream().map(KubernetesApi::name).collect(Collectors.toSet());
+    events(
+        "events.txt",
+        api.namespace(),
+        about -> names.contains(about) || about.startsWith(cluster + "-"));
+    Set<String> operatorNames =
+        operators.stream().map(KubernetesApi::name).collect(Collectors.toSet());
     operators.stream()
         .map(pod -> pod.at("/metadata/namespace").asText())
         .distinct()
         .forEach(in -> events("operator-events-" + in + ".txt", in, operatorNames::contains));
     logs("members", members, OBJECTS_MAX, since);
     logs("operator", operators, OPERATOR_PODS_MAX, since);
-    logs("jobs", Stream.concat(jobPods.stream(), inspections.stream()).toList(), JOB_PODS_MAX, since);
+    logs(
+        "jobs",
+        Stream.concat(jobPods.stream(), inspections.stream()).toList(),
+        JOB_PODS_MAX,
+        since);
   }
 
   private boolean refersToCluster(JsonNode object) {
@@ -125,8 +139,10 @@ final class ReportCollector {
     }
   }
 
-  private List<JsonNode> list(String group, String kind, String labels, Predicate<JsonNode> wanted) {
-    return keep(kind, () -> api.list(api.path(group, kind), labels).stream().filter(wanted).toList());
+  private List<JsonNode> list(
+      String group, String kind, String labels, Predicate<JsonNode> wanted) {
+    return keep(
+        kind, () -> api.list(api.path(group, kind), labels).stream().filter(wanted).toList());
   }
 
   private List<JsonNode> keep(String file, Request<List<JsonNode>> request) {
@@ -147,7 +163,11 @@ final class ReportCollector {
 
   /** When an Event was last seen, or another object was created. */
   private static String time(JsonNode object) {
-    return Stream.of("/series/lastObservedTime", "/lastTimestamp", "/eventTime", "/metadata/creationTimestamp")
+    return Stream.of(
+            "/series/lastObservedTime",
+            "/lastTimestamp",
+            "/eventTime",
+            "/metadata/creationTimestamp")
         .map(object::at)
         .filter(JsonNode::isTextual)
         .map(JsonNode::asText)
@@ -159,13 +179,17 @@ final class ReportCollector {
     if (!objects.isEmpty()) {
       archive.add(
           "objects/" + file + ".yaml",
-          objects.stream().map(redactor::object).map(serialization::asYaml).collect(Collectors.joining()));
+          objects.stream()
+              .map(redactor::object)
+              .map(serialization::asYaml)
+              .collect(Collectors.joining()));
     }
   }
 
   private List<JsonNode> nodes(List<JsonNode> pods) {
     List<JsonNode> nodes = new ArrayList<>();
-    for (String node : new TreeSet<>(pods.stream().map(pod -> pod.at("/spec/nodeName").asText()).toList())) {
+    for (String node :
+        new TreeSet<>(pods.stream().map(pod -> pod.at("/spec/nodeName").asText()).toList())) {
       if (!node.isEmpty()) {
         attempt("node " + node, () -> api.get(CORE + "/nodes/" + node)).ifPresent(nodes::add);
       }
@@ -183,7 +207,10 @@ final class ReportCollector {
   private List<JsonNode> operators(Optional<String> namespace) throws IOException {
     List<JsonNode> found;
     try {
-      found = api.list(namespace.map(in -> KubernetesApi.path(CORE, in, "pods")).orElse(CORE + "/pods"), OPERATOR);
+      found =
+          api.list(
+              namespace.map(in -> KubernetesApi.path(CORE, in, "pods")).orElse(CORE + "/pods"),
+              OPERATOR);
     } catch (KubernetesApi.StatusException e) {
       if (namespace.isPresent()) {
         throw e;
@@ -206,12 +233,16 @@ final class ReportCollector {
       String plugin, List<JsonNode> clusters, List<JsonNode> members, List<JsonNode> operators) {
     StringBuilder text = new StringBuilder("kubectl kvorum: " + plugin + "\n");
     attempt("version of Kubernetes", () -> api.get("/version"))
-        .ifPresent(version -> text.append("Kubernetes: " + version.path("gitVersion").asText() + "\n"));
-    clusters.forEach(one -> text.append("spec.version: " + one.at("/spec/version").asText() + "\n"));
+        .ifPresent(
+            version -> text.append("Kubernetes: " + version.path("gitVersion").asText() + "\n"));
+    clusters.forEach(
+        one -> text.append("spec.version: " + one.at("/spec/version").asText() + "\n"));
     for (JsonNode pod : Stream.concat(operators.stream(), members.stream()).toList()) {
       for (JsonNode container : pod.at("/spec/containers")) {
-        String id = ContainerLog.status(pod, container.path("name").asText()).path("imageID").asText();
-        text.append("%s: %s %s".formatted(name(pod), container.path("image").asText(), id).strip()).append('\n');
+        String id =
+            ContainerLog.status(pod, container.path("name").asText()).path("imageID").asText();
+        text.append("%s: %s %s".formatted(name(pod), container.path("image").asText(), id).strip())
+            .append('\n');
       }
     }
     return text.toString();
@@ -219,8 +250,16 @@ final class ReportCollector {
 
   private void events(String file, String namespace, Predicate<String> about) {
     attempt(file, () -> api.list(KubernetesApi.path(CORE, namespace, "events"), ""))
-        .map(all -> all.stream().filter(one -> about.test(one.at("/involvedObject/name").asText())).toList())
-        .map(found -> newest(file, found, EVENTS_MAX).stream().map(this::line).collect(Collectors.joining()))
+        .map(
+            all ->
+                all.stream()
+                    .filter(one -> about.test(one.at("/involvedObject/name").asText()))
+                    .toList())
+        .map(
+            found ->
+                newest(file, found, EVENTS_MAX).stream()
+                    .map(this::line)
+                    .collect(Collectors.joining()))
         .ifPresent(text -> archive.add(file, text));
   }
 

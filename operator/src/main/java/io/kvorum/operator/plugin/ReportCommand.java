@@ -48,7 +48,8 @@ final class ReportCommand {
     try {
       ReportArchive archive = new ReportArchive(create(file), name, ReportArchive.BYTES_MAX);
       try (archive) {
-        new ReportCollector(api, cluster, archive).collect(Plugin.version(), operatorNamespace, since);
+        new ReportCollector(api, cluster, archive)
+            .collect(Plugin.version(), operatorNamespace, since);
       }
       archive.notes().forEach(note -> err.println("incomplete: " + note));
       err.flush();
@@ -59,7 +60,8 @@ final class ReportCommand {
           "cannot write " + file + " (" + (e instanceof IOException ? e : e.getCause()) + ")");
     }
     out.println("wrote " + file);
-    out.println("It has no Secrets, but names, addresses and logs: look through it before you share it.");
+    out.println(
+        "It has no Secrets, but names, addresses and logs: look through it before you share it.");
     out.flush();
   }
 
@@ -81,7 +83,8 @@ final class ReportCommand {
 
   private static OutputStream create(Path file) throws IOException {
     if (file.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-      Files.createFile(file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+      Files.createFile(
+          file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     } else {
       Files.createFile(file);
     }

@@ -10,9 +10,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Removes the users of KvorumUsers that no longer exist. It goes by the roles in the store and needs
- * no finalizer, so it also removes what was deleted while the operator or the cluster was down, and
- * what a restored backup has brought back.
+ * Removes the users of KvorumUsers that no longer exist. It goes by the roles in the store and
+ * needs no finalizer, so it also removes what was deleted while the operator or the cluster was
+ * down, and what a restored backup has brought back.
  *
  * <p>A Secret without an owner keeps the users that it names. That is the state in the middle of a
  * namespace restore, and after {@code kubectl delete --cascade=orphan}.

@@ -403,7 +403,9 @@ public final class UserPlanner {
                         "",
                         "the replaced user " + one.login() + " was removed from the store")));
     if (issues) {
-      String holds = "the Secret %s holds new credentials, of the user %s".formatted(user.secretName(), next.current());
+      String holds =
+          "the Secret %s holds new credentials, of the user %s"
+              .formatted(user.secretName(), next.current());
       String old =
           spec.username().isEmpty()
               ? "; the old ones work for at least " + spec.rotation().gracePeriod()

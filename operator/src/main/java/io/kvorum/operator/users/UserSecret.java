@@ -147,8 +147,14 @@ public final class UserSecret {
     Map<String, String> labels = new TreeMap<>(secret.getMetadata().getLabels());
     Map<String, String> annotations = new TreeMap<>(secret.getMetadata().getAnnotations());
     labels.put("app.kubernetes.io/managed-by", Names.FIELD_MANAGER);
-    put(annotations, TEMPLATE_LABELS, apply(template.labels(), labels, annotations.get(TEMPLATE_LABELS)));
-    put(annotations, TEMPLATE_ANNOTATIONS, apply(template.annotations(), annotations, annotations.get(TEMPLATE_ANNOTATIONS)));
+    put(
+        annotations,
+        TEMPLATE_LABELS,
+        apply(template.labels(), labels, annotations.get(TEMPLATE_LABELS)));
+    put(
+        annotations,
+        TEMPLATE_ANNOTATIONS,
+        apply(template.annotations(), annotations, annotations.get(TEMPLATE_ANNOTATIONS)));
     labels.put(USER, user.getMetadata().getName());
     labels.put(CLUSTER, user.getSpec().clusterRef());
     labels.put(CLUSTER_NAMESPACE, user.clusterNamespace());
@@ -249,7 +255,7 @@ public final class UserSecret {
   }
 
   private static void put(Map<String, String> map, String key, String value) {
-    map.compute(key, (unused, before) -> value.isEmpty() ? null : value);
+    map.compute(key, (_, _) -> value.isEmpty() ? null : value);
   }
 
   private static String encoded(String text) {

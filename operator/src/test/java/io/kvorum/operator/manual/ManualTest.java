@@ -11,6 +11,7 @@ import io.kvorum.operator.api.KvorumBackup;
 import io.kvorum.operator.api.KvorumBackupSchedule;
 import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumOperation;
+import io.kvorum.operator.api.KvorumUser;
 import io.kvorum.operator.backup.JobResult;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.inject.Annotations;
@@ -46,6 +47,7 @@ class ManualTest {
           "KvorumCluster", KvorumCluster.class,
           "KvorumBackup", KvorumBackup.class,
           "KvorumBackupSchedule", KvorumBackupSchedule.class,
+          "KvorumUser", KvorumUser.class,
           "KvorumOperation", KvorumOperation.class);
   private static final Pattern WORD = Pattern.compile("\"([A-Z][A-Za-z]+)\"");
   private static final Pattern START = Pattern.compile("(?:^|_)([a-z])");

@@ -64,6 +64,21 @@ class PluginTest {
   }
 
   @Test
+  void the_version_is_shown_by_every_command() {
+    assertThat(run("--version")).isZero();
+    assertThat(run("status", "--version")).isZero();
+    assertThat(out.toString().lines()).containsExactly("kubectl kvorum " + Plugin.version(), "kubectl kvorum " + Plugin.version());
+  }
+
+  @Test
+  void logs_take_a_cluster_and_members() {
+    assertThat(run("logs", "main", "main-1", "--tail", "1")).isZero();
+    assertThat(out.toString().lines()).containsExactly("[main-1] ready");
+    assertThat(run("logs", "main", "-f", "-p")).isEqualTo(2);
+    assertThat(run("logs", "other")).isOne();
+  }
+
+  @Test
   void a_rejected_operation_is_a_failure_with_its_reason() {
     answers.add(answer(Phase.REJECTED, "", "main-9 is no member"));
     assertThat(run("replace", "main", "main-9")).isEqualTo(1);
@@ -269,6 +284,14 @@ class PluginTest {
     @Override
     public void create(KvorumBackup backup) {
       taken.add(backup);
+    }
+
+    @Override
+    public KubernetesApi api() {
+      FakeApi api = new FakeApi();
+      api.items("/pods\\?", FakeApi.pod("db", "main-0", "kvorum", "a", false), FakeApi.pod("db", "main-1", "kvorum", "b", false));
+      api.text("/log", "2026-03-01T12:00:00Z ready\n");
+      return api;
     }
 
     @Override

@@ -38,8 +38,8 @@ public final class UserObjects {
   }
 
   /**
-   * Whether the operator can watch KvorumUsers. It cannot if it was upgraded without its CRDs or its
-   * RBAC rules, and must then still manage clusters.
+   * Whether the operator can watch KvorumUsers. It cannot if it was upgraded without its CRDs or
+   * its RBAC rules, and must then still manage clusters.
    *
    * @param namespaces the watched namespaces, or none for all
    */
@@ -127,7 +127,9 @@ public final class UserObjects {
         .resource(before)
         .patch(
             merge,
-            json(Map.of("metadata", metadata, "data", replacing(before.getData(), wanted.getData()))));
+            json(
+                Map.of(
+                    "metadata", metadata, "data", replacing(before.getData(), wanted.getData()))));
   }
 
   /** The part of a JSON merge patch that turns one map into the other. */

@@ -136,7 +136,9 @@ final class UserRuntime {
           LOG.log(
               Level.WARNING,
               "{0}/{1}: cannot reconcile this KvorumUser, trying again: {2}",
-              new Object[] {id.namespace(object.getMetadata().getNamespace()), id.name(), e.getMessage()});
+              new Object[] {
+                id.namespace(object.getMetadata().getNamespace()), id.name(), e.getMessage()
+              });
         }
       }
     }
