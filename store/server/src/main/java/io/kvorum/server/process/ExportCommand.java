@@ -1,6 +1,7 @@
 package io.kvorum.server.process;
 
 import io.kvorum.bbolt.BoltWriter;
+import io.kvorum.server.backup.DiskFull;
 import io.kvorum.server.migrate.FrozenState;
 import io.kvorum.server.migrate.Progress;
 import io.kvorum.server.migrate.SnapshotWriter;
@@ -52,7 +53,11 @@ final class ExportCommand implements Callable<Integer> {
       BoltWriter writer = SnapshotWriter.of(state);
       BoltWriter.Layout layout = writer.plan();
       Progress progress = new Progress(err, "exporting", layout.bytes(), System::nanoTime);
-      SnapshotWriter.write(writer, layout, file, progress);
+      try {
+        SnapshotWriter.write(writer, layout, file, progress);
+      } catch (IOException failed) {
+        throw DiskFull.explain(failed, file, "the export", layout.bytes(), "file");
+      }
       progress.end();
       out.printf(
           "exported revision %d, log index %d, content hash (HashKV) %d into %s%n", state.view().revision(), state.index(),

@@ -1,6 +1,7 @@
 package io.kvorum.server.process;
 
 import io.kvorum.protocol.internal.MachineState;
+import io.kvorum.server.backup.DiskFull;
 import io.kvorum.server.cluster.BootstrapException;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.MemberIds;
@@ -78,7 +79,12 @@ final class ImportCommand implements Callable<Integer> {
       if (!source.hasDigest()) {
         err.println("import: warning: " + file + " has no digest; if etcd was running or was killed, its last writes may be missing");
       }
-      EtcdImport.Result result = work.run(source, state.build(), staged.store());
+      EtcdImport.Result result;
+      try {
+        result = work.run(source, state.build(), staged.store());
+      } catch (IOException failed) {
+        throw DiskFull.explain(failed, config.dataDir(), "the import", DiskFull.restoredBytes(source.size()), "--data-dir");
+      }
       staged.finish(genesis);
       tell(result, config, genesis);
       return 0;

@@ -5,6 +5,7 @@ import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.GenesisFile;
 import io.kvorum.server.cluster.MemberIds;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -23,16 +24,18 @@ import java.util.stream.Stream;
  */
 final class StagedDirectory implements AutoCloseable {
   private static final String SUFFIX = ".importing";
+  private static final int DELETE_ATTEMPTS = 5;
 
   private final Path target;
   private final Path staging;
-  private final DataDirectory directory;
+  private final Thread onSignal = new Thread(this::abandon, "staging-cleanup");
+  private DataDirectory directory;
   private boolean finished;
+  private boolean abandoned;
 
-  private StagedDirectory(Path target, Path staging, DataDirectory directory) {
+  private StagedDirectory(Path target, Path staging) {
     this.target = target;
     this.staging = staging;
-    this.directory = directory;
   }
 
   /**
@@ -55,7 +58,30 @@ final class StagedDirectory implements AutoCloseable {
       }
     }
     Path staging = Files.isWritable(whole) ? inside : beside;
-    return new StagedDirectory(whole, staging, DataDirectory.open(staging, null));
+    StagedDirectory staged = new StagedDirectory(whole, staging);
+    staged.open();
+    return staged;
+  }
+
+  private synchronized void open() throws IOException, DataDirectory.RefusedException {
+    Runtime.getRuntime().addShutdownHook(onSignal);
+    directory = DataDirectory.open(staging, null);
+  }
+
+  /** Runs on SIGINT and SIGTERM, while the command may still create files, which can make an attempt fail. */
+  private synchronized void abandon() {
+    abandoned = true;
+    if (directory == null) {
+      // Opening failed, so what is there may be another process's.
+      return;
+    }
+    for (int attempt = 0; !finished && attempt < DELETE_ATTEMPTS && Files.exists(staging); attempt++) {
+      try {
+        delete(staging);
+      } catch (IOException | UncheckedIOException changed) {
+        // The next run removes what the last attempt leaves.
+      }
+    }
   }
 
   static void delete(Path root) throws IOException {
@@ -82,7 +108,10 @@ final class StagedDirectory implements AutoCloseable {
   }
 
   /** Says whose it is, makes it durable and puts it in its place. */
-  void finish(Genesis genesis) throws IOException, DataDirectory.RefusedException {
+  synchronized void finish(Genesis genesis) throws IOException, DataDirectory.RefusedException {
+    if (abandoned) {
+      throw new IOException("interrupted by a signal");
+    }
     directory.guardAgainstEtcd();
     new GenesisFile(directory.member()).write(genesis);
     directory.identify(MemberIds.hex(genesis.clusterId()), MemberIds.hex(genesis.memberId()));
@@ -109,6 +138,11 @@ final class StagedDirectory implements AutoCloseable {
   @Override
   public void close() throws IOException {
     directory.close();
+    try {
+      Runtime.getRuntime().removeShutdownHook(onSignal);
+    } catch (IllegalStateException shuttingDown) {
+      return;
+    }
     if (!finished) {
       delete(staging);
     }

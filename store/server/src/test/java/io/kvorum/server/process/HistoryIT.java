@@ -121,6 +121,26 @@ class HistoryIT {
     assertThat(scratch).isEmptyDirectory();
   }
 
+  @Test
+  void an_interrupted_restore_leaves_no_data() throws Exception {
+    Path parent = Files.createDirectory(temp.resolve("parent"));
+    Process stopped =
+        start(
+            "restore",
+            "--destination=" + HistoryBackupTest.copyOfMixed("restored", temp),
+            "--id=before",
+            "--data-dir=" + parent.resolve("data"),
+            "--throttle=1");
+    try {
+      CopyRig.await(() -> Files.exists(parent.resolve("data.importing/member/store")));
+      stopped.destroy();
+      assertThat(stopped.waitFor(DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();
+    } finally {
+      stopped.destroyForcibly();
+    }
+    assertThat(parent).isEmptyDirectory();
+  }
+
   /** Returns whether a run has its folder, and the folders of earlier runs are gone. */
   private static boolean hasLockedFolder(Path scratch, List<String> earlier) {
     List<String> names = List.of(scratch.toFile().list());

@@ -170,6 +170,9 @@ final class BackupRun {
       PublishedBackup published = repository.publish(manifest);
       complete(running, place, source);
       return published;
+    } catch (BackupException failed) {
+      IOException explained = DiskFull.explain(failed, objects.uri("backups"), "a full backup", member.getSizes().getHistory(), "--destination");
+      throw explained == failed ? failed : new BackupException(failed.reason(), explained.getMessage(), failed);
     }
   }
 
@@ -328,6 +331,9 @@ final class BackupRun {
       try (FileChannel channel = FileChannel.open(copy, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
         running.copy(file, channel, progress::advance);
         revisions = ShippedSegment.revisions((offset, into) -> channel.read(into, offset));
+      } catch (IOException failed) {
+        long largest = running.begun.getFilesList().stream().mapToLong(BackupFile::getLength).max().orElse(0);
+        throw DiskFull.explain(failed, settings.scratch.getParent(), "the largest data file", largest, "--scratch");
       }
       Repository.Kept kept = repository.put(Kind.SEGMENT, Content.of(copy));
       sentBytes += kept.sentBytes();

@@ -18,20 +18,36 @@ public final class DiskFull {
    */
   public static IOException explain(
       IOException failure, Path directory, Chain chain, String option) {
+    long bytes = chain.backups().stream().mapToLong(backup -> backup.manifest().bytes()).sum();
+    String work = "restoring backup " + chain.last().id();
+    return explain(failure, directory, work, restoredBytes(bytes), option);
+  }
+
+  /**
+   * Returns the failure, explained if the disk was full.
+   *
+   * @param place the path or URL that was written to
+   * @param work what needs the space, such as "the export"
+   * @param option the argument that names another place
+   */
+  public static IOException explain(
+      IOException failure, Object place, String work, long bytes, String option) {
     if (!isDiskFull(failure)) {
       return failure;
     }
-    long bytes = chain.backups().stream().mapToLong(backup -> backup.manifest().bytes()).sum();
     return new IOException(
-        "no space left on the device of "
-            + directory.toAbsolutePath()
-            + ": restoring backup "
-            + chain.last().id()
-            + " needs about "
-            + Math.ceilDiv(2 * bytes + Restoring.RESERVE_BYTES, MIB)
-            + " MiB there; free some space, or choose another "
-            + option,
+        "no space left on the device of %s: %s needs about %d MiB there; free some space, or choose another %s"
+            .formatted(
+                place instanceof Path path ? path.toAbsolutePath() : place,
+                work,
+                Math.ceilDiv(bytes, MIB),
+                option),
         failure);
+  }
+
+  /** Returns the space that it takes to build a data directory from so many bytes. */
+  public static long restoredBytes(long bytes) {
+    return 2 * bytes + Restoring.RESERVE_BYTES;
   }
 
   /** Java reports ENOSPC and EDQUOT only through their text. */

@@ -42,6 +42,12 @@ final class Scratch implements AutoCloseable {
 
   /** Creates the directory of the command "backup" or "verify", and removes abandoned ones. */
   static Scratch create(Path parent, String command, PrintStream err) throws IOException {
+    if (!Files.isDirectory(parent) || !Files.isWritable(parent)) {
+      throw new IOException(
+          "cannot keep temporary files in "
+              + parent.toAbsolutePath()
+              + ": it is not a writable directory; choose another with --scratch");
+    }
     Path directory = Files.createTempDirectory(parent, "kvorum-" + command + "-");
     // The file gets its name only once it is locked, or another run could take it for abandoned.
     Path unlocked = directory.resolve(LOCK + ".new");
