@@ -60,7 +60,7 @@ rules:
   verbs: [get, list, watch]
 ---
 # Source: kvorum/templates/rbac.yaml
-# What has no namespace: nodes, to see where members are; storage classes, to know whether they exist and whether volumes can be copied; the operator's own kinds.
+# What has no namespace: nodes, to see where members are; PVs, to see whether the node of a local volume is gone; storage classes, to know whether they exist and whether volumes can be copied; the operator's own kinds.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -74,6 +74,9 @@ rules:
 - apiGroups: [""]
   resources: [nodes]
   verbs: [get, list, watch]
+- apiGroups: [""]
+  resources: [persistentvolumes]
+  verbs: [get]
 - apiGroups: [storage.k8s.io]
   resources: [storageclasses, csidrivers]
   verbs: [get]
@@ -101,7 +104,7 @@ rules:
   verbs: [get, list, watch, create, patch, update, delete]
 - apiGroups: [kvorum.io]
   resources: [kvorumoperations]
-  verbs: [get, list, watch, delete]
+  verbs: [get, list, watch, patch, delete]
 - apiGroups: [kvorum.io]
   resources: [kvorumbackups]
   verbs: [get, list, watch, create, patch, update, delete]

@@ -299,6 +299,11 @@ spec:
                 description: "What a new cluster begins with. Without it: empty. It\
                   \ is read once and cannot be changed."
                 properties:
+                  empty:
+                    description: "Start empty even if a deleted cluster of the same\
+                      \ name has left PVCs. They are kept, but not used. Without this\
+                      \ field the new cluster adopts them."
+                    type: "boolean"
                   recovery:
                     description: "Begin with the data of a backup."
                     properties:
@@ -466,6 +471,9 @@ spec:
                 x-kubernetes-validations:
                 - message: "a cluster begins with a recovery or with a volumeClaim"
                   rule: "!(has(self.recovery) && has(self.volumeClaim))"
+                - message: "an empty cluster has no recovery and no volumeClaim"
+                  rule: "!(has(self.empty) && self.empty) || !(has(self.recovery)\
+                    \ || has(self.volumeClaim))"
               config:
                 additionalProperties:
                   maxLength: 1024

@@ -72,7 +72,7 @@ rules:
   verbs: [get]
 ---
 # Source: kvorum/templates/rbac.yaml
-# What has no namespace: nodes, to see where members are; storage classes, to know whether they exist and whether volumes can be copied; the operator's own kinds.
+# What has no namespace: nodes, to see where members are; PVs, to see whether the node of a local volume is gone; storage classes, to know whether they exist and whether volumes can be copied; the operator's own kinds.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -87,6 +87,9 @@ rules:
 - apiGroups: [""]
   resources: [nodes]
   verbs: [get, list, watch]
+- apiGroups: [""]
+  resources: [persistentvolumes]
+  verbs: [get]
 - apiGroups: [storage.k8s.io]
   resources: [storageclasses, csidrivers]
   verbs: [get]
@@ -190,7 +193,7 @@ rules:
   verbs: [get, list, watch, create, patch, update, delete]
 - apiGroups: [kvorum.io]
   resources: [kvorumoperations]
-  verbs: [get, list, watch, create, delete]
+  verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [kvorum.io]
   resources: [kvorumbackups]
   verbs: [get, list, watch, create, patch, update, delete]
@@ -270,7 +273,7 @@ rules:
   verbs: [get, list, watch, create, patch, update, delete]
 - apiGroups: [kvorum.io]
   resources: [kvorumoperations]
-  verbs: [get, list, watch, create, delete]
+  verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [kvorum.io]
   resources: [kvorumbackups]
   verbs: [get, list, watch, create, patch, update, delete]

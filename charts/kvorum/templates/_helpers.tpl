@@ -79,7 +79,7 @@ seccompProfile:
   verbs: [get, list, watch, create, patch, update, delete]
 - apiGroups: [kvorum.io]
   resources: [kvorumoperations]
-  verbs: [get, list, watch, {{ if and .Values.console.enabled .Values.console.actions }}create, {{ end }}delete]
+  verbs: [get, list, watch, {{ if and .Values.console.enabled .Values.console.actions }}create, {{ end }}patch, delete]
 - apiGroups: [kvorum.io]
   resources: [kvorumbackups]
   verbs: [get, list, watch, create, patch, update, delete]

@@ -1,5 +1,5 @@
 {{- include "kvorum.defaults" . -}}
-# What has no namespace: nodes, to see where members are; storage classes, to know whether they exist and whether volumes can be copied; the operator's own kinds.
+# What has no namespace: nodes, to see where members are; PVs, to see whether the node of a local volume is gone; storage classes, to know whether they exist and whether volumes can be copied; the operator's own kinds.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -10,6 +10,9 @@ rules:
 - apiGroups: [""]
   resources: [nodes]
   verbs: [get, list, watch]
+- apiGroups: [""]
+  resources: [persistentvolumes]
+  verbs: [get]
 - apiGroups: [storage.k8s.io]
   resources: [storageclasses, csidrivers]
   verbs: [get]

@@ -1,6 +1,7 @@
 ---
 apiVersion: "v1"
 data:
+  KVORUM_AUTH_ROOT_PASSWORD_FILE: "/etc/kvorum/root/password"
   kvorum.yaml: |
     advertise-client-urls: 'https://kv-4.kv-peer.shop.svc:2379'
     auto-compaction-mode: 'revision'

@@ -39,6 +39,12 @@ spec:
       value: "-XX:MaxRAMPercentage=40"
     - name: "TZ"
       value: "UTC"
+    - name: "KVORUM_AUTH_ROOT_PASSWORD_FILE"
+      valueFrom:
+        configMapKeyRef:
+          key: "KVORUM_AUTH_ROOT_PASSWORD_FILE"
+          name: "kv-4-config"
+          optional: true
     image: "store/kvorum:1.2.3"
     imagePullPolicy: "Never"
     livenessProbe:
@@ -103,6 +109,9 @@ spec:
     - mountPath: "/etc/kvorum/tls/peer"
       name: "tls-peer"
       readOnly: true
+    - mountPath: "/etc/kvorum/root"
+      name: "root-password"
+      readOnly: true
   enableServiceLinks: false
   hostname: "kv-4"
   imagePullSecrets:
@@ -159,3 +168,11 @@ spec:
     secret:
       defaultMode: 288
       secretName: "kv-4-peer-tls"
+  - name: "root-password"
+    secret:
+      defaultMode: 288
+      items:
+      - key: "password"
+        path: "password"
+      optional: true
+      secretName: "kv-root"

@@ -35,6 +35,12 @@ spec:
     env:
     - name: "_JAVA_OPTIONS"
       value: "-XX:MaxRAMPercentage=40"
+    - name: "KVORUM_AUTH_ROOT_PASSWORD_FILE"
+      valueFrom:
+        configMapKeyRef:
+          key: "KVORUM_AUTH_ROOT_PASSWORD_FILE"
+          name: "kv-4-config"
+          optional: true
     image: "store/kvorum:1.2.3"
     imagePullPolicy: "Never"
     livenessProbe:
@@ -98,6 +104,9 @@ spec:
       readOnly: true
     - mountPath: "/etc/kvorum/tls/peer"
       name: "tls-peer"
+      readOnly: true
+    - mountPath: "/etc/kvorum/root"
+      name: "root-password"
       readOnly: true
   enableServiceLinks: false
   hostname: "kv-4"
@@ -242,4 +251,12 @@ spec:
       items:
       - key: "password"
         path: "password"
+      secretName: "kv-root"
+  - name: "root-password"
+    secret:
+      defaultMode: 288
+      items:
+      - key: "password"
+        path: "password"
+      optional: true
       secretName: "kv-root"

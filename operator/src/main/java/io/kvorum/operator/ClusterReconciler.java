@@ -75,7 +75,8 @@ public final class ClusterReconciler implements Reconciler<KvorumCluster>, Clean
       if (!outcome.failure().isEmpty()) {
         LOG.log(Level.WARNING, "{0}: action {1} failed: {2}", new Object[] {id, outcome.plan().action().orElseThrow(), outcome.failure()});
       }
-      if (outcome.failure().isEmpty() && outcome.plan().action().orElse(null) instanceof Action.FinishDeletion) {
+      Action action = outcome.plan().action().orElse(null);
+      if (outcome.failure().isEmpty() && (action instanceof Action.FinishDeletion || action instanceof Action.OrphanMembers)) {
         forget(id);
       }
       return outcome.plan().requeueAfter();

@@ -1,6 +1,9 @@
 package io.kvorum.operator;
 
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.fabric8.kubernetes.client.utils.Serialization;
 import io.javaoperatorsdk.operator.api.reconciler.Context;
 import io.javaoperatorsdk.operator.api.reconciler.ControllerConfiguration;
 import io.javaoperatorsdk.operator.api.reconciler.Reconciler;
@@ -10,9 +13,11 @@ import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.api.KvorumOperationStatus;
 import io.kvorum.operator.api.KvorumOperationStatusBuilder;
+import io.kvorum.operator.runtime.kubernetes.RestoredOperations;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
 
 /**
  * Rejects operations about clusters that do not exist, and deletes those that finished long enough ago. Everything between is the cluster's: its reconciler alone
@@ -32,7 +37,14 @@ public final class OperationAdmission implements Reconciler<KvorumOperation> {
   @Override
   public UpdateControl<KvorumOperation> reconcile(KvorumOperation operation, Context<KvorumOperation> context) {
     KvorumOperationStatus status = operation.getStatus() == null ? KvorumOperationStatus.EMPTY : operation.getStatus();
+    if (RestoredOperations.isRestored(operation)) {
+      return reject(operation, status, RestoredOperations.MESSAGE);
+    }
     if (status.phase().isFinal()) {
+      Map<String, String> annotations = RestoredOperations.missingAnnotations(operation);
+      if (!annotations.isEmpty()) {
+        context.getClient().resource(operation).patch(PatchContext.of(PatchType.JSON_MERGE), Serialization.asJson(Map.of("metadata", Map.of("annotations", annotations))));
+      }
       return expire(operation, status, context.getClient());
     }
     boolean exists =
@@ -49,12 +61,16 @@ public final class OperationAdmission implements Reconciler<KvorumOperation> {
     if (age.compareTo(PATIENCE) < 0) {
       return UpdateControl.<KvorumOperation>noUpdate().rescheduleAfter(PATIENCE);
     }
+    return reject(operation, status, "there is no KvorumCluster " + operation.getSpec().clusterRef());
+  }
+
+  private UpdateControl<KvorumOperation> reject(KvorumOperation operation, KvorumOperationStatus status, String why) {
     operation.setStatus(
         KvorumOperationStatusBuilder.builder(status)
             .observedGeneration(operation.getMetadata().getGeneration())
             .phase(KvorumOperationStatus.Phase.REJECTED)
             .finishedAt(Api.time(clock.instant()))
-            .message("there is no KvorumCluster " + operation.getSpec().clusterRef())
+            .message(why)
             .build());
     return UpdateControl.patchStatus(operation).rescheduleAfter(Duration.ofSeconds(operation.getSpec().ttlSecondsAfterFinished()));
   }

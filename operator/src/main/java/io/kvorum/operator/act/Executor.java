@@ -33,6 +33,8 @@ public final class Executor {
   public void execute(Action action, Observation seen) throws StoreException {
     switch (action) {
       case Action.CreateMember create -> runtime.createMember(create);
+      case Action.AdoptMember adopt -> runtime.adoptMember(adopt);
+      case Action.OrphanMembers orphan -> runtime.orphanMembers();
       case Action.AddLearner add -> store.addLearner(voters(seen, ""), add.peerUrl());
       case Action.StartPod start -> runtime.startPod(start);
       case Action.Promote promote -> store.promote(voters(seen, promote.member()), promote.memberId());

@@ -92,7 +92,7 @@ public final class Api {
     return text.toString();
   }
 
-  static String orEmpty(String text) {
+  public static String orEmpty(String text) {
     return text == null ? "" : text;
   }
 }

@@ -11,13 +11,19 @@ import io.fabric8.generator.annotation.ValidationRule;
 /** How the cluster comes into being; absent for an empty one. */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 @ValidationRule(value = "!(has(self.recovery) && has(self.volumeClaim))", message = "a cluster begins with a recovery or with a volumeClaim")
+@ValidationRule(
+    value = "!(has(self.empty) && self.empty) || !(has(self.recovery) || has(self.volumeClaim))",
+    message = "an empty cluster has no recovery and no volumeClaim")
 public record BootstrapSpec(
     @JsonPropertyDescription("Begin with the data of a backup.")
         Recovery recovery,
     @JsonPropertyDescription(
         "Name of a claim that a deleted cluster of the same name has left. The new cluster goes on with what is in it. Best is the claim that is marked "
             + "kvorum.io/stopped-last.")
-        @Size(max = 253) @Pattern("^data-.+-[0-9]+-[0-9a-f]+$") String volumeClaim) {
+        @Size(max = 253) @Pattern("^data-.+-[0-9]+-[0-9a-f]+$") String volumeClaim,
+    @JsonPropertyDescription(
+        "Start empty even if a deleted cluster of the same name has left PVCs. They are kept, but not used. Without this field the new cluster adopts them.")
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean empty) {
   public BootstrapSpec {
     volumeClaim = Api.orEmpty(volumeClaim);
   }

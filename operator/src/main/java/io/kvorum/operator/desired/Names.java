@@ -18,11 +18,23 @@ public final class Names {
   /** Label of pods: {@code true} puts a voter behind the client Service. */
   public static final String SERVING = Api.GROUP + "/serving";
 
-  /** Label of a claim that was kept: id of the member that it belonged to. Such a claim is never used again. */
+  /** Label of a claim that was kept: id of the member that it belonged to. */
   public static final String FORMER_MEMBER = Api.GROUP + "/former-member-id";
 
   /** Annotation of a claim that was kept with its cluster: its member stopped after all others, so that nothing that was acknowledged is missing in it. */
   public static final String STOPPED_LAST = Api.GROUP + "/stopped-last";
+
+  /** Annotation of the KvorumCluster and of its members' PVCs: the id of the cluster whose data they stand for. */
+  public static final String CLUSTER_ID = Api.GROUP + "/cluster-id";
+
+  /** Annotation of the same objects: a hash of the {@code spec.bootstrap} that this cluster had. */
+  public static final String BOOTSTRAP_HASH = Api.GROUP + "/bootstrap-hash";
+
+  /** Annotation of PVCs: the peer URL under which the data knows its member. */
+  public static final String PEER_URL = Api.GROUP + "/peer-url";
+
+  /** Annotation of a PVC that was kept when its cluster was deleted. The next cluster of that name adopts it. */
+  public static final String RETAINED = Api.GROUP + "/retained";
 
   /** Label of pods that read a data directory: name of the cluster. They carry no {@link #CLUSTER}, so that no Service finds them. */
   public static final String INSPECTION = Api.GROUP + "/inspection";
@@ -142,7 +154,7 @@ public final class Names {
     return member + "-config";
   }
 
-  /** A volume claim; the cluster's uid keeps a new cluster of an old name away from the claims that the old one left. */
+  /** A volume claim; the cluster's uid keeps its name apart from those of the claims that an earlier cluster of this name has left. */
   public static String claim(String member, String clusterUid) {
     return "data-" + member + "-" + clusterUid.substring(0, Math.min(8, clusterUid.length()));
   }
@@ -150,6 +162,11 @@ public final class Names {
   /** The member whose volume a claim of this name is. */
   public static String memberOf(String claim) {
     return claim.replaceFirst("^data-", "").replaceFirst("-[^-]*$", "");
+  }
+
+  /** Returns the number at the end of a member's name. */
+  public static int ordinalOf(String member) {
+    return Integer.parseInt(member.substring(member.lastIndexOf('-') + 1));
   }
 
   /** A claim with a copy of another's data. */

@@ -85,6 +85,7 @@ public final class PodConfig {
         .withLabels(Names.labels(member.clusterName(), member.memberName()))
         .endMetadata()
         .withData(Map.of(FILE, options(cluster, member, beginning).file()))
+        .addToData(AuthAtStart.configData(cluster))
         .build();
   }
 }

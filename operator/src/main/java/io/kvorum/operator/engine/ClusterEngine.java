@@ -114,7 +114,7 @@ public final class ClusterEngine {
     Observation around = runtime.surroundings();
     return new Observation(
         around.at(), around.cluster(), around.members(), around.pods(), around.claims(), around.nodes(), around.operations(), around.data(), around.backups(),
-        runtime.recognise(store.observe(runtime.endpoints())), around.facts());
+        runtime.recognise(store.observe(runtime.endpoints())), around.facts(), around.inventory());
   }
 
   private KvorumCluster write(Observation seen, Plan plan) {

@@ -5,6 +5,9 @@ import io.kvorum.operator.api.Api;
 /** All reasons of Events that the operator sends; names are what {@code kubectl describe} shows. Warnings ask for a look, the others tell of progress. */
 public enum EventReason {
   CLUSTER_BOOTSTRAPPED(false),
+  CLUSTER_ADOPTED(false),
+  MEMBER_ADOPTED(false),
+  EXISTING_DATA(true),
   MEMBER_CREATED(false),
   MEMBER_ADDED(false),
   MEMBER_PROMOTED(false),

@@ -23,10 +23,11 @@ import java.util.Optional;
  * @param backups the backups and schedules of the namespace
  * @param store what the store said
  * @param facts what else rungs need to know of the surroundings
+ * @param inventory what is known about existing data without the status
  */
 public record Observation(
     Instant at, KvorumCluster cluster, List<KvorumMember> members, List<PodState> pods, List<ClaimState> claims, List<NodeState> nodes,
-    List<KvorumOperation> operations, List<DataReport> data, Backups backups, StoreState store, Facts facts) {
+    List<KvorumOperation> operations, List<DataReport> data, Backups backups, StoreState store, Facts facts, Inventory inventory) {
 
   public Observation {
     members = List.copyOf(members);
@@ -35,6 +36,13 @@ public record Observation(
     nodes = List.copyOf(nodes);
     operations = List.copyOf(operations);
     data = List.copyOf(data);
+  }
+
+  /** Of a runtime without an inventory. */
+  public Observation(
+      Instant at, KvorumCluster cluster, List<KvorumMember> members, List<PodState> pods, List<ClaimState> claims, List<NodeState> nodes,
+      List<KvorumOperation> operations, List<DataReport> data, Backups backups, StoreState store, Facts facts) {
+    this(at, cluster, members, pods, claims, nodes, operations, data, backups, store, facts, Inventory.NONE);
   }
 
   /**

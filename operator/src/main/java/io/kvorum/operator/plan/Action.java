@@ -22,6 +22,12 @@ public sealed interface Action {
   /** Makes the member object (phase Pending, with its finalizer) and its volume claim. */
   record CreateMember(String member, int ordinal, JoinMode joinMode, String clusterToken) implements Action {}
 
+  /** Creates the object of a member that has run before, on its existing PVC; without one if that is lost. */
+  record AdoptMember(String member, String clusterToken, Optional<String> claim) implements Action {}
+
+  /** Releases the finalizers of a deleted cluster and of its members, and leaves everything running. */
+  record OrphanMembers() implements Action {}
+
   /** Adds the member to the cluster as a learner by its peer URL; when the URL is already registered its id is taken over. */
   record AddLearner(String member, String peerUrl) implements Action {}
 

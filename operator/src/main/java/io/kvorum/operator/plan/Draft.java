@@ -157,6 +157,11 @@ public final class Draft {
     return nextOrdinal++;
   }
 
+  /** Makes sure that this ordinal, which an existing member or PVC has, is never given out. */
+  public void reserveOrdinal(int used) {
+    nextOrdinal = Math.max(nextOrdinal, used + 1);
+  }
+
   /** The member's status as this pass will write it. */
   public KvorumMemberStatus member(String name) {
     return members.getOrDefault(name, KvorumMemberStatus.EMPTY);

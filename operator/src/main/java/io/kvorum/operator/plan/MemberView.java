@@ -55,6 +55,11 @@ public record MemberView(
     return object.getMetadata().getDeletionTimestamp() != null;
   }
 
+  /** It was started at least once, so its volume may hold data. This is known without a status. */
+  public boolean hasRun() {
+    return !spec().initialPeers().isEmpty();
+  }
+
   /** Its volume is gone. */
   public boolean volumeLost() {
     return claim.isEmpty() || claim.get().lost();

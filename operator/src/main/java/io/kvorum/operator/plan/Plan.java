@@ -57,6 +57,7 @@ public record Plan(
   public enum Reason {
     STABLE,
     BOOTSTRAPPING,
+    ADOPTING,
     SCALING_UP,
     SCALING_DOWN,
     ROLLING_UPDATE,

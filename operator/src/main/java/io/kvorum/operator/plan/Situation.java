@@ -61,7 +61,7 @@ public final class Situation {
       pods.merge(pod.member(), pod, (one, other) -> one.terminating() ? other : one);
     }
     Map<String, ClaimState> claims =
-        observation.claims().stream().filter(claim -> !claim.member().isEmpty()).collect(toMap(ClaimState::member, identity(), (one, other) -> one));
+        observation.claims().stream().filter(claim -> !claim.member().isEmpty()).collect(toMap(ClaimState::name, identity(), (one, other) -> one));
     Map<String, NodeState> nodes = observation.nodes().stream().collect(toMap(NodeState::name, identity(), (one, other) -> one));
     Map<String, MemberAnswer> answers = new HashMap<>();
     for (MemberAnswer answer : observation.store().answers()) {
@@ -78,7 +78,7 @@ public final class Situation {
           Optional<PodState> pod = Optional.ofNullable(pods.get(name));
           boolean corrupt = listed.isPresent() && observation.store().alarms().contains(new ActiveAlarm(listed.get().id(), ActiveAlarm.Kind.CORRUPT));
           return new MemberView(
-              member, pod, Optional.ofNullable(claims.get(name)), pod.flatMap(found -> Optional.ofNullable(nodes.get(found.node()))),
+              member, pod, Optional.ofNullable(claims.get(member.getSpec().volumeClaimName())), pod.flatMap(found -> Optional.ofNullable(nodes.get(found.node()))),
               Optional.ofNullable(answers.get(name)), listed, corrupt);
         })
         .toList();

@@ -5,6 +5,7 @@ import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.backup.BackupAction;
 import io.kvorum.operator.event.PlannedEvent;
+import io.kvorum.operator.observe.Inventory;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.Observation.Certificates;
 import io.kvorum.operator.observe.StoreState;
@@ -40,6 +41,16 @@ public interface ClusterRuntime {
 
   /** Makes a member object with its finalizer, and its claim. */
   void createMember(Action.CreateMember action);
+
+  /** Creates the object of a member that has run before. Only a runtime with an {@link Inventory} is asked to. */
+  default void adoptMember(Action.AdoptMember action) {
+    throw new UnsupportedOperationException("this runtime cannot adopt " + action.member());
+  }
+
+  /** Lets a deleted cluster go and leaves its members running. Only a runtime with an {@link Inventory} is asked to. */
+  default void orphanMembers() {
+    throw new UnsupportedOperationException("this runtime has no orphan deletion");
+  }
 
   /** Writes a member object's status when it differs from the stored one. */
   void writeMember(KvorumMember member);

@@ -8,6 +8,7 @@ import io.kvorum.operator.api.KvorumMemberStatusBuilder;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.observe.Observation.Certificates;
 import io.kvorum.operator.plan.BackupFacts;
+import io.kvorum.operator.plan.ExistingData;
 import io.kvorum.operator.plan.MemberDiagnosis;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan;
@@ -90,6 +91,8 @@ final class Conditions {
       set("Ready", Status.FALSE, "Hibernated", "");
     } else if (plan.clusterId() == 0) {
       set("Ready", Status.FALSE, "Bootstrapping", bootstrapping(plan.progress().message()));
+    } else if (ExistingData.arrivedLate(situation)) {
+      set("Ready", Status.FALSE, "UnusedVolumes", ExistingData.describeUnused(ExistingData.unused(situation)));
     } else if (!situation.quorumAvailable()) {
       set("Ready", Status.FALSE, "QuorumLost", withoutQuorum());
     } else if (refusal.isPresent()) {
@@ -313,6 +316,8 @@ final class Conditions {
       set("OperatorAttention", Status.TRUE, "InterventionNeeded", plan.progress().message());
     } else if (!beyondRepair().isEmpty()) {
       set("OperatorAttention", Status.TRUE, "InterventionNeeded", beyondRepair());
+    } else if (!ExistingData.unused(situation).isEmpty()) {
+      set("OperatorAttention", Status.TRUE, "InterventionNeeded", ExistingData.describeUnused(ExistingData.unused(situation)));
     } else {
       set("OperatorAttention", Status.FALSE, "None", "");
     }

@@ -100,7 +100,7 @@ class HealingHistoriesTest {
           request();
         }
         if (random.nextInt(20) == 0) {
-          inject(Fault.values()[random.nextInt(Fault.values().length)]);
+          inject(List.of(Fault.values()).get(random.nextInt(Fault.values().length)));
         }
         pass();
       }

@@ -124,7 +124,7 @@ public final class History {
 
   boolean settled() {
     KvorumClusterStatus status = world.cluster.getStatus();
-    boolean ready = status.condition("Ready").map(condition -> condition.status() == Condition.Status.TRUE).orElse(false);
+    boolean ready = status != null && status.condition("Ready").map(condition -> condition.status() == Condition.Status.TRUE).orElse(false);
     return ready && status.currentAction() == null && last.action().isEmpty() && world.members.size() == world.cluster.getSpec().replicas()
         && world.members.values().stream().noneMatch(member -> member.getMetadata().getDeletionTimestamp() != null)
         && world.claims.values().stream().allMatch(claim -> claim.requested == world.cluster.getSpec().storage().bytes())

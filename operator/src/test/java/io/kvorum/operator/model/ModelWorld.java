@@ -3,6 +3,7 @@ package io.kvorum.operator.model;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
+import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.api.KvorumBackup;
 import io.kvorum.operator.api.KvorumBackupStatus;
@@ -16,6 +17,7 @@ import io.kvorum.operator.backup.BackupAction;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.SeedRestore;
 import io.kvorum.operator.event.PlannedEvent;
+import io.kvorum.operator.observe.Inventory;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.Observation.Certificates;
 import io.kvorum.operator.observe.Observation.ClaimState;
@@ -70,6 +72,10 @@ final class ModelWorld implements ClusterRuntime {
     boolean faulty;
     /** The member exits at each start and reports damaged data. */
     boolean damaged;
+    /** As in the PVC's annotation; 0 before it is recorded. */
+    long clusterId;
+    String creator;
+    Instant created;
   }
 
   final Random random;
@@ -91,6 +97,8 @@ final class ModelWorld implements ClusterRuntime {
   Instant now = Instant.parse("2026-01-01T00:00:00Z");
   boolean faults;
   boolean deleted;
+  /** As in the annotation of the KvorumCluster. */
+  long recordedClusterId;
   /** A member whose process never comes up, empty for none. */
   String neverRuns = "";
   private Set<String> mute = Set.of();
@@ -196,6 +204,7 @@ final class ModelWorld implements ClusterRuntime {
     pods.forEach((name, pod) -> podStates.add(new PodState(
         name, pod.uid, pod.created, pod.hash, pod.version, running(name) && (store.list.containsKey(name)), !pod.broken && isUsable(claims.get(name)), pod.goneIn >= 0, pod.node,
         pod.ended ? "Evicted" : pod.broken ? "CrashLoopBackOff" : "", 0, pod.serves, pod.ended, "", termination(name), 0)));
+    podStates.removeIf(pod -> !members.containsKey(pod.member()));
     List<ClaimState> claimStates = new ArrayList<>();
     claims.forEach((name, claim) ->
         claimStates.add(new ClaimState(name, name, name, true, claim.lost, false, claim.requested, claim.requested, false, claim.copied, Optional.empty(), otherClass(claim))));
@@ -203,7 +212,25 @@ final class ModelWorld implements ClusterRuntime {
         operations.values().stream().filter(operation -> operation.getStatus() == null || !operation.getStatus().phase().isFinal()).toList();
     return new Observation(
         now, cluster, List.copyOf(members.values()), podStates, claimStates, List.copyOf(nodes.values()), open, data, new Observation.Backups(List.copyOf(backups.values()), List.of()), StoreState.UNKNOWN,
-        new Observation.Facts(template, true, config, true, List.of(), Certificates.NONE, true, 0));
+        new Observation.Facts(template, true, config, true, List.of(), Certificates.NONE, true, 0), inventory());
+  }
+
+  private Inventory inventory() {
+    List<Inventory.Volume> volumes = new ArrayList<>();
+    claims.forEach((name, claim) -> volumes.add(
+        new Inventory.Volume(name, name, Inventory.State.LIVE, claim.clusterId, claim.creator, Inventory.BootstrapMatch.SAME, "", claim.created)));
+    return new Inventory(volumes, recordedClusterId, false);
+  }
+
+  @Override
+  public void adoptMember(Action.AdoptMember action) {
+    String name = action.member();
+    KvorumMember member = new KvorumMember();
+    member.setMetadata(new ObjectMetaBuilder().withName(name).build());
+    member.setSpec(new KvorumMemberSpec(
+        "c", name, Names.ordinalOf(name), action.clusterToken(), peerUrl(name), List.of(name + "=" + peerUrl(name)), KvorumMemberSpec.JoinMode.JOIN,
+        action.claim().orElse(name + "-lost")));
+    members.putIfAbsent(name, member);
   }
 
   @Override
@@ -222,7 +249,14 @@ final class ModelWorld implements ClusterRuntime {
   }
 
   @Override
-  public void applyBase(Observation observation) {}
+  public void applyBase(Observation observation) {
+    long id = cluster.getStatus() == null || recovering() ? 0 : Api.id(cluster.getStatus().clusterID());
+    members.forEach((name, member) -> {
+      if (id != 0 && claims.containsKey(name) && member.getStatus() != null && member.getStatus().role() != null) {
+        claims.get(name).clusterId = id;
+      }
+    });
+  }
 
   @Override
   public KvorumCluster writeStatus(KvorumCluster changed) {
@@ -257,6 +291,8 @@ final class ModelWorld implements ClusterRuntime {
       Claim claim = new Claim();
       claim.requested = cluster.getSpec().storage().bytes();
       claim.storageClass = cluster.getSpec().storage().storageClassName();
+      claim.creator = cluster.getMetadata().getUid();
+      claim.created = now;
       return claim;
     });
   }

@@ -12,6 +12,18 @@ import org.junit.jupiter.api.Test;
 
 /** Authentication goes on and off with the specification, and is left alone when the specification never asked for it. */
 class AuthenticationTest {
+  @Test
+  void theFirstMemberGetsAuthenticationBeforeClientsAndBeforeASecondMember() {
+    Scene scene = Scene.of(1).spec("replicas", 3).spec("auth", Map.of("enabled", true)).pod(0, pod -> Change.serving(pod, false));
+    assertThat(scene.plan().action()).contains(new Action.EnableAuth());
+
+    scene.spec("replicas", 1).auth = Optional.empty();
+    assertThat(scene.plan().action()).isEmpty();
+
+    scene.auth = Optional.of(true);
+    assertThat(scene.plan().action()).contains(new Action.ServeClients("c-0", true));
+  }
+
   private static Scene wanted(boolean wanted, boolean enforced) {
     Scene scene = Scene.of(3).spec("auth", Map.of("enabled", wanted));
     scene.auth = Optional.of(enforced);

@@ -122,6 +122,7 @@ class BackupRungsTest {
     Action.CreateMember create = (Action.CreateMember) scene.plan().action().orElseThrow();
     assertThat(create.joinMode()).isEqualTo(JoinMode.RESTORE_SEED);
     Scene.One seed = scene.add(10, false);
+    seed.hasRun = false;
     seed.pod = null;
     seed.answer = null;
     seed.listed = null;
@@ -136,6 +137,7 @@ class BackupRungsTest {
   void aLocationIsABackupOrARepositoryAndSaysHowItIsReached() {
     Scene one = empty(Map.of("location", "s3://other/p/q/backups/x-1.json", "target", Map.of("revision", 5)));
     Scene.One seed = one.add(10, false);
+    seed.hasRun = false;
     seed.pod = null;
     seed.listed = null;
     var restore = ((Action.StartPod) one.plan().action().orElseThrow()).restore().orElseThrow();

@@ -64,6 +64,7 @@ final class Scene {
     ListedMember listed;
     KvorumMemberStatus status;
     boolean deleted;
+    boolean hasRun = true;
 
     private One(String name, int ordinal) {
       this.name = name;
@@ -232,7 +233,8 @@ final class Scene {
   private static KvorumMember object(One one) {
     KvorumMember object = new KvorumMember();
     object.setMetadata(new ObjectMetaBuilder().withName(one.name).withDeletionTimestamp(one.deleted ? "2026-06-01T11:00:00Z" : null).build());
-    object.setSpec(new KvorumMemberSpec("c", one.name, one.ordinal, "token", url(one.name), List.of(one.name + "=" + url(one.name)), JoinMode.JOIN, one.name));
+    List<String> peers = one.hasRun ? List.of(one.name + "=" + url(one.name)) : List.of();
+    object.setSpec(new KvorumMemberSpec("c", one.name, one.ordinal, "token", url(one.name), peers, JoinMode.JOIN, one.name));
     object.setStatus(one.status);
     return object;
   }

@@ -7,6 +7,7 @@ import io.kvorum.operator.api.CurrentAction.Type;
 import io.kvorum.operator.api.KvorumMemberSpec.JoinMode;
 import io.kvorum.operator.api.KvorumMemberStatus.Phase;
 import io.kvorum.operator.api.StartMode;
+import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.plan.Action;
@@ -107,7 +108,7 @@ public final class AddMember implements Procedure {
       draft.ended();
       return;
     }
-    int ordinal = Integer.parseInt(action.member().substring(action.member().lastIndexOf('-') + 1));
+    int ordinal = Names.ordinalOf(action.member());
     draft.current(Steps.issue(action));
     draft.act(new Action.CreateMember(action.member(), ordinal, JoinMode.JOIN, situation.clusterToken()));
     draft.event(EventReason.MEMBER_CREATED, action.member(), "member " + action.member() + " was created");

@@ -84,7 +84,9 @@ public final class RecoverQuorum implements Procedure {
 
   private void inspect(Situation situation, CurrentAction action, Draft draft) {
     draft.current(action);
-    List<MemberView> candidates = situation.members().stream().filter(member -> !member.volumeLost() && member.id() != 0).toList();
+    boolean adopting = situation.clusterId() == 0;
+    List<MemberView> candidates =
+        situation.members().stream().filter(member -> !member.volumeLost() && (member.id() != 0 || (adopting && member.hasRun()))).toList();
     Instant started = Api.time(action.startedAt()).orElse(Instant.EPOCH);
     List<DataReport> reports = situation.observation().data().stream().filter(report -> !report.at().isBefore(started)).toList();
     boolean waited = situation.since(action.stepSince()).compareTo(REPORTS) > 0;

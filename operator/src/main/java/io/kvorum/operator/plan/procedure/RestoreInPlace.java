@@ -13,6 +13,7 @@ import io.kvorum.operator.api.KvorumOperationStatus;
 import io.kvorum.operator.api.StartMode;
 import io.kvorum.operator.backup.Chains;
 import io.kvorum.operator.backup.Places;
+import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.SeedRestore;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.PodState;
@@ -123,7 +124,7 @@ public final class RestoreInPlace implements Procedure {
       restore(situation, Steps.about(action, action.member(), RESTORE, situation.at()), draft);
       return;
     }
-    int ordinal = Integer.parseInt(action.member().substring(action.member().lastIndexOf('-') + 1));
+    int ordinal = Names.ordinalOf(action.member());
     draft.current(Steps.issue(action));
     draft.act(new Action.CreateMember(action.member(), ordinal, JoinMode.RESTORE_SEED, token(situation, action)));
     draft.event(EventReason.MEMBER_CREATED, action.member(), "member " + action.member() + " was created for the restore");

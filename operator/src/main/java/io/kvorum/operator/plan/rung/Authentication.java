@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * After scaling up: users and roles are wanted and not enforced yet, so root is made and authentication enabled; or they were wanted and are no more, so it is
+ * Before any member joins: users and roles are wanted and not enforced yet, so root is made and authentication enabled; or they were wanted and are no more, so it is
  * switched off. What was never asked for by the specification is left as it is: authentication that somebody enabled by hand stays.
  */
 public final class Authentication implements Rung {

@@ -110,7 +110,7 @@ public final class Bootstrap implements Rung {
       draft.ended();
       return;
     }
-    int ordinal = Integer.parseInt(action.member().substring(action.member().lastIndexOf('-') + 1));
+    int ordinal = Names.ordinalOf(action.member());
     draft.current(Steps.issue(action));
     draft.act(new Action.CreateMember(action.member(), ordinal, source(situation).isPresent() ? JoinMode.RESTORE_SEED : JoinMode.SEED, situation.clusterToken()));
     draft.event(EventReason.MEMBER_CREATED, action.member(), "member " + action.member() + " was created");

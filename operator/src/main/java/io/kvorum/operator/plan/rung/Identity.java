@@ -47,7 +47,7 @@ public final class Identity implements Rung {
       return Optional.of(new Finding(Problem.SPLIT_BRAIN, other.get().name() + " belongs to cluster " + Api.id(other.get().answer().orElseThrow().clusterId())
           + " instead of " + Api.id(expected)));
     }
-    return situation.strangers().stream().filter(entry -> !entry.learner()).findFirst().map(Identity::stranger);
+    return situation.strangers().stream().filter(entry -> !entry.learner() && MissingMembers.nameOf(situation, entry).isEmpty()).findFirst().map(Identity::stranger);
   }
 
   private static Finding stranger(ListedMember entry) {

@@ -21,13 +21,14 @@ import java.util.Optional;
  * <p>The ladder, first match wins:
  *
  * <ol>
- *   <li>deleting; paused; identity broken; pods that have ended; verifications of backups, beside
- *       all else; quorum not available; hibernated; not yet bootstrapped
+ *   <li>deleting; paused; lost member objects; identity broken; pods that have ended; verifications
+ *       of backups, beside all else; quorum not available; hibernated; not yet adopted or
+ *       bootstrapped
  *   <li>what has begun is finished
- *   <li>corrupt member; full database; unhealthy member; unfinished member; leader in the wrong
- *       place; a user's operation
- *   <li>scale up (more redundancy first); authentication; certificates; rolling update; scale down
- *       (never fewer members during a roll); a new storage class
+ *   <li>authentication; corrupt member; full database; unhealthy member; unfinished member; leader
+ *       in the wrong place; a user's operation
+ *   <li>scale up (more redundancy first); certificates; rolling update; scale down (never fewer
+ *       members during a roll); a new storage class
  *   <li>scheduled maintenance; comparison of the members' data; upkeep
  * </ol>
  *
@@ -37,15 +38,19 @@ import java.util.Optional;
 public final class Planner {
   private static final List<Rung> LADDER =
       List.of(
+          new Orphaning(),
           new Deletion(),
           new Pause(),
+          new MissingMembers(),
           new Identity(),
           new EndedPods(),
           new Verifications(),
           new QuorumLoss(),
           new Hibernation(),
+          new Adoption(),
           new Bootstrap(),
           new FinishCurrent(),
+          new Authentication(),
           new CorruptMember(),
           new FullDatabase(),
           new Healing(),
@@ -53,7 +58,6 @@ public final class Planner {
           new LeaderMigration(),
           new Operations(),
           new ScaleUp(),
-          new Authentication(),
           new CertificatePhases(),
           new RollingUpdate(),
           new ScaleDown(),

@@ -11,6 +11,7 @@ import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.BackupFacts;
 import io.kvorum.operator.plan.Draft;
+import io.kvorum.operator.plan.ExistingData;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.RestartOrder;
@@ -52,7 +53,10 @@ public final class QuorumLoss implements Rung {
       return true;
     }
     if (situation.clusterId() == 0 || situation.spec().hibernated()) {
-      draft.memory().quorumLostSince("");
+      // An adoption keeps this time for itself.
+      if (situation.spec().hibernated() || !(ExistingData.find(situation) instanceof ExistingData.Adoptable)) {
+        draft.memory().quorumLostSince("");
+      }
       return false;
     }
     if (situation.quorumAvailable()) {
@@ -107,8 +111,8 @@ public final class QuorumLoss implements Rung {
    */
   private static Optional<MemberView> missingPod(Situation situation) {
     List<MemberView> missing = situation.members().stream()
-        // No role: the last member list that could be read did not contain it.
-        .filter(member -> member.pod().isEmpty() && !member.volumeLost() && member.status().role() != null && !member.spec().initialPeers().isEmpty()).toList();
+        // No role: the last member list that could be read did not contain it. No id either: it was restored without its status.
+        .filter(member -> member.pod().isEmpty() && !member.volumeLost() && (member.status().role() != null || member.id() == 0) && member.hasRun()).toList();
     Optional<MemberView> staying = missing.stream().filter(voter -> voter.status().phase() != Phase.REMOVING).findFirst();
     if (staying.isPresent()) {
       return staying;
@@ -126,7 +130,7 @@ public final class QuorumLoss implements Rung {
         .findFirst();
   }
 
-  private static boolean recover(Situation situation, Draft draft) {
+  static boolean recover(Situation situation, Draft draft) {
     Optional<KvorumOperation> wanted = situation.observation().operations().stream()
         .filter(operation -> operation.getSpec().recoverQuorum() != null && !Operations.phase(operation).isFinal() && !Aftermath.of(situation, operation))
         .findFirst();

@@ -5,6 +5,7 @@ import io.kvorum.operator.api.HealingSpec;
 import io.kvorum.operator.api.KvorumMemberStatus;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.plan.Draft;
+import io.kvorum.operator.plan.ExistingData;
 import io.kvorum.operator.plan.Guard;
 import io.kvorum.operator.plan.Guard.Blocked;
 import io.kvorum.operator.plan.MemberView;
@@ -40,6 +41,12 @@ final class Replacement implements Rung {
   @Override
   public boolean decide(Situation situation, Draft draft) {
     for (MemberView voter : situation.voters()) {
+      if (voter.claim().isEmpty()
+          && !voter.deletedByUser()
+          && ExistingData.mayStillArrive(situation)) {
+        MissingMembers.awaitVolume(situation, voter.name(), draft);
+        continue;
+      }
       Optional<Need> need = need(situation, voter, draft.member(voter.name()));
       if (need.isPresent() && begin(situation, voter, need.get(), draft)) {
         return true;

@@ -22,7 +22,7 @@ public final class Unfinished implements Rung {
     }
     MemberView member = found.get();
     boolean wanted = situation.voterCount() < situation.wantedVoters() && !member.deletedByUser() && !member.volumeLost();
-    boolean removed = member.listed().isEmpty() && member.id() != 0;
+    boolean removed = member.listed().isEmpty() && (member.id() != 0 || member.hasRun());
     if (wanted && !removed) {
       AddMember.resume(situation, draft, member.name(), "unfinished");
     } else {

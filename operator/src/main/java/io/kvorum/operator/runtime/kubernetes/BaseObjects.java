@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.api.KvorumMemberStatus;
@@ -69,7 +70,7 @@ final class BaseObjects {
     for (KvorumMember member : members) {
       Pod pod = running.get(member.getSpec().memberName());
       if (pod != null) {
-        want(configMap(cluster, member, beginning(pod)));
+        want(configMap(cluster, member, nextBeginning(cluster, pod)));
         RefusedException.tolerate(() -> metadata(cluster, member, pod, certificates.apply(member.getSpec().memberName())));
       }
     }
@@ -81,7 +82,7 @@ final class BaseObjects {
     members.forEach(member -> byName.put(member.getSpec().memberName(), member));
     return pods.stream()
         .filter(pod -> byName.containsKey(pod.getMetadata().getName()))
-        .allMatch(pod -> applier.isOlder(configMap(cluster, byName.get(pod.getMetadata().getName()), beginning(pod)), MOUNTED));
+        .allMatch(pod -> applier.isOlder(configMap(cluster, byName.get(pod.getMetadata().getName()), nextBeginning(cluster, pod)), MOUNTED));
   }
 
   /** How a pod was started. */
@@ -93,6 +94,17 @@ final class BaseObjects {
         peers.isEmpty() ? List.of() : Arrays.asList(peers.split(",")));
   }
 
+  /**
+   * How the pod's container is to start the next time. The first member forms a new cluster only during the bootstrap; later, on a volume that has lost its
+   * data, it would serve an empty cluster under the old id.
+   */
+  static MemberConfig.Beginning nextBeginning(KvorumCluster cluster, Pod pod) {
+    MemberConfig.Beginning first = beginning(pod);
+    CurrentAction action = cluster.getStatus() == null ? null : cluster.getStatus().currentAction();
+    boolean bootstrapping = action != null && action.type() == CurrentAction.Type.BOOTSTRAP;
+    return first.mode() == StartMode.NEW && !bootstrapping ? new MemberConfig.Beginning(StartMode.EXISTING, first.clusterToken(), first.initialPeers()) : first;
+  }
+
   ConfigMap configMap(KvorumCluster cluster, KvorumMember member, MemberConfig.Beginning beginning) {
     ConfigMap config = PodConfig.configMap(cluster, member.getSpec(), beginning);
     config.getMetadata().setOwnerReferences(List.of(Owners.controlledBy(member)));
@@ -102,11 +114,15 @@ final class BaseObjects {
   private void metadata(KvorumCluster cluster, KvorumMember member, Pod pod, String certificates) {
     Map<String, String> labels = pod.getMetadata().getLabels();
     Map<String, String> wanted = MemberPod.labels(cluster, member, "true".equals(labels.get(Names.SERVING)));
+    if (member.getStatus() == null || member.getStatus().role() == null) {
+      // A restored pod keeps serving while the role of its member is not known.
+      wanted.remove(Names.ROLE);
+    }
     if (!labels.entrySet().containsAll(wanted.entrySet())) {
       writes.label(pod, wanted);
     }
     Map<String, String> annotations = new HashMap<>(cluster.getSpec().podTemplate().annotations());
-    annotations.put(Names.CONFIG_HASH, PodConfig.options(cluster, member.getSpec(), beginning(pod)).hash());
+    annotations.put(Names.CONFIG_HASH, PodConfig.options(cluster, member.getSpec(), nextBeginning(cluster, pod)).hash());
     if (!certificates.isEmpty()) {
       annotations.put(Names.CERTIFICATES_HASH, certificates);
     }

@@ -79,6 +79,25 @@ final class FinalBackupHold {
     }
   }
 
+  /**
+   * Ends the hold without deleting what it is the last owner of, as an orphan deletion needs it.
+   */
+  void release(KvorumCluster cluster, List<KvorumMember> members) {
+    Secret second = client.resource(second(cluster)).get();
+    if (second == null) {
+      return;
+    }
+    for (HasMetadata object :
+        needed(cluster, members).filter(one -> Owners.isOwner(second, one)).toList()) {
+      List<OwnerReference> others =
+          object.getMetadata().getOwnerReferences().stream()
+              .filter(owner -> !owner.getUid().equals(second.getMetadata().getUid()))
+              .toList();
+      setOwners(object, others);
+    }
+    end(cluster);
+  }
+
   private static Secret second(KvorumCluster cluster) {
     String name = cluster.getMetadata().getName();
     return new SecretBuilder()
@@ -107,6 +126,14 @@ final class FinalBackupHold {
             .withName(second.getMetadata().getName())
             .withUid(second.getMetadata().getUid())
             .build();
+    needed(cluster, members)
+        .filter(object -> Owners.isOwner(cluster, object) && !Owners.isOwner(second, object))
+        .forEach(object -> own(object, reference));
+  }
+
+  private Stream<HasMetadata> needed(KvorumCluster cluster, List<KvorumMember> members) {
+    String namespace = cluster.getMetadata().getNamespace();
+    String name = cluster.getMetadata().getName();
     Stream<HasMetadata> secrets =
         Stream.of(
                 Names.rootCredentials(name),
@@ -120,31 +147,33 @@ final class FinalBackupHold {
     Stream<HasMetadata> trust =
         Stream.of(Names.trust(name))
             .map(one -> client.configMaps().inNamespace(namespace).withName(one).get());
-    Stream.of(members.stream(), secrets, services, trust)
-        .flatMap(one -> one)
-        .filter(Objects::nonNull)
-        .filter(object -> Owners.isOwner(cluster, object) && !Owners.isOwner(second, object))
-        .forEach(object -> own(object, reference));
+    return Stream.of(members.stream(), secrets, services, trust)
+        .<HasMetadata>flatMap(one -> one)
+        .filter(Objects::nonNull);
   }
 
   private void own(HasMetadata object, OwnerReference second) {
     List<OwnerReference> owners = new ArrayList<>(object.getMetadata().getOwnerReferences());
     owners.add(second);
     try {
-      writes.merge(
-          object,
-          Map.of(
-              "metadata",
-              Map.of(
-                  "ownerReferences",
-                  owners,
-                  "resourceVersion",
-                  object.getMetadata().getResourceVersion())));
+      setOwners(object, owners);
     } catch (KubernetesClientException e) {
       if (e.getCode() != HttpURLConnection.HTTP_CONFLICT) {
         throw e;
       }
       last = List.of(); // somebody else wrote first: the next pass does it
     }
+  }
+
+  private void setOwners(HasMetadata object, List<OwnerReference> owners) {
+    writes.merge(
+        object,
+        Map.of(
+            "metadata",
+            Map.of(
+                "ownerReferences",
+                owners,
+                "resourceVersion",
+                object.getMetadata().getResourceVersion())));
   }
 }

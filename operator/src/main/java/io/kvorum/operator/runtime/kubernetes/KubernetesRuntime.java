@@ -3,6 +3,7 @@ package io.kvorum.operator.runtime.kubernetes;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaimBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.operator.api.Api;
@@ -16,6 +17,7 @@ import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.api.StorageSpec;
 import io.kvorum.operator.backup.BackupAction;
 import io.kvorum.operator.certificates.Issuer;
+import io.kvorum.operator.desired.AuthAtStart;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.MemberConfig;
 import io.kvorum.operator.desired.MemberPod;
@@ -42,15 +44,16 @@ import java.security.SecureRandom;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.Base64;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The members of one cluster as pods. The cluster and its members are read fresh in each pass, the rest from informers. Not safe for several threads. */
 public final class KubernetesRuntime implements ClusterRuntime {
@@ -70,11 +73,15 @@ public final class KubernetesRuntime implements ClusterRuntime {
   private final ClaimGrowth growth;
   private final StorageClasses storageClasses;
   private final EventPublisher events;
+  private final Adopter adopter;
+  private final LocalVolumes localVolumes;
   private volatile StoreAccess access = StoreAccess.PLAIN;
   private KvorumCluster cluster;
   private List<KvorumMember> members = List.of();
   private List<KvorumMember> formerMembers = List.of();
   private ImageTurns.Choice choice;
+  private List<PersistentVolumeClaim> seenClaims = List.of();
+  private Optional<Boolean> seenAuth = Optional.empty();
   private int seenRollouts;
 
   /** Which cluster. */
@@ -129,6 +136,8 @@ public final class KubernetesRuntime implements ClusterRuntime {
     this.hold = new FinalBackupHold(client, writes, installation.clock());
     this.growth = new ClaimGrowth(writes, installation.clock());
     this.storageClasses = new StorageClasses(client, writes);
+    this.adopter = new Adopter(client, writes);
+    this.localVolumes = new LocalVolumes(client);
     this.events = new EventPublisher(client, installation.clock(), installation.instance());
   }
 
@@ -150,11 +159,12 @@ public final class KubernetesRuntime implements ClusterRuntime {
     List<Pod> pods = pods();
     choice = repository(pods);
     List<PodState> podStates = pods.stream().map(Surroundings::pod).toList();
-    List<PersistentVolumeClaim> claims = claims();
+    seenClaims = claims();
     List<NodeState> nodes = Surroundings.nodes(installation.caches().nodes(), podStates, cluster.getSpec().podTemplate().tolerations());
     seenRollouts = installation.rollouts().others(cluster.getMetadata().getUid(), rolling(), installation.clock().instant());
     return new Observation(
-        installation.clock().instant(), cluster, members, podStates, claimStates(claims), nodes, operations(), reports(), backups(), StoreState.UNKNOWN, facts(pods, claims));
+        installation.clock().instant(), cluster, members, podStates, claimStates(seenClaims, podStates, nodes), nodes, operations(), reports(), backups(),
+        StoreState.UNKNOWN, facts(pods, seenClaims), VolumeRecords.inventory(cluster, members, seenClaims, adopter.isOrphaned(cluster, members)));
   }
 
   private ImageTurns.Choice repository(List<Pod> pods) {
@@ -182,15 +192,14 @@ public final class KubernetesRuntime implements ClusterRuntime {
 
   /** Those of the members: a copy that somebody made of one carries its labels too. */
   private List<Pod> pods() {
-    Set<String> owners = members.stream().map(member -> member.getMetadata().getUid()).collect(Collectors.toSet());
     return installation.caches().pods(target.namespace(), target.name()).stream()
-        .filter(pod -> pod.getMetadata().getOwnerReferences().stream().anyMatch(owner -> owners.contains(owner.getUid())))
+        .filter(pod -> members.stream().anyMatch(member -> Adopter.isPodOf(member, pod)))
         .toList();
   }
 
   /** A member's claim that the informer does not show may be too new for it, or have lost its label: only the API server knows that one is gone. */
   private List<PersistentVolumeClaim> claims() {
-    List<PersistentVolumeClaim> claims = new ArrayList<>(installation.caches().claims(target.namespace(), target.name()));
+    List<PersistentVolumeClaim> claims = new ArrayList<>(labelledClaims());
     for (KvorumMember member : members) {
       String name = member.getSpec().volumeClaimName();
       if (claims.stream().noneMatch(claim -> claim.getMetadata().getName().equals(name) && !claim.getMetadata().getLabels().containsKey(Names.FORMER_MEMBER))) {
@@ -201,14 +210,31 @@ public final class KubernetesRuntime implements ClusterRuntime {
     return claims;
   }
 
-  private List<ClaimState> claimStates(List<PersistentVolumeClaim> claims) {
+  /** Before a cluster has an id, a PVC that the informer has not seen yet could make it start empty beside its data. */
+  private List<PersistentVolumeClaim> labelledClaims() {
+    return VolumeRecords.ofCluster(cluster).isEmpty()
+        ? client.persistentVolumeClaims().inNamespace(target.namespace()).withLabel(Names.CLUSTER, target.name()).list().getItems()
+        : installation.caches().claims(target.namespace(), target.name());
+  }
+
+  private List<ClaimState> claimStates(List<PersistentVolumeClaim> claims, List<PodState> pods, List<NodeState> nodes) {
     Instant now = installation.clock().instant();
-    return claims.stream().filter(claim -> !ClaimCopies.isCopy(claim)).map(claim -> Surroundings.claim(claim, claims, growth.problem(claim), StorageClasses.differs(cluster, claim), now)).toList();
+    Set<String> placed =
+        pods.stream().filter(pod -> nodes.stream().anyMatch(node -> node.present() && node.name().equals(pod.node()))).map(PodState::member).collect(Collectors.toSet());
+    Set<String> unplaced =
+        members.stream().map(KvorumMember::getSpec).filter(spec -> !placed.contains(spec.memberName())).map(KvorumMemberSpec::volumeClaimName).collect(Collectors.toSet());
+    Set<String> gone = localVolumes.gone(claims.stream().filter(claim -> unplaced.contains(claim.getMetadata().getName())).toList(), installation.caches().nodes());
+    return claims.stream()
+        .filter(claim -> !ClaimCopies.isCopy(claim))
+        .map(claim -> gone.contains(claim.getMetadata().getName()) ? new PersistentVolumeClaimBuilder(claim).editOrNewStatus().withPhase("Lost").endStatus().build() : claim)
+        .map(claim -> Surroundings.claim(claim, claims, growth.problem(claim), StorageClasses.differs(cluster, claim), now))
+        .toList();
   }
 
   private List<KvorumOperation> operations() {
     return installation.caches().operations(target.namespace(), target.name()).stream()
         .filter(operation -> operation.getStatus() == null || !operation.getStatus().phase().isFinal())
+        .filter(operation -> !RestoredOperations.isRestored(operation))
         .sorted(Comparator.comparing(operation -> operation.getMetadata().getCreationTimestamp()))
         .toList();
   }
@@ -254,7 +280,9 @@ public final class KubernetesRuntime implements ClusterRuntime {
   private boolean hasItsConfig(StoreState.MemberAnswer answer, Pod pod) {
     return pod != null
         && find(answer.member())
-            .map(member -> PodConfig.options(cluster, member.getSpec(), BaseObjects.beginning(pod)).hash().equals(answer.configHash()))
+            // A process reports the start options that it was started with.
+            .map(member -> Stream.of(BaseObjects.beginning(pod), BaseObjects.nextBeginning(cluster, pod))
+                .anyMatch(beginning -> PodConfig.options(cluster, member.getSpec(), beginning).hash().equals(answer.configHash())))
             .orElse(false);
   }
 
@@ -285,18 +313,23 @@ public final class KubernetesRuntime implements ClusterRuntime {
 
   @Override
   public void applyBase(Observation observation) {
+    seenAuth = observation.store().authEnabled();
     if (cluster.getMetadata().getDeletionTimestamp() != null || !observation.facts().holdsLease()) {
+      return;
+    }
+    // Their cluster is gone, so nobody else would free their names. Their volumes stay.
+    formerMembers.stream()
+        .filter(member -> member.isMarkedForDeletion() && member.hasFinalizer(Api.FINALIZER))
+        .forEach(member -> RefusedException.tolerate(() -> writes.release(member, Api.FINALIZER)));
+    if (Adopter.awaitsRestore(observation)) {
       return;
     }
     if (cluster.getSpec().wantsAuth()) {
       rootPassword();
     }
+    adopter.apply(observation, pods(), seenClaims);
     RefusedException.tolerate(this::rememberImages);
     RefusedException.tolerate(() -> storageClasses.remember(cluster, members, installation.caches().claims(target.namespace(), target.name())));
-    // Their cluster is gone, so nobody else would free their names. Their volumes stay.
-    formerMembers.stream()
-        .filter(member -> member.isMarkedForDeletion() && member.hasFinalizer(Api.FINALIZER))
-        .forEach(member -> RefusedException.tolerate(() -> writes.release(member, Api.FINALIZER)));
     certificates.apply(cluster, members);
     base.apply(cluster, members, pods(), member -> certificates.stamp(cluster, member));
     RefusedException.tolerate(() -> hold.apply(cluster, members));
@@ -312,6 +345,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     if (Writes.changes(changed.getStatus(), cluster.getStatus())) {
       cluster = client.resource(changed).updateStatus();
     }
+    cluster = adopter.record(cluster);
     return cluster;
   }
 
@@ -338,19 +372,15 @@ public final class KubernetesRuntime implements ClusterRuntime {
   @Override
   public void writeOperation(KvorumOperation changed) {
     client.resource(changed).updateStatus();
+    Map<String, String> annotations = RestoredOperations.missingAnnotations(changed);
+    if (!annotations.isEmpty()) {
+      RefusedException.tolerate(() -> writes.annotate(changed, annotations));
+    }
   }
 
   @Override
   public void createMember(Action.CreateMember action) {
-    KvorumMember member = new KvorumMember();
-    member.setMetadata(
-        new ObjectMetaBuilder()
-            .withName(action.member())
-            .withNamespace(target.namespace())
-            .withLabels(Names.labels(target.name(), action.member()))
-            .withFinalizers(Api.FINALIZER)
-            .withOwnerReferences(Owners.controlledBy(cluster))
-            .build());
+    KvorumMember member = newMember(action.member());
     Optional<String> left =
         Optional.ofNullable(cluster.getSpec().bootstrap())
             .map(BootstrapSpec::volumeClaim)
@@ -364,7 +394,41 @@ public final class KubernetesRuntime implements ClusterRuntime {
       writes.create(Storage.claim(cluster, action.member(), claim, cluster.getSpec().storage().size()));
     }
     writes.create(member);
-    left.flatMap(this::claimNamed).ifPresent(this::takeBack);
+    left.flatMap(this::claimNamed).ifPresent(adopter::takeBack);
+  }
+
+  @Override
+  public void adoptMember(Action.AdoptMember action) {
+    String name = action.member();
+    KvorumMember member = newMember(name);
+    member.setSpec(
+        new KvorumMemberSpec(
+            target.name(), name, Names.ordinalOf(name), action.clusterToken(), peerUrl(name), List.of(name + "=" + peerUrl(name)), KvorumMemberSpec.JoinMode.JOIN,
+            action.claim().orElseGet(() -> Names.claim(name, cluster.getMetadata().getUid()))));
+    // The PVC first: a member whose PVC still looks like a former one has lost its volume.
+    action.claim().flatMap(this::claimNamed).ifPresent(adopter::takeBack);
+    writes.create(member);
+  }
+
+  private KvorumMember newMember(String name) {
+    KvorumMember member = new KvorumMember();
+    member.setMetadata(
+        new ObjectMetaBuilder()
+            .withName(name)
+            .withNamespace(target.namespace())
+            .withLabels(Names.labels(target.name(), name))
+            .withFinalizers(Api.FINALIZER)
+            .withOwnerReferences(Owners.controlledBy(cluster))
+            .build());
+    return member;
+  }
+
+  /** Without the operator nobody would release the members' finalizers, and their namespace could not be deleted. */
+  @Override
+  public void orphanMembers() {
+    hold.release(cluster, members);
+    members.forEach(member -> writes.release(fresh(member), Api.FINALIZER));
+    writes.release(fresh(cluster), Api.FINALIZER);
   }
 
   @Override
@@ -385,9 +449,14 @@ public final class KubernetesRuntime implements ClusterRuntime {
                     claim.getMetadata().getName().equals(member.getSpec().volumeClaimName())
                         && claim.getStatus() != null
                         && "Bound".equals(claim.getStatus().getPhase()));
-    MemberPod.Start start = new MemberPod.Start(beginning, true, !bound, action.restore());
+    MemberPod.Start start = new MemberPod.Start(beginning, mayServe(), !bound, action.restore());
     Pod pod = MemberPod.pod(cluster, member, Owners.controlledBy(member), choice.defaults(), start);
     writes.create(StorageClasses.inPlaceOfNextToGo(pod, cluster, member, members, installation.caches().claims(target.namespace(), target.name())));
+  }
+
+  /** A pod goes behind the client Service only when the authentication that the cluster asks for is in force. */
+  private boolean mayServe() {
+    return !cluster.getSpec().wantsAuth() || (!AuthAtStart.isRequired(cluster) && seenAuth.orElse(true));
   }
 
   @Override
@@ -427,7 +496,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     if (member == null) {
       return;
     }
-    claim(name).ifPresent(claim -> {
+    claim(name).filter(claim -> !isUnconfirmed(member)).ifPresent(claim -> {
       if (keepClaim) {
         writes.label(claim, Map.of(Names.FORMER_MEMBER, joined(member) ? member.getStatus().memberID() : "never-joined"));
       } else {
@@ -438,17 +507,15 @@ public final class KubernetesRuntime implements ClusterRuntime {
     writes.release(fresh(member), Api.FINALIZER);
   }
 
-  private static boolean joined(KvorumMember member) {
-    return member.getStatus() != null && !member.getStatus().memberID().isEmpty();
+  /** The member came with data of its own and was never seen in this cluster. Its PVC stays as it was found, whatever the retention policy says. */
+  private boolean isUnconfirmed(KvorumMember member) {
+    KvorumMemberSpec spec = member.getSpec();
+    boolean named = cluster.getSpec().bootstrap() != null && spec.volumeClaimName().equals(cluster.getSpec().bootstrap().volumeClaim());
+    return !joined(member) && !spec.initialPeers().isEmpty() && !named && !spec.volumeClaimName().equals(Names.claim(spec.memberName(), cluster.getMetadata().getUid()));
   }
 
-  /** A claim that was kept is a member's again. */
-  private void takeBack(PersistentVolumeClaim claim) {
-    Map<String, String> labels = new HashMap<>();
-    labels.put(Names.FORMER_MEMBER, null);
-    Map<String, String> annotations = new HashMap<>();
-    annotations.put(Names.STOPPED_LAST, null);
-    writes.merge(claim, Map.of("metadata", Map.of("labels", labels, "annotations", annotations)));
+  private static boolean joined(KvorumMember member) {
+    return member.getStatus() != null && !member.getStatus().memberID().isEmpty();
   }
 
   /** As it is now; deleting it has changed its version. */
@@ -537,8 +604,15 @@ public final class KubernetesRuntime implements ClusterRuntime {
   public void finishDeletion() {
     boolean delete = cluster.getSpec().storage().retention().whenDeleted() == StorageSpec.Policy.DELETE;
     for (KvorumMember member : members) {
-      if (!delete && joined(member) && member.getStatus().role() == KvorumMemberStatus.Role.LEADER) {
-        claim(member.getMetadata().getName()).ifPresent(claim -> writes.annotate(claim, Map.of(Names.STOPPED_LAST, "true")));
+      if (!delete && joined(member)) {
+        Map<String, String> marks = new HashMap<>(VolumeRecords.ofClaim(cluster, member));
+        if (!marks.isEmpty()) {
+          marks.put(Names.RETAINED, "true");
+        }
+        if (member.getStatus().role() == KvorumMemberStatus.Role.LEADER) {
+          marks.put(Names.STOPPED_LAST, "true");
+        }
+        claim(member.getMetadata().getName()).ifPresent(claim -> writes.annotate(claim, marks));
       }
       // Whoever never was in a cluster has nothing that could be missed, unless it was to go on with what another had left.
       boolean adopted = cluster.getSpec().bootstrap() != null && member.getSpec().volumeClaimName().equals(cluster.getSpec().bootstrap().volumeClaim());

@@ -53,7 +53,9 @@ final class Ownership {
                 owner ->
                     issued(found) && owner.getKind().equals("Certificate")
                         || ours.isEmpty() && kvorum(owner));
-    return free && labelled(found, wanted) && (ours.isEmpty() || written(found) || issued(found))
+    return free
+            && labelled(found, wanted)
+            && (ours.isEmpty() || written(found) || managed(found) || issued(found))
         ? Owner.OURS
         : Owner.OTHERS;
   }
@@ -75,6 +77,16 @@ final class Ownership {
         .map(owner -> sameName(ours, owner) ? Owner.FORMER : Owner.OTHERS)
         .findFirst()
         .orElse(Owner.OURS);
+  }
+
+  /** Whether the labels say that the operator made the object for this cluster. */
+  static boolean isManagedFor(HasMetadata found, String cluster) {
+    return managed(found) && cluster.equals(labels(found).get(Names.CLUSTER));
+  }
+
+  /** Unlike the managed fields, this label survives every backup tool. */
+  private static boolean managed(HasMetadata found) {
+    return Names.FIELD_MANAGER.equals(labels(found).get("app.kubernetes.io/managed-by"));
   }
 
   private static boolean sameName(OwnerReference one, OwnerReference other) {

@@ -8,6 +8,7 @@ import io.kvorum.operator.api.KvorumMemberSpec;
 import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.backup.BackupAction;
 import io.kvorum.operator.certificates.Issuer;
+import io.kvorum.operator.desired.AuthAtStart;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.MemberConfig;
 import io.kvorum.operator.desired.ServerOptions;
@@ -212,9 +213,10 @@ public final class LocalRuntime implements ClusterRuntime {
     if (launcher == null) {
       return NOT_STARTED;
     }
+    String password = AuthAtStart.isRequired(state.cluster()) ? places.root().resolve("root-password").toString() : "";
     return system.start(
-        List.of(launcher.toString(), argument), Map.of("KVORUM_JVM_OPTIONS", String.join(" ", state.cluster().getSpec().jvmOptions())),
-        places.log(record.member()));
+        List.of(launcher.toString(), argument),
+        Map.of("KVORUM_JVM_OPTIONS", String.join(" ", state.cluster().getSpec().jvmOptions()), AuthAtStart.VARIABLE, password), places.log(record.member()));
   }
 
   @Override
