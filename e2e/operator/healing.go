@@ -1,0 +1,159 @@
+package main
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+)
+
+// follower returns a member that does not lead, with the node of its pod.
+func (d deployed) follower() (name, node string, err error) {
+	leader, _, err := d.leader()
+	if err != nil {
+		return "", "", err
+	}
+	pods, err := d.pods()
+	if err != nil {
+		return "", "", err
+	}
+	for name, pod := range pods {
+		if name != leader {
+			return name, pod.text("spec", "nodeName"), nil
+		}
+	}
+	return "", "", errors.New("the cluster has no follower")
+}
+
+// replacedAfter breaks a member while clients write, and expects a whole cluster without it within the limit.
+func (d deployed) replacedAfter(member, replaceAfter string, limit time.Duration, breakIt func() error) error {
+	if err := d.patch(`{"healing": {"replaceAfter": "` + replaceAfter + `"}}`); err != nil {
+		return err
+	}
+	defer d.patch(`{"healing": {"replaceAfter": "45s"}}`)
+	return d.underWrites("replace-"+member, 1, func(*ledger) error {
+		if err := breakIt(); err != nil {
+			return err
+		}
+		begin := time.Now()
+		err := await(member+" is removed", limit, func() error {
+			o, err := d.kube.get("-n", d.namespace, "kvm", member)
+			if errors.Is(err, errNotFound) {
+				return nil
+			}
+			return fmt.Errorf("its phase is %q: %v", o.text("status", "phase"), err)
+		})
+		if err != nil {
+			return err
+		}
+		removed := time.Since(begin)
+		if err := d.ready(4 * time.Minute); err != nil {
+			return err
+		}
+		note("%s was removed after %v, and the cluster was Ready after %v", member, removed.Round(time.Second), time.Since(begin).Round(time.Second))
+		return d.voters(3)
+	})
+}
+
+// damageAVolume overwrites the start of a member's WAL files. The member is replaced long before healing.replaceAfter.
+func damageAVolume(w *world) error {
+	d := w.the()
+	member, _, err := d.follower()
+	if err != nil {
+		return err
+	}
+	folder, err := d.volumeFolder(member)
+	if err != nil {
+		return err
+	}
+	return d.replacedAfter(member, "1h", 3*time.Minute, func() error {
+		files, _ := filepath.Glob(filepath.Join(folder, "data/member/log/*"))
+		for _, name := range files {
+			file, err := os.OpenFile(name, os.O_WRONLY, 0)
+			if err != nil {
+				return err
+			}
+			_, err = file.Write(bytes.Repeat([]byte{0x5a}, 32<<10))
+			if err := errors.Join(err, file.Close()); err != nil {
+				return err
+			}
+		}
+		if len(files) == 0 {
+			return fmt.Errorf("%s has no WAL", folder)
+		}
+		_, err := w.ctl("-n", d.namespace, "delete", "pod", member, "--wait=false")
+		return err
+	})
+}
+
+// volumeFolder returns the folder on this machine behind a member's local volume.
+func (d deployed) volumeFolder(member string) (string, error) {
+	m, err := d.kube.get("-n", d.namespace, "kvm", member)
+	if err != nil {
+		return "", err
+	}
+	claim, err := d.kube.get("-n", d.namespace, "pvc", m.text("spec", "volumeClaimName"))
+	if err != nil {
+		return "", err
+	}
+	volume, err := d.kube.get("pv", claim.text("spec", "volumeName"))
+	return volume.text("spec", "local", "path"), err
+}
+
+// deleteANode is the end of a spot instance with a local disk. Its member is replaced long before healing.replaceAfter.
+func deleteANode(w *world) error {
+	return w.withoutAFollowersNode("1h", func(node string) error {
+		_, err := w.ctl("delete", "node", node)
+		return err
+	})
+}
+
+// abandonANode leaves a node without power. Its pod can never be confirmed as stopped, and the member is replaced all the same.
+func abandonANode(w *world) error {
+	return w.withoutAFollowersNode("30s", func(string) error { return nil })
+}
+
+func (w *world) withoutAFollowersNode(replaceAfter string, then func(node string) error) error {
+	d := w.the()
+	member, node, err := d.follower()
+	if err != nil {
+		return err
+	}
+	number := strings.TrimPrefix(node, "node")
+	err = d.replacedAfter(member, replaceAfter, 3*time.Minute, func() error {
+		return errors.Join(w.script("node.sh", "stop", number), then(node))
+	})
+	if err := errors.Join(err, w.script("node.sh", number)); err != nil {
+		return err
+	}
+	if err := w.nodeReady(node); err != nil {
+		return err
+	}
+	return d.spreadAgain()
+}
+
+// spreadAgain replaces one of two members that share a node, so that the next scenario finds one on each.
+func (d deployed) spreadAgain() error {
+	pods, err := d.pods()
+	if err != nil {
+		return err
+	}
+	taken := map[string]bool{}
+	for name, pod := range pods {
+		node := pod.text("spec", "nodeName")
+		if pod.at("metadata", "deletionTimestamp") != nil {
+			continue
+		}
+		if taken[node] {
+			if err := d.operate("spread-"+name, "replaceMember: {member: "+name+"}", 5*time.Minute); err != nil {
+				return err
+			}
+			return d.ready(time.Minute)
+		}
+		taken[node] = true
+	}
+	return nil
+}
