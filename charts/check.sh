@@ -44,6 +44,14 @@ refused --set 'watchNamespaces={Not_A_Name}'
 refused --set injection.enabled=perhaps
 refused --set console.port=80
 refused --set unknown=1
+refused --set commonLabels.number=1
+refused --set 'extraEnv[0].value=nameless'
+
+# Helm knows the kinds of a cluster that it is connected to. This one has no admission policies.
+if render --api-versions v1/Namespace | grep '^kind: ValidatingAdmissionPolicy'; then
+	echo "check.sh: the chart cannot be installed without the API of admission policies" >&2
+	failed=1
+fi
 
 # Values of two kinds that a label may not have as they are: a version with build metadata, a name of digits alone.
 cp -r kvorum "$t/chart"

@@ -855,6 +855,13 @@ spec:
                       type: "object"
                     maxItems: 32
                     type: "array"
+                  egress:
+                    default: false
+                    description: "Whether the policies also limit the outgoing connections\
+                      \ of members and backup Jobs: to members, DNS and the ports\
+                      \ of the cluster's buckets. Set it in a namespace that denies\
+                      \ egress by default. Default: false."
+                    type: "boolean"
                   enabled:
                     default: false
                     description: "Whether the operator creates the NetworkPolicies.\
@@ -1950,7 +1957,7 @@ spec:
                           maxLength: 253
                           minLength: 1
                           pattern: "^((\\*\\.)?[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?(\\\
-                            .[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*)$"
+                            .[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*|([0-9a-fA-F]{1,4}:){7}[0-9a-fA-F]{1,4}|([0-9a-fA-F]{1,4}(:[0-9a-fA-F]{1,4}){0,5})?::([0-9a-fA-F]{1,4}(:[0-9a-fA-F]{1,4}){0,5})?)$"
                           type: "string"
                         maxItems: 32
                         type: "array"
@@ -2029,7 +2036,7 @@ spec:
                           maxLength: 253
                           minLength: 1
                           pattern: "^((\\*\\.)?[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?(\\\
-                            .[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*)$"
+                            .[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*|([0-9a-fA-F]{1,4}:){7}[0-9a-fA-F]{1,4}|([0-9a-fA-F]{1,4}(:[0-9a-fA-F]{1,4}){0,5})?::([0-9a-fA-F]{1,4}(:[0-9a-fA-F]{1,4}){0,5})?)$"
                           type: "string"
                         maxItems: 32
                         type: "array"

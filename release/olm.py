@@ -6,6 +6,7 @@ olm.py CHART.tgz VERSION OUT      writes OUT/manifests and OUT/metadata; HELM is
 With KVORUM_REGISTRY the images are KVORUM_REGISTRY/kvorum-operator and KVORUM_REGISTRY/kvorum, else those of the chart.
 
 OLM makes the operator's account, rights and kinds itself, and it has no place for a webhook that brings its own certificate: pods get no agent there.
+A bundle cannot hold an admission policy either. The operator finds out by itself whether it runs on OpenShift.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ import tarfile
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-SETTINGS = ("injection.enabled=false", "updateKinds=false", "aggregatedRoles=false")
+SETTINGS = ("injection.enabled=false", "updateKinds=false", "aggregatedRoles=false", "deletionProtection.admissionPolicy=false")
 
 
 def render(chart: Path) -> list[str]:

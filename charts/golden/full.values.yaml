@@ -10,6 +10,11 @@ replicas: 2
 serviceAccount: {name: own, annotations: {a: b}}
 resources: {limits: {memory: 1Gi}}
 jvmOptions: -Xmx512m
+extraEnv: [{name: TZ, value: UTC}, {name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}]
+commonLabels: {team: common, cost-center: "4711", app.kubernetes.io/name: ignored}
+topologySpreadConstraints:
+- {maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: ScheduleAnyway}
+- {maxSkew: 2, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: DoNotSchedule, labelSelector: {matchLabels: {team: platform}}}
 podLabels: {team: platform}
 podAnnotations: {note: hello}
 nodeSelector: {disk: fast}

@@ -6,6 +6,8 @@ metadata:
   name: "own"
   namespace: "kvorum-system"
   labels:
+    cost-center: "4711"
+    team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.1.0"
@@ -21,6 +23,8 @@ kind: ClusterRole
 metadata:
   name: "kvorum-operator-kvorum-system-console"
   labels:
+    cost-center: "4711"
+    team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.1.0"
@@ -41,6 +45,8 @@ kind: ClusterRole
 metadata:
   name: "kvorum-operator-kvorum-system-console-viewer"
   labels:
+    cost-center: "4711"
+    team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.1.0"
@@ -61,6 +67,8 @@ kind: ClusterRole
 metadata:
   name: "kvorum-operator-kvorum-system-console-keys"
   labels:
+    cost-center: "4711"
+    team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.1.0"
@@ -78,6 +86,8 @@ kind: ClusterRole
 metadata:
   name: "kvorum-operator-kvorum-system-cluster"
   labels:
+    cost-center: "4711"
+    team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.1.0"
@@ -101,6 +111,8 @@ kind: ClusterRole
 metadata:
   name: "kvorum-operator-kvorum-system-webhook"
   labels:
+    cost-center: "4711"
+    team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.1.0"
@@ -118,6 +130,8 @@ kind: ClusterRoleBinding
 metadata:
   name: "kvorum-operator-kvorum-system-console"
   labels:
+    cost-center: "4711"
+    team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.1.0"
@@ -138,6 +152,8 @@ kind: ClusterRoleBinding
 metadata:
   name: "kvorum-operator-kvorum-system-cluster"
   labels:
+    cost-center: "4711"
+    team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.1.0"
@@ -158,6 +174,8 @@ kind: ClusterRoleBinding
 metadata:
   name: "kvorum-operator-kvorum-system-webhook"
   labels:
+    cost-center: "4711"
+    team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.1.0"
@@ -179,6 +197,8 @@ metadata:
   name: "kvorum-operator"
   namespace: "shop"
   labels:
+    cost-center: "4711"
+    team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.1.0"
@@ -241,6 +261,9 @@ rules:
   verbs: [get, create, delete]
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
+  verbs: [get, create, patch, delete]
+- apiGroups: [networking.k8s.io]
+  resources: [networkpolicies]
   verbs: [get, create, patch, delete]
 - apiGroups: [events.k8s.io]
   resources: [events]
@@ -259,6 +282,8 @@ metadata:
   name: "kvorum-operator"
   namespace: "bank"
   labels:
+    cost-center: "4711"
+    team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.1.0"
@@ -321,6 +346,9 @@ rules:
   verbs: [get, create, delete]
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
+  verbs: [get, create, patch, delete]
+- apiGroups: [networking.k8s.io]
+  resources: [networkpolicies]
   verbs: [get, create, patch, delete]
 - apiGroups: [events.k8s.io]
   resources: [events]
@@ -340,6 +368,8 @@ metadata:
   name: "kvorum-operator-lease"
   namespace: "kvorum-system"
   labels:
+    cost-center: "4711"
+    team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.1.0"
@@ -358,6 +388,8 @@ metadata:
   name: "kvorum-operator-webhook"
   namespace: "kvorum-system"
   labels:
+    cost-center: "4711"
+    team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.1.0"
@@ -379,6 +411,8 @@ metadata:
   name: "kvorum-operator"
   namespace: "shop"
   labels:
+    cost-center: "4711"
+    team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.1.0"
@@ -400,6 +434,8 @@ metadata:
   name: "kvorum-operator"
   namespace: "bank"
   labels:
+    cost-center: "4711"
+    team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.1.0"
@@ -421,6 +457,8 @@ metadata:
   name: "kvorum-operator-lease"
   namespace: "kvorum-system"
   labels:
+    cost-center: "4711"
+    team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.1.0"
@@ -442,6 +480,8 @@ metadata:
   name: "kvorum-operator-webhook"
   namespace: "kvorum-system"
   labels:
+    cost-center: "4711"
+    team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.1.0"
@@ -463,6 +503,8 @@ metadata:
   name: "kvorum-operator"
   namespace: "kvorum-system"
   labels:
+    cost-center: "4711"
+    team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.1.0"
@@ -490,6 +532,8 @@ metadata:
   name: "kvorum-operator"
   namespace: "kvorum-system"
   labels:
+    cost-center: "4711"
+    team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.1.0"
@@ -504,6 +548,7 @@ spec:
   template:
     metadata:
       labels:
+        cost-center: "4711"
         team: platform
         app.kubernetes.io/name: kvorum-operator
         app.kubernetes.io/instance: "kvorum"
@@ -569,6 +614,12 @@ spec:
           value: /etc/kvorum/console
         - name: _JAVA_OPTIONS
           value: "-Xmx512m"
+        - name: TZ
+          value: UTC
+        - name: NODE
+          valueFrom:
+            fieldRef:
+              fieldPath: spec.nodeName
         ports:
         - name: http
           containerPort: 8080
@@ -625,6 +676,20 @@ spec:
       tolerations:
         - key: a
           operator: Exists
+      topologySpreadConstraints:
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/instance: kvorum
+              app.kubernetes.io/name: kvorum-operator
+          maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+        - labelSelector:
+            matchLabels:
+              team: platform
+          maxSkew: 2
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: DoNotSchedule
       affinity:
         nodeAffinity: {}
 ---
@@ -635,6 +700,8 @@ kind: MutatingWebhookConfiguration
 metadata:
   name: "kvorum-operator-kvorum-system"
   labels:
+    cost-center: "4711"
+    team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.1.0"
@@ -682,7 +749,9 @@ metadata:
   name: "kvorum-operator"
   namespace: "kvorum-system"
   labels:
+    cost-center: "4711"
     release: stack
+    team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.1.0"
@@ -741,7 +810,9 @@ metadata:
   name: "kvorum-operator"
   namespace: "kvorum-system"
   labels:
+    cost-center: "4711"
     release: stack
+    team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.1.0"
@@ -758,6 +829,113 @@ spec:
     # The labels namespace and cluster say whose the numbers are, and not where the operator runs.
     honorLabels: true
 ---
+# Source: kvorum/templates/deletion-protection.yaml
+# Refuses to delete a KvorumCluster with spec.deletion.protect, its namespace, its members' PVCs and its CAs.
+# The API server evaluates it once for each KvorumCluster in the namespace of the request.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: "kvorum-operator-kvorum-system-deletion-protection"
+  labels:
+    cost-center: "4711"
+    team: common
+    app.kubernetes.io/name: kvorum-operator
+    app.kubernetes.io/instance: "kvorum"
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: "kvorum-0.1.0"
+spec:
+  # With Fail, no namespace could be deleted while the CRD is not installed.
+  failurePolicy: Ignore
+  paramKind:
+    apiVersion: kvorum.io/v1alpha1
+    kind: KvorumCluster
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [kvorum.io]
+      apiVersions: ["*"]
+      operations: [DELETE]
+      resources: [kvorumclusters]
+    - apiGroups: [""]
+      apiVersions: [v1]
+      operations: [DELETE]
+      resources: [namespaces, persistentvolumeclaims, secrets]
+  matchConditions:
+  - name: protected
+    expression: has(params.spec.deletion) && has(params.spec.deletion.protect) && params.spec.deletion.protect
+  - name: not-the-operator
+    expression: request.userInfo.username != "system:serviceaccount:kvorum-system:own"
+  - name: not-terminating
+    expression: "!has(oldObject.metadata.deletionTimestamp)"
+  variables:
+  - name: cluster
+    expression: params.metadata.name
+  - name: labels
+    expression: "has(oldObject.metadata.labels) ? oldObject.metadata.labels : {}"
+  - name: labelled
+    expression: "'kvorum.io/cluster' in variables.labels && variables.labels['kvorum.io/cluster'] == variables.cluster"
+  - name: advice
+    expression: >-
+      ' To switch the protection off, run: kubectl patch kvorumcluster ' + variables.cluster + ' -n ' + params.metadata.namespace +
+      ' --type=merge -p \'{"spec":{"deletion":{"protect":false}}}\''
+  validations:
+  # The parameter comes from a cache, so the object itself has the last word.
+  - expression: >-
+      request.resource.resource != 'kvorumclusters' || oldObject.metadata.name != variables.cluster ||
+      !has(dyn(oldObject).spec.deletion) || !dyn(oldObject).spec.deletion.protect
+    reason: Forbidden
+    messageExpression: >-
+      'KvorumCluster ' + variables.cluster + ' has deletion protection.' + variables.advice
+  - expression: request.resource.resource != 'namespaces'
+    reason: Forbidden
+    messageExpression: >-
+      'This namespace holds the KvorumCluster ' + variables.cluster + ', which has deletion protection.' + variables.advice
+  - expression: >-
+      request.resource.resource != 'persistentvolumeclaims' || !variables.labelled ||
+      !('kvorum.io/member' in variables.labels) || 'kvorum.io/former-member-id' in variables.labels
+    reason: Forbidden
+    messageExpression: >-
+      'This PVC holds data of the KvorumCluster ' + variables.cluster + ', which has deletion protection.' +
+      ' To give the member a new volume, run: kubectl kvorum replace ' + variables.cluster + ' ' +
+      variables.labels['kvorum.io/member'] + ' -n ' + params.metadata.namespace + '.' + variables.advice
+  # The garbage collector may delete the CAs of a former cluster of the same name.
+  - expression: >-
+      request.resource.resource != 'secrets' || !variables.labelled ||
+      !(oldObject.metadata.name in [variables.cluster + '-client-ca', variables.cluster + '-peer-ca']) ||
+      (has(oldObject.metadata.ownerReferences) &&
+      oldObject.metadata.ownerReferences.exists(owner, owner.kind == 'KvorumCluster' && owner.uid != params.metadata.uid))
+    reason: Forbidden
+    messageExpression: >-
+      'This Secret holds a CA of the KvorumCluster ' + variables.cluster + ', which has deletion protection.' + variables.advice
+---
+# Source: kvorum/templates/deletion-protection.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: "kvorum-operator-kvorum-system-deletion-protection"
+  labels:
+    cost-center: "4711"
+    team: common
+    app.kubernetes.io/name: kvorum-operator
+    app.kubernetes.io/instance: "kvorum"
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: "kvorum-0.1.0"
+spec:
+  policyName: "kvorum-operator-kvorum-system-deletion-protection"
+  validationActions: [Deny]
+  paramRef:
+    selector: {}
+    parameterNotFoundAction: Allow
+  matchResources:
+    namespaceSelector:
+      matchExpressions:
+      - key: kubernetes.io/metadata.name
+        operator: In
+        values:
+          - shop
+          - bank
+---
 # Source: kvorum/templates/tests/ready.yaml
 # helm test: the operator answers under its Service's name that it is ready.
 apiVersion: v1
@@ -766,6 +944,8 @@ metadata:
   name: "kvorum-operator-test"
   namespace: "kvorum-system"
   labels:
+    cost-center: "4711"
+    team: common
     app.kubernetes.io/name: kvorum-operator-test
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.1.0"

@@ -50,17 +50,28 @@ resources:
 # Options of the operator's Java runtime.
 jvmOptions: ""
 
+# More environment variables of the operator's container, for example [{name: TZ, value: UTC}].
+extraEnv: []
+
+# Labels of every object of the chart, and of the operator's pods.
+commonLabels: {}
+
 podLabels: {}
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []
 affinity: {}
+topologySpreadConstraints: []  # one without a labelSelector selects the operator's pods
 priorityClassName: ""
 
 # The webhook that gives pods with the label kvorum.io/inject an agent.
 injection:
   enabled: true
   port: 8443         # of the operator's pod; 10250 or 443 where a firewall lets the API server reach no other, as on private GKE clusters
+
+# The ValidatingAdmissionPolicy that refuses to delete clusters with spec.deletion.protect. It affects no other cluster.
+deletionProtection:
+  admissionPolicy: true
 
 # The console: clusters, members, backups and keys in a browser, for each caller as far as its own rights go.
 console:

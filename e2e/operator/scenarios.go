@@ -38,6 +38,8 @@ var scenarios = []scenario{
 	{"start-empty-on-request", 1, startEmptyOnRequest},
 	{"restore-a-namespace", 1, restoreANamespace},
 	{"damage-a-volume", 1, damageAVolume},
+	{"deleted-by-mistake", 1, deletedByMistake},
+	{"behind-a-load-balancer", 1, behindALoadBalancer},
 	{"drain", 3, drain},
 	{"plug", 3, plug},
 	{"claim", 3, claim},

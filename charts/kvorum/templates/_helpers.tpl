@@ -8,6 +8,8 @@ each template that reads one of these includes it first. Such an installation wa
 */}}
 {{- define "kvorum.defaults" -}}
 {{- include "kvorum.fill" (list .Values (dict "architecture" "" "assignedUsers" "auto" "updateKinds" true "injection" (dict) "console" (dict) "dashboards" (dict))) -}}
+{{- include "kvorum.fill" (list .Values (dict "deletionProtection" (dict))) -}}
+{{- include "kvorum.fill" (list .Values.deletionProtection (dict "admissionPolicy" true)) -}}
 {{- include "kvorum.fill" (list .Values.injection (dict "port" 8443)) -}}
 {{- include "kvorum.fill" (list .Values.console (dict "port" 8082 "actions" false)) -}}
 {{- include "kvorum.fill" (list .Values.dashboards (dict "labels" (dict "grafana_dashboard" "1"))) -}}
@@ -37,6 +39,19 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
 {{- define "kvorum.labels" -}}
+{{ include "kvorum.labelsWith" (list . dict) }}
+{{- end }}
+
+{{/* Takes the root and more labels. Each key comes once: the chart's own labels win over these, and these over commonLabels. */}}
+{{- define "kvorum.labelsWith" -}}
+{{- $own := include "kvorum.ownLabels" (first .) -}}
+{{- $more := mergeOverwrite (dict) ((first .).Values.commonLabels | default dict) (last . | default dict) -}}
+{{- range $key, $_ := fromYaml $own }}{{ $_ = unset $more $key }}{{ end -}}
+{{- with $more }}{{ toYaml . }}
+{{ end }}{{ $own }}
+{{- end }}
+
+{{- define "kvorum.ownLabels" -}}
 {{ include "kvorum.selector" . }}
 app.kubernetes.io/version: {{ include "kvorum.labelValue" .Chart.AppVersion }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
@@ -64,9 +79,9 @@ seccompProfile:
 {{- with $nodes }}{{ toYaml . }}{{ end -}}
 {{- end }}
 
-{{/* "true" where the platform gives pods their users and groups. */}}
+{{/* "true" where the platform gives pods their users and groups. "auto" leaves it to the operator, for manifests that are rendered without a cluster. */}}
 {{- define "kvorum.assignedUsers" -}}
-{{- if eq (toString .Values.assignedUsers) "auto" }}{{ .Capabilities.APIVersions.Has "security.openshift.io/v1" }}{{ else }}{{ .Values.assignedUsers }}{{ end -}}
+{{- if eq (toString .Values.assignedUsers) "auto" }}{{ .Capabilities.APIVersions.Has "security.openshift.io/v1" | ternary "true" "auto" }}{{ else }}{{ .Values.assignedUsers }}{{ end -}}
 {{- end }}
 
 {{/* What the operator may do in the namespaces that it looks after. */}}
@@ -127,6 +142,9 @@ seccompProfile:
   verbs: [get, create, delete]
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
+  verbs: [get, create, patch, delete]
+- apiGroups: [networking.k8s.io]
+  resources: [networkpolicies]
   verbs: [get, create, patch, delete]
 - apiGroups: [events.k8s.io]
   resources: [events]

@@ -8,10 +8,7 @@ metadata:
   name: {{ printf "%s-%s" (include "kvorum.name" $) (base $path | trimSuffix ".json" | trimPrefix "kvorum-") | quote }}
   namespace: {{ $.Release.Namespace | quote }}
   labels:
-    {{- with $.Values.dashboards.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
-    {{- include "kvorum.labels" $ | nindent 4 }}
+    {{- include "kvorum.labelsWith" (list $ $.Values.dashboards.labels) | nindent 4 }}
   {{- with $.Values.dashboards.annotations }}
   annotations:
     {{- toYaml . | nindent 4 }}

@@ -14,10 +14,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- with .Values.podLabels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
-        {{- include "kvorum.labels" . | nindent 8 }}
+        {{- include "kvorum.labelsWith" (list . .Values.podLabels) | nindent 8 }}
       annotations:
         # Nothing in the volume is missed: the autoscaler may take the node away.
         {{- toYaml (merge (deepCopy .Values.podAnnotations) (dict "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" "tmp")) | nindent 8 }}
@@ -70,9 +67,9 @@ spec:
         {{- end }}
         - name: KVORUM_IMAGE_ARCHITECTURE
           value: {{ .Values.architecture | quote }}
-        {{- if eq (include "kvorum.assignedUsers" .) "true" }}
+        {{- if ne (include "kvorum.assignedUsers" .) "false" }}
         - name: KVORUM_ASSIGNED_USERS
-          value: "true"
+          value: {{ include "kvorum.assignedUsers" . | quote }}
         {{- end }}
         - name: KVORUM_UPDATE_KINDS
           value: {{ .Values.updateKinds | quote }}
@@ -97,6 +94,9 @@ spec:
         {{- with .Values.jvmOptions }}
         - name: _JAVA_OPTIONS
           value: {{ . | quote }}
+        {{- end }}
+        {{- with .Values.extraEnv }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
         ports:
         - name: http
@@ -156,6 +156,13 @@ spec:
       {{- with .Values.tolerations }}
       tolerations:
         {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with .Values.topologySpreadConstraints }}
+      topologySpreadConstraints:
+        {{- $operators := dict "labelSelector" (dict "matchLabels" (include "kvorum.selector" $ | fromYaml)) }}
+        {{- range . }}
+        {{- toYaml (list (hasKey . "labelSelector" | ternary . (merge (deepCopy .) $operators))) | nindent 8 }}
+        {{- end }}
       {{- end }}
       {{- with .Values.affinity }}
       affinity:

@@ -5,10 +5,7 @@ metadata:
   name: {{ include "kvorum.name" . | quote }}
   namespace: {{ .Release.Namespace | quote }}
   labels:
-    {{- with .Values.prometheusRule.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
-    {{- include "kvorum.labels" . | nindent 4 }}
+    {{- include "kvorum.labelsWith" (list . .Values.prometheusRule.labels) | nindent 4 }}
 spec:
   groups:
   - name: {{ include "kvorum.name" . | quote }}

@@ -31,10 +31,7 @@ metadata:
   name: {{ include "kvorum.name" . | quote }}
   namespace: {{ .Release.Namespace | quote }}
   labels:
-    {{- with .Values.serviceMonitor.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
-    {{- include "kvorum.labels" . | nindent 4 }}
+    {{- include "kvorum.labelsWith" (list . .Values.serviceMonitor.labels) | nindent 4 }}
 spec:
   selector:
     matchLabels:

@@ -6,7 +6,7 @@ metadata:
   name: "{{ include "kvorum.name" . }}-test"
   namespace: {{ .Release.Namespace | quote }}
   labels:
-    {{- include "kvorum.labels" . | nindent 4 | replace "kvorum-operator" "kvorum-operator-test" }}
+    {{- include "kvorum.labels" . | nindent 4 | replace "app.kubernetes.io/name: kvorum-operator" "app.kubernetes.io/name: kvorum-operator-test" }}
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded

@@ -21,9 +21,16 @@ public record NetworkPolicySpec(
             "Who may connect to the metrics port, written like the from list of a NetworkPolicy."
                 + " Without it: all pods of all namespaces.")
         @Size(max = 32)
-        List<NetworkPolicyPeer> metrics) {
+        List<NetworkPolicyPeer> metrics,
+    @JsonPropertyDescription(
+            "Whether the policies also limit the outgoing connections of members and backup Jobs:"
+                + " to members, DNS and the ports of the cluster's buckets. Set it in a namespace"
+                + " that denies egress by default.")
+        @Default("false")
+        Boolean egress) {
   public NetworkPolicySpec {
     enabled = enabled != null && enabled;
+    egress = egress != null && egress;
     clients = clients == null ? List.of() : List.copyOf(clients);
     metrics = metrics == null ? List.of() : List.copyOf(metrics);
   }

@@ -53,7 +53,8 @@ public record TlsSpec(
               + "of the cluster's load balancers are added automatically. A change restarts no member.")
           @Size(max = 32) List<@Size(min = 1, max = 253) @Pattern(Plane.HOST) String> extraNames) {
     /** A DNS name, optionally with a leading wildcard label, an IPv4 address or an IPv6 address. */
-    static final String HOST = "^((\\*\\.)?[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*)$";
+    static final String HOST = "^((\\*\\.)?[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*"
+        + "|([0-9a-fA-F]{1,4}:){7}[0-9a-fA-F]{1,4}|([0-9a-fA-F]{1,4}(:[0-9a-fA-F]{1,4}){0,5})?::([0-9a-fA-F]{1,4}(:[0-9a-fA-F]{1,4}){0,5})?)$";
 
     public Plane {
       extraNames = extraNames == null ? List.of() : List.copyOf(extraNames);

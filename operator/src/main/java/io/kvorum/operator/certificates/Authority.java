@@ -96,7 +96,7 @@ public record Authority(Phase phase, KeyPairPem signer, Optional<KeyPairPem> oth
       return !asked
           && (now.isBefore(renewal) || !renewable)
           && certificate.getSubjectX500Principal().getName().equals("CN=" + wanted.commonName())
-          && names(certificate).containsAll(wanted.dnsNames());
+          && names(certificate).equals(wanted.subjectAlternativeNames());
     } catch (GeneralSecurityException | IllegalArgumentException e) {
       return false;
     }

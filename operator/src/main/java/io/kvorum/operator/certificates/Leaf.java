@@ -1,7 +1,12 @@
 package io.kvorum.operator.certificates;
 
+import java.net.InetAddress;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.bouncycastle.util.IPAddress;
 
 /**
  * What a leaf certificate says of its holder. It serves for both ends of a connection.
@@ -20,5 +25,21 @@ public record Leaf(String commonName, List<String> dnsNames, List<String> addres
     }
     dnsNames = dnsNames.stream().distinct().sorted(Comparator.naturalOrder()).toList();
     addresses = addresses.stream().distinct().sorted(Comparator.naturalOrder()).toList();
+  }
+
+  /** This leaf with more DNS names and IP addresses. What has a colon and is no IPv6 address is left out: no certificate can hold it. */
+  public Leaf with(List<String> hosts) {
+    Stream<String> names = hosts.stream().filter(host -> !IPAddress.isValid(host) && !host.contains(":"));
+    Stream<String> more = hosts.stream().filter(IPAddress::isValid).map(Leaf::canonical);
+    return new Leaf(commonName, Stream.concat(dnsNames.stream(), names).toList(), Stream.concat(addresses.stream(), more).toList());
+  }
+
+  /** All names and addresses, written as X509Certificate reports them. */
+  Set<String> subjectAlternativeNames() {
+    return Stream.concat(dnsNames.stream(), addresses.stream().map(Leaf::canonical)).collect(Collectors.toSet());
+  }
+
+  private static String canonical(String address) {
+    return InetAddress.ofLiteral(address).getHostAddress();
   }
 }

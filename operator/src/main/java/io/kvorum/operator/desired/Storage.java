@@ -18,7 +18,7 @@ public final class Storage {
    * @param size what it asks for
    */
   public static PersistentVolumeClaim claim(KvorumCluster cluster, String member, String name, Quantity size) {
-    return new PersistentVolumeClaimBuilder()
+    return ClaimMetadata.addTo(cluster, new PersistentVolumeClaimBuilder()
         .withNewMetadata()
         .withName(name)
         .withNamespace(cluster.getMetadata().getNamespace())
@@ -33,12 +33,12 @@ public final class Storage {
         .withRequests(Map.of("storage", size))
         .endResources()
         .endSpec()
-        .build();
+        .build());
   }
 
   /** A claim that begins with a copy of this one, where the storage can do that. */
   public static PersistentVolumeClaim copy(KvorumCluster cluster, String member, PersistentVolumeClaim original, String memberId) {
-    return new PersistentVolumeClaimBuilder()
+    return ClaimMetadata.addTo(cluster, new PersistentVolumeClaimBuilder()
         .withNewMetadata()
         .withName(Names.copyOf(original.getMetadata().getName()))
         .withNamespace(original.getMetadata().getNamespace())
@@ -57,6 +57,6 @@ public final class Storage {
         .withRequests(original.getSpec().getResources().getRequests())
         .endResources()
         .endSpec()
-        .build();
+        .build());
   }
 }

@@ -98,9 +98,9 @@ public final class OperatorProcess {
   }
 
   void start(@Observes StartupEvent event) {
-    Settings settings = Settings.of(System.getenv());
     Clock clock = Clock.systemUTC();
     client = new KubernetesClientBuilder().build();
+    Settings settings = Settings.of(System.getenv(), () -> client.getApiGroup("security.openshift.io") != null);
     if (settings.updatesKinds()) {
       Kinds.update(client);
     }
@@ -110,7 +110,7 @@ public final class OperatorProcess {
     leadership = settings.leaseNamespace().isEmpty() ? Optional.empty() : Optional.of(leadership(settings, client, clock, identity));
     BooleanSupplier leads = () -> leadership.map(Leadership::holds).orElse(true);
     KubernetesRuntime.Installation installation =
-        new KubernetesRuntime.Installation(client, informers, settings.defaults(), clock, new SecureRandom(), settings.instance(), leads);
+        new KubernetesRuntime.Installation(client, informers, settings.defaults(), clock, new SecureRandom(), settings.instance(), leads, settings.leaseNamespace());
     Operator made = operator(settings, client, identity);
     made.register(new ClusterReconciler(informers, id -> unit(installation, id), new ClusterMetrics(metrics)), override -> watch(override, settings));
     made.register(new OperationAdmission(clock), override -> watch(override, settings));

@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
@@ -22,15 +23,17 @@ public record Settings(Set<String> namespaces, Defaults defaults, String instanc
 
   /**
    * From the environment: KVORUM_NAMESPACES (by commas), KVORUM_IMAGE_REPOSITORY, KVORUM_IMAGE_DIGESTS (VERSION@DIGEST by commas), KVORUM_IMAGE_PULL_SECRETS (by
-   * commas), KVORUM_IMAGE_ARCHITECTURE, KVORUM_ASSIGNED_USERS (true where the platform gives pods their users), KVORUM_CLUSTER_DOMAIN, KVORUM_WEBHOOK_SERVICE, KVORUM_WEBHOOK_PORT, KVORUM_UPDATE_KINDS,
+   * commas), KVORUM_IMAGE_ARCHITECTURE, KVORUM_ASSIGNED_USERS (true where the platform gives pods their users, auto for "on OpenShift"), KVORUM_CLUSTER_DOMAIN, KVORUM_WEBHOOK_SERVICE, KVORUM_WEBHOOK_PORT, KVORUM_UPDATE_KINDS,
    * KVORUM_AGENT_REPOSITORY, KVORUM_AGENT_DIGESTS, POD_NAME, POD_NAMESPACE.
    */
-  public static Settings of(Map<String, String> environment) {
+  public static Settings of(Map<String, String> environment, BooleanSupplier onOpenShift) {
+    String users = environment.get("KVORUM_ASSIGNED_USERS");
+    boolean assignedUsers = "auto".equals(users) ? onOpenShift.getAsBoolean() : Boolean.parseBoolean(users);
     ImageSpec agents = new ImageSpec(environment.get("KVORUM_AGENT_REPOSITORY"), digests(environment, "KVORUM_AGENT_DIGESTS"), null, null);
     Defaults defaults =
         new Defaults(
             environment.getOrDefault("KVORUM_IMAGE_REPOSITORY", "kvorum/kvorum"), environment.getOrDefault("KVORUM_CLUSTER_DOMAIN", "cluster.local"),
-            digests(environment, "KVORUM_IMAGE_DIGESTS"), entries(environment, "KVORUM_IMAGE_PULL_SECRETS"), Boolean.parseBoolean(environment.get("KVORUM_ASSIGNED_USERS")),
+            digests(environment, "KVORUM_IMAGE_DIGESTS"), entries(environment, "KVORUM_IMAGE_PULL_SECRETS"), assignedUsers,
             environment.getOrDefault("KVORUM_IMAGE_ARCHITECTURE", ""), agents);
     return new Settings(
         Set.copyOf(entries(environment, "KVORUM_NAMESPACES")), defaults, environment.getOrDefault("POD_NAME", "kvorum-operator"),

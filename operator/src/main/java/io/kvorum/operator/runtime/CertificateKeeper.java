@@ -142,13 +142,24 @@ public final class CertificateKeeper {
     secrets = left;
   }
 
+  /** The names by which clients reach the members besides those of the Services. */
+  private List<String> extraNames(KvorumCluster cluster, Plane plane) {
+    if (plane != Plane.CLIENT) {
+      return List.of();
+    }
+    List<String> names = new ArrayList<>(cluster.getSpec().tls().client().extraNames());
+    names.addAll(store.loadBalancerAddresses(cluster));
+    return names;
+  }
+
   private void managed(KvorumCluster cluster, List<KvorumMember> members, Plane plane) {
+    List<String> extraNames = extraNames(cluster, plane);
     Authority authority = authority(cluster, plane).orElseGet(() -> Authority.create(issuer, authorityName(cluster, plane, clock.instant()), clock.instant()));
     keep(owned(Secrets.authority(cluster, plane, authority), cluster));
     for (KvorumMember member : members) {
       String name = member.getSpec().memberName();
       Map<String, String> labels = Names.labels(cluster.getMetadata().getName(), name);
-      Leaf leaf = Secrets.leafOf(cluster, name, plane, defaults);
+      Leaf leaf = Secrets.leafOf(cluster, name, plane, defaults).with(extraNames);
       RefusedException.tolerate(() -> leaf(cluster, authority, Names.certificate(name, plane), labels, leaf, Owners.controlledBy(member)));
     }
     if (plane == Plane.CLIENT) {
@@ -169,12 +180,13 @@ public final class CertificateKeeper {
   }
 
   private void ordered(KvorumCluster cluster, List<KvorumMember> members, Plane plane, TlsSpec.Plane tls) {
+    List<String> extraNames = extraNames(cluster, plane);
     for (KvorumMember member : members) {
       String name = member.getSpec().memberName();
       GenericKubernetesResource order =
           Secrets.order(
               cluster, tls, Names.certificate(name, plane), Names.labels(cluster.getMetadata().getName(), name),
-              Secrets.leafOf(cluster, name, plane, defaults));
+              Secrets.leafOf(cluster, name, plane, defaults).with(extraNames));
       order.getMetadata().setOwnerReferences(List.of(Owners.controlledBy(member)));
       RefusedException.tolerate(() -> store.order(order));
     }

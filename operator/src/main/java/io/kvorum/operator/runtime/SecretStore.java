@@ -3,6 +3,7 @@ package io.kvorum.operator.runtime;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.kvorum.operator.api.KvorumCluster;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -18,6 +19,11 @@ public interface SecretStore {
    * @throws RefusedException when it is not taken; the user is told of it elsewhere
    */
   void apply(HasMetadata wanted);
+
+  /** The IP addresses and host names of the load balancers in front of the cluster, which its certificates have to cover. */
+  default List<String> loadBalancerAddresses(KvorumCluster cluster) {
+    return List.of();
+  }
 
   /** Deletes what has this name, if it is the operator's. Nothing is left behind where nobody else issues certificates. */
   default void remove(HasMetadata former) {}

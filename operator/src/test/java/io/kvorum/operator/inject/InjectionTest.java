@@ -186,7 +186,7 @@ class InjectionTest {
   })
   void agentsPreferTheNativeImageAndLeaveByAProgramThatTheirImageHas(String members, String agents, String own, String image, String program) {
     Defaults defaults =
-        Settings.of(Map.of("KVORUM_IMAGE_REPOSITORY", members, "KVORUM_AGENT_REPOSITORY", agents, "KVORUM_AGENT_DIGESTS", "1.2.3@sha256:a,")).defaults();
+        Settings.of(Map.of("KVORUM_IMAGE_REPOSITORY", members, "KVORUM_AGENT_REPOSITORY", agents, "KVORUM_AGENT_DIGESTS", "1.2.3@sha256:a,"), () -> false).defaults();
     KvorumCluster cluster = Pods.cluster("  image: {repository: '" + own + "'}\n");
     Pod pod = Pods.web("    kvorum.io/register: web\n", READY);
 

@@ -39,6 +39,7 @@ public final class Planner {
   private static final List<Rung> LADDER =
       List.of(
           new Orphaning(),
+          new DeletionProtection(),
           new Deletion(),
           new Pause(),
           new MissingMembers(),

@@ -2,7 +2,9 @@ package io.kvorum.operator.runtime.kubernetes;
 
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.networking.v1.NetworkPolicy;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.operator.api.CurrentAction;
@@ -11,10 +13,12 @@ import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.api.KvorumMemberStatus;
 import io.kvorum.operator.api.StartMode;
 import io.kvorum.operator.desired.Budget;
+import io.kvorum.operator.desired.ClaimMetadata;
 import io.kvorum.operator.desired.MemberConfig;
 import io.kvorum.operator.desired.MemberPod;
 import io.kvorum.operator.desired.Monitoring;
 import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.desired.NetworkPolicies;
 import io.kvorum.operator.desired.PodConfig;
 import io.kvorum.operator.desired.Services;
 import io.kvorum.operator.event.EventReason;
@@ -33,7 +37,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 
-/** What is never disruptive: Services, budget, configuration, monitors, and the labels and annotations of running pods. */
+/** What is never disruptive: Services, NetworkPolicies, budget, configuration, monitors, and the labels and annotations of running pods and PVCs. */
 final class BaseObjects {
   /** A kubelet that was told by a changed annotation has the new file within this. */
   private static final Duration MOUNTED = Duration.ofSeconds(3);
@@ -45,11 +49,13 @@ final class BaseObjects {
   private final Applier applier;
   private final Writes writes;
   private final Clock clock;
+  private final String operatorNamespace;
   private final Set<String> removed = new HashSet<>();
   private Instant kindsAsked = Instant.EPOCH;
   private boolean monitoringKnown;
 
-  BaseObjects(KubernetesClient client, Refusals refusals, Applier applier, Writes writes, Clock clock) {
+  BaseObjects(KubernetesClient client, Refusals refusals, Applier applier, Writes writes, Clock clock, String operatorNamespace) {
+    this.operatorNamespace = operatorNamespace;
     this.client = client;
     this.refusals = refusals;
     this.applier = applier;
@@ -63,6 +69,7 @@ final class BaseObjects {
     if (cluster.getSpec().services().external() == null) {
       remove(owned(Services.external(cluster), cluster));
     }
+    networkPolicies(cluster);
     budget(cluster, members);
     monitoring(cluster);
     Map<String, Pod> running = new HashMap<>();
@@ -74,6 +81,22 @@ final class BaseObjects {
         RefusedException.tolerate(() -> metadata(cluster, member, pod, certificates.apply(member.getSpec().memberName())));
       }
     }
+  }
+
+  /** Gives the members' PVCs the labels and annotations of spec.storage. Those that were retained are the user's. */
+  void claims(KvorumCluster cluster, List<PersistentVolumeClaim> claims) {
+    for (PersistentVolumeClaim claim : claims) {
+      Map<String, String> labels = claim.getMetadata().getLabels();
+      if (labels.containsKey(Names.MEMBER) && !labels.containsKey(Names.FORMER_MEMBER)) {
+        ClaimMetadata.patch(cluster, claim).ifPresent(patch -> RefusedException.tolerate(() -> writes.merge(claim, patch)));
+      }
+    }
+  }
+
+  private void networkPolicies(KvorumCluster cluster) {
+    List<NetworkPolicy> wanted = NetworkPolicies.wanted(cluster, operatorNamespace);
+    wanted.forEach(policy -> want(owned(policy, cluster)));
+    NetworkPolicies.unwanted(cluster).forEach(policy -> remove(owned(policy, cluster)));
   }
 
   /** Whether all running members can read their present configuration. */

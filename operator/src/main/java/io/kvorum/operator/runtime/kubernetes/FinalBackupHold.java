@@ -11,6 +11,7 @@ import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Names.Plane;
+import io.kvorum.operator.desired.NetworkPolicies;
 import io.kvorum.operator.runtime.Owners;
 import java.net.HttpURLConnection;
 import java.time.Clock;
@@ -26,8 +27,8 @@ import java.util.stream.Stream;
  * Keeps what the final backup needs. The garbage collector deletes all that a cluster owns as soon
  * as the cluster itself is deleted in the foreground, whatever finalizers that has; but it spares
  * what has another owner that stays. So members, Secrets and Services get a second one, an empty
- * Secret, as long as a final backup is wanted. It is deleted when the cluster may go, and the
- * garbage collector takes the rest with it.
+ * Secret, as long as a final backup or deletion protection is wanted. It is deleted when the
+ * cluster may go, and the garbage collector takes the rest with it.
  */
 final class FinalBackupHold {
   private static final Duration AGAIN = Duration.ofMinutes(1);
@@ -49,7 +50,8 @@ final class FinalBackupHold {
    * changed.
    */
   void apply(KvorumCluster cluster, List<KvorumMember> members) {
-    boolean wanted = cluster.getSpec().wantsFinalBackup();
+    boolean wanted =
+        cluster.getSpec().wantsFinalBackup() || cluster.getSpec().protectedFromDeletion();
     List<Object> now =
         wanted
             ? List.of(
@@ -137,17 +139,20 @@ final class FinalBackupHold {
     Stream<HasMetadata> secrets =
         Stream.of(
                 Names.rootCredentials(name),
+                Names.operatorLogin(name),
                 Names.operatorCertificate(name),
                 Names.authority(name, Plane.CLIENT),
                 Names.authority(name, Plane.PEER))
             .map(one -> client.secrets().inNamespace(namespace).withName(one).get());
     Stream<HasMetadata> services =
-        Stream.of(Names.clientService(name), Names.peerService(name))
+        Stream.of(Names.clientService(name), Names.externalService(name), Names.peerService(name))
             .map(one -> client.services().inNamespace(namespace).withName(one).get());
     Stream<HasMetadata> trust =
         Stream.of(Names.trust(name))
             .map(one -> client.configMaps().inNamespace(namespace).withName(one).get());
-    return Stream.of(members.stream(), secrets, services, trust)
+    Stream<HasMetadata> policies =
+        NetworkPolicies.wanted(cluster, "").stream().map(one -> client.resource(one).get());
+    return Stream.of(members.stream(), secrets, services, trust, policies)
         .<HasMetadata>flatMap(one -> one)
         .filter(Objects::nonNull);
   }

@@ -93,17 +93,19 @@ public final class KubernetesRuntime implements ClusterRuntime {
    * @param instance name of this operator's pod
    * @param leads whether this process holds the lease at the moment
    * @param rollouts which clusters are being rolled
+   * @param namespace of the operator's pod; empty outside of Kubernetes
    */
   public record Installation(
-      KubernetesClient client, Caches caches, Defaults defaults, Clock clock, SecureRandom random, String instance, BooleanSupplier leads, RolloutPlaces rollouts) {
+      KubernetesClient client, Caches caches, Defaults defaults, Clock clock, SecureRandom random, String instance, BooleanSupplier leads, RolloutPlaces rollouts,
+      String namespace) {
     public Installation(
-        KubernetesClient client, Caches caches, Defaults defaults, Clock clock, SecureRandom random, String instance, BooleanSupplier leads) {
-      this(client, caches, defaults, clock, random, instance, leads, new RolloutPlaces());
+        KubernetesClient client, Caches caches, Defaults defaults, Clock clock, SecureRandom random, String instance, BooleanSupplier leads, String namespace) {
+      this(client, caches, defaults, clock, random, instance, leads, new RolloutPlaces(), namespace);
     }
 
     /** The only one: it needs no lease. */
     public Installation(KubernetesClient client, Caches caches, Defaults defaults, Clock clock, SecureRandom random, String instance) {
-      this(client, caches, defaults, clock, random, instance, () -> true);
+      this(client, caches, defaults, clock, random, instance, () -> true, "");
     }
   }
 
@@ -129,7 +131,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     this.refusals = new Refusals(installation.clock());
     this.applier = new Applier(client, refusals, installation.clock());
     this.writes = new Writes(client, refusals);
-    this.base = new BaseObjects(client, refusals, applier, writes, installation.clock());
+    this.base = new BaseObjects(client, refusals, applier, writes, installation.clock(), installation.namespace());
     this.certificates = new CertificateKeeper(new KubernetesSecrets(client, applier), new Issuer(installation.random()), installation.defaults(), installation.clock());
     this.inspections = new Inspections(client, writes, installation.clock());
     this.copies = new ClaimCopies(client, writes, installation.clock());
@@ -332,6 +334,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     RefusedException.tolerate(() -> storageClasses.remember(cluster, members, installation.caches().claims(target.namespace(), target.name())));
     certificates.apply(cluster, members);
     base.apply(cluster, members, pods(), member -> certificates.stamp(cluster, member));
+    base.claims(cluster, installation.caches().claims(target.namespace(), target.name()));
     RefusedException.tolerate(() -> hold.apply(cluster, members));
     access = certificates.access(cluster);
     installation.caches().claims(target.namespace(), target.name()).stream()

@@ -6,13 +6,19 @@ import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.desired.Services;
 import io.kvorum.operator.runtime.SecretStore;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Secrets of the API server. */
 final class KubernetesSecrets implements SecretStore {
+  /** Some load balancers list every node. */
+  private static final int ADDRESSES_MAX = 32;
+
   private final KubernetesClient client;
   private final Applier applier;
 
@@ -42,6 +48,19 @@ final class KubernetesSecrets implements SecretStore {
     return secret.getMetadata().getOwnerReferences().stream()
         .filter(owner -> owner.getKind().equals(cluster.getKind()) && owner.getName().equals(cluster.getMetadata().getName()))
         .anyMatch(owner -> !owner.getUid().equals(cluster.getMetadata().getUid()));
+  }
+
+  @Override
+  public List<String> loadBalancerAddresses(KvorumCluster cluster) {
+    return Services.all(cluster).stream()
+        .filter(wanted -> "LoadBalancer".equals(wanted.getSpec().getType()))
+        .map(wanted -> client.resource(wanted).get())
+        .filter(found -> found != null && Ownership.isManagedFor(found, cluster.getMetadata().getName()))
+        .filter(found -> found.getStatus() != null && found.getStatus().getLoadBalancer() != null)
+        .flatMap(found -> found.getStatus().getLoadBalancer().getIngress().stream().limit(ADDRESSES_MAX))
+        .flatMap(ingress -> Stream.of(ingress.getIp(), ingress.getHostname()))
+        .filter(address -> address != null && !address.isEmpty())
+        .toList();
   }
 
   @Override

@@ -3,8 +3,10 @@ package io.kvorum.operator.runtime.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.fabric8.kubernetes.api.model.DeletionPropagation;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.apps.ControllerRevision;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
@@ -20,6 +22,7 @@ import io.kvorum.operator.backup.BackupAction;
 import io.kvorum.operator.backup.BackupObservation;
 import io.kvorum.operator.backup.JobResult;
 import io.kvorum.operator.backup.JobState;
+import io.kvorum.operator.backup.StoredStatus;
 import io.kvorum.operator.desired.BackupJob;
 import io.kvorum.operator.desired.BackupStorage;
 import io.kvorum.operator.desired.Defaults;
@@ -32,6 +35,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Backups on a real API server whose Job controller runs, without nodes: the test plays the kubelet. */
 class BackupRuntimeIT extends ApiServerFixture {
@@ -122,7 +127,7 @@ class BackupRuntimeIT extends ApiServerFixture {
 
   @Test
   void verificationAndDeletionAreAdmittedToo() {
-    for (BackupJob.Kind kind : List.of(BackupJob.Kind.VERIFY, BackupJob.Kind.DELETE)) {
+    for (BackupJob.Kind kind : List.of(BackupJob.Kind.VERIFY, BackupJob.Kind.DELETE, BackupJob.Kind.LIST)) {
       backups.execute(job(kind), backups.observe(read()));
       await(() -> podOf(job(kind).name()) != null);
     }
@@ -154,6 +159,56 @@ class BackupRuntimeIT extends ApiServerFixture {
     KvorumBackupStatus failed = Serialization.unmarshal("phase: Failed\n", KvorumBackupStatus.class);
     assertThatThrownBy(() -> backups.write(before, failed))
         .isInstanceOfSatisfying(KubernetesClientException.class, e -> assertThat(e.getCode()).isEqualTo(HttpURLConnection.HTTP_CONFLICT));
+  }
+
+  @ParameterizedTest
+  @EnumSource(DeletionPropagation.class)
+  void anOrphanDeletionIsStillSeenAfterTheGarbageCollectorHasFinished(DeletionPropagation cascade) {
+    KvorumBackupStatus completed = Serialization.unmarshal("phase: Completed\nartefact: {id: i}\n", KvorumBackupStatus.class);
+    backups.remember(read(), completed);
+    assertThat(read().getMetadata().getAnnotations()).containsKey(StoredStatus.ANNOTATION);
+    awaitGarbageCollector();
+
+    client.resource(read()).withPropagationPolicy(cascade).delete();
+    await(() -> read().getFinalizers().equals(List.of(Api.FINALIZER)));
+
+    BackupObservation seen = backups.observe(read());
+    assertThat(seen.orphaned()).isEqualTo(cascade == DeletionPropagation.ORPHAN);
+    backups.execute(new BackupAction.Release(), seen);
+    assertThat(client.apps().controllerRevisions().inNamespace(namespace).list().getItems()).isEmpty();
+  }
+
+  /** It orphans only the dependents that it knows. Once it has deleted a later one whose owner does not exist, it knows the earlier ones. */
+  private void awaitGarbageCollector() {
+    ControllerRevision marker = client.apps().controllerRevisions().inNamespace(namespace).list().getItems().getFirst();
+    ControllerRevision later = marker.edit().editMetadata().withName("later").withUid(null).withResourceVersion(null)
+        .editFirstOwnerReference().withName("gone").withUid("00000000-0000-0000-0000-000000000000").endOwnerReference().endMetadata().build();
+    client.resource(later).create();
+    await(() -> client.resource(later).get() == null);
+  }
+
+  @Test
+  void aRestoredJobIsSeenAsStrayAndCanBeDeleted() {
+    BackupAction.CreateJob create = job(BackupJob.Kind.BACKUP);
+    backups.execute(create, backups.observe(read()));
+    client.batch().v1().jobs().inNamespace(namespace).withName(create.name())
+        .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"metadata\":{\"ownerReferences\":null}}");
+    BackupObservation seen = backups.observe(read());
+    assertThat(seen.jobs()).isEmpty();
+    assertThat(seen.strayJobs()).containsExactly(create.name());
+
+    await(() -> podOf(create.name()) != null);
+    await(() -> deletesStray(create.name()));
+  }
+
+  /** A status update of the Job controller can get ahead of the deletion; the next pass repeats it. */
+  private boolean deletesStray(String job) {
+    try {
+      backups.execute(new BackupAction.DeleteJob(job), backups.observe(read()));
+    } catch (KubernetesClientException e) {
+      assertThat(e.getCode()).isEqualTo(HttpURLConnection.HTTP_CONFLICT);
+    }
+    return backups.observe(read()).strayJobs().isEmpty();
   }
 
   @Test

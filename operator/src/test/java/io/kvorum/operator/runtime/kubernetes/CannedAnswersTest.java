@@ -167,16 +167,18 @@ class CannedAnswersTest {
         Serialization.unmarshal(
             "metadata: {name: b, namespace: shop, uid: u}\nspec: {clusterRef: kv}",
             KvorumBackup.class);
-    list(
-        "/apis/batch/v1/namespaces/shop/jobs",
+    Job job =
         new JobBuilder()
             .withNewMetadata()
             .withName("b-backup-1")
+            .withUid("j")
             .withNamespace("shop")
             .addToLabels(Names.BACKUP_JOB, "backup")
             .withOwnerReferences(Owners.controlledBy(backup))
             .endMetadata()
-            .build());
+            .build();
+    list("/apis/batch/v1/namespaces/shop/jobs", job);
+    pod.getMetadata().setOwnerReferences(List.of(Owners.controlledBy(job)));
     list(CORE + "pods", pod);
     FreshCaches caches = new FreshCaches(client);
     BackupRuntime runtime =
