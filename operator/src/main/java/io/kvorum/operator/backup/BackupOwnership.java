@@ -21,14 +21,14 @@ import java.util.Set;
  * id. A KvorumCluster that adopts the PVCs of a former one keeps the cluster id and has a new UID.
  * So backups belong to the cluster if they are linked to it by any sequence of equal UIDs and ids.
  */
-final class BackupOwnership {
+public final class BackupOwnership {
   private final KvorumCluster cluster;
   private final List<KvorumBackup> backups;
   private final Set<String> clusterIds = new HashSet<>();
   private final Optional<String> restoredFrom;
 
   /** Takes the cluster and all backups of its namespace. */
-  BackupOwnership(KvorumCluster cluster, List<KvorumBackup> all) {
+  public BackupOwnership(KvorumCluster cluster, List<KvorumBackup> all) {
     this.cluster = cluster;
     this.backups =
         all.stream()
@@ -82,6 +82,15 @@ final class BackupOwnership {
         && Api.time(status.startedAt().isEmpty() ? status.completedAt() : status.startedAt())
             .filter(taken -> created == null || !taken.isBefore(Instant.parse(created)))
             .isPresent();
+  }
+
+  /** Returns whether the backup holds this cluster's data, or is an attempt to back it up. */
+  public boolean isOwn(KvorumBackup backup) {
+    if (backup.known().artefact() != null) {
+      return takenByThisObject(backup) || isOwnId(idOf(backup));
+    }
+    String created = cluster.getMetadata().getCreationTimestamp();
+    return backup.getMetadata().getCreationTimestamp().compareTo(created) >= 0;
   }
 
   /** Returns whether retention may delete the backup, which has an artefact. */

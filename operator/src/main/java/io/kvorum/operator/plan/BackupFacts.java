@@ -8,6 +8,7 @@ import io.kvorum.operator.api.KvorumBackupSchedule;
 import io.kvorum.operator.api.KvorumBackupStatus;
 import io.kvorum.operator.api.KvorumBackupStatus.Phase;
 import io.kvorum.operator.api.KvorumClusterStatus;
+import io.kvorum.operator.backup.BackupOwnership;
 import io.kvorum.operator.backup.Chains;
 import io.kvorum.operator.backup.JobResult;
 import io.kvorum.operator.schedule.Cron;
@@ -16,7 +17,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/** What a cluster's backups say about it. Those of an earlier cluster of the same name are not its own. */
+/** What a cluster's backups say about it. Those of an earlier cluster of the same name are its own only if it has adopted that data. */
 public final class BackupFacts {
   private static final Duration SHORTEST_LATENESS = Duration.ofMinutes(15);
 
@@ -26,8 +27,7 @@ public final class BackupFacts {
   public record Health(Condition.Status status, String reason, String message) {}
 
   private static List<KvorumBackup> own(Situation situation) {
-    String created = situation.cluster().getMetadata().getCreationTimestamp();
-    return situation.backups().stream().filter(backup -> backup.getMetadata().getCreationTimestamp().compareTo(created) >= 0).toList();
+    return situation.backups().stream().filter(new BackupOwnership(situation.cluster(), situation.backups())::isOwn).toList();
   }
 
   /** The newest backup that was proven; of the same name's cluster before too, since it is what there is. */

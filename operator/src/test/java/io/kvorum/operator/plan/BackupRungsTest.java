@@ -56,6 +56,18 @@ class BackupRungsTest {
   }
 
   @Test
+  void theClusterIdTellsWhetherABackupFromBeforeTheObjectCountsAsItsOwn() {
+    for (boolean sameData : List.of(true, false)) {
+      Scene scene = scene(3);
+      Map<String, Object> status = new HashMap<>(ended("Completed", Duration.ofHours(1), 7));
+      status.put("clusterUID", "former");
+      status.put("artefact", Map.of("id", "b", "toRevision", 7, "clusterID", sameData ? scene.written().clusterID() : "f1"));
+      scene.backup("b", status).getMetadata().setCreationTimestamp(sameData ? "2000-01-01T00:00:00Z" : Api.time(Scene.NOW));
+      assertThat(scene.written().condition("BackupHealthy").orElseThrow().reason()).isEqualTo(sameData ? "Completed" : "NeverBackedUp");
+    }
+  }
+
+  @Test
   void deletionTakesAFinalBackupFirst() {
     Plan plan = deleting(scene(3)).plan();
     Action.CreateBackup create = (Action.CreateBackup) plan.action().orElseThrow();

@@ -316,7 +316,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
   @Override
   public void applyBase(Observation observation) {
     seenAuth = observation.store().authEnabled();
-    if (cluster.getMetadata().getDeletionTimestamp() != null || !observation.facts().holdsLease()) {
+    if ((cluster.isMarkedForDeletion() && !isHeldByProtection(observation)) || !observation.facts().holdsLease()) {
       return;
     }
     // Their cluster is gone, so nobody else would free their names. Their volumes stay.
@@ -340,6 +340,14 @@ public final class KubernetesRuntime implements ClusterRuntime {
     installation.caches().claims(target.namespace(), target.name()).stream()
         .filter(claim -> target.name().equals(claim.getMetadata().getLabels().get(Names.INSTANCE)) && claim.getMetadata().getOwnerReferences().isEmpty())
         .forEach(claim -> RefusedException.tolerate(() -> writes.unlabel(claim, Names.INSTANCE)));
+  }
+
+  /**
+   * A protected cluster can stay in its deletion for long. It keeps its certificates renewed, and gets back what a deletion in the foreground took, once the
+   * garbage collector has finished. That includes the metrics Service, by which a later orphan deletion is recognised.
+   */
+  private boolean isHeldByProtection(Observation seen) {
+    return cluster.getSpec().protectedFromDeletion() && !cluster.hasFinalizer("foregroundDeletion") && !seen.inventory().orphaned() && !seen.facts().namespaceEnds();
   }
 
   @Override

@@ -369,6 +369,28 @@ class KubernetesRuntimeIT extends ApiServerFixture {
   }
 
   @Test
+  void aProtectedClusterOutlivesADeletionInTheForegroundAndGetsItsServicesBack() {
+    apply("deletion: {protect: true}, services: {external: {type: NodePort}}");
+    pass();
+    start();
+    client.resource(runtime.surroundings().cluster()).edit(one -> {
+      one.getMetadata().setFinalizers(List.of(Api.FINALIZER));
+      return one;
+    });
+    pass();
+
+    client.resources(KvorumCluster.class).inNamespace(namespace).withName("kv").withPropagationPolicy(DeletionPropagation.FOREGROUND).delete();
+    await(() -> client.resources(KvorumCluster.class).inNamespace(namespace).withName("kv").get().getMetadata().getFinalizers().equals(List.of(Api.FINALIZER)));
+
+    assertThat(versions()).containsKeys("Pod/kv-0", "Secret/kv-client-ca", "Service/kv-external").doesNotContainKey("Service/kv-metrics");
+    assertThat(pod().getMetadata().getDeletionTimestamp()).isNull();
+    runtime = runtime();
+    pass();
+    assertThat(versions()).containsKey("Service/kv-metrics");
+    assertThat(runtime.surroundings().inventory().orphaned()).isFalse();
+  }
+
+  @Test
   void whoseTurnHasNotComeStaysWithTheImageThatItServedFrom() {
     pass();
     start();
