@@ -187,14 +187,18 @@ func restoreANamespace(w *world) error {
 	if err := backup.replace(veleroOrder...); err != nil {
 		return err
 	}
-	pods, err := d.uids()
+	restored, err := d.pods()
 	if err != nil {
 		return err
+	}
+	neverRestarted := map[string]string{}
+	for name, pod := range restored {
+		neverRestarted[name] = pod.text("metadata", "uid") + "/0"
 	}
 	if err := kept.survives("restored in Velero's order"); err != nil {
 		return err
 	}
-	if err := d.unchanged(pods); err != nil {
+	if err := d.unchanged(neverRestarted); err != nil {
 		return fmt.Errorf("the restored pods: %w", err)
 	}
 	if o, err := w.get("-n", d.namespace, "kvo", "last-week"); err != nil || o.text("status", "phase") != "Rejected" {
