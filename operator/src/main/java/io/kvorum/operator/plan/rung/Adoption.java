@@ -195,8 +195,8 @@ final class Adoption implements Rung {
     if (members.size() >= Situation.quorum(situation.spec().replicas())
         && members.stream().allMatch(MemberView::podReady)) {
       return "the existing members run but do not respond to the operator; check the"
-                 + " NetworkPolicies, and if their Secrets were lost, delete the pods one at a time"
-                 + " so that they start with the new certificates and root password";
+          + " NetworkPolicies, and if their Secrets were lost, delete the pods one at a time"
+          + " so that they start with the new certificates and root password";
     }
     return "the existing members have no quorum, and "
         + members.size()

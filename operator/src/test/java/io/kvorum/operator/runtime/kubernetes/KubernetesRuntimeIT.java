@@ -180,6 +180,7 @@ class KubernetesRuntimeIT extends ApiServerFixture {
 
   @Test
   void theRoleOfAMemberReachesItsPodWithoutARestart() {
+    apply("auth: {enabled: false}");
     pass();
     start();
     assertThat(pod().getMetadata().getLabels()).containsEntry(Names.ROLE, Names.LEARNER);
