@@ -40,6 +40,7 @@ var scenarios = []scenario{
 	{"damage-a-volume", 1, damageAVolume},
 	{"deleted-by-mistake", 1, deletedByMistake},
 	{"behind-a-load-balancer", 1, behindALoadBalancer},
+	{"storage-class", 1, storageClass},
 	{"drain", 3, drain},
 	{"plug", 3, plug},
 	{"claim", 3, claim},

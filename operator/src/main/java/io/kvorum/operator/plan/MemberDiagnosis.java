@@ -3,6 +3,7 @@ package io.kvorum.operator.plan;
 import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.api.Condition.Status;
 import io.kvorum.operator.api.Sizes;
+import io.kvorum.operator.event.FatalLine;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.Observation.Termination;
@@ -86,7 +87,9 @@ public final class MemberDiagnosis {
   }
 
   private static String lastLine(Termination ended) {
-    return Text.bytes(Text.shown(ended.message().lines().toList().getLast()), LINE_BYTES);
+    String log = ended.message();
+    return Text.bytes(
+        Text.shown(FatalLine.in(log).orElse(log.lines().toList().getLast())), LINE_BYTES);
   }
 
   private static String ready(Situation situation, MemberView member) {

@@ -127,8 +127,8 @@ public final class AddMember implements Procedure {
     if (situation.voterCount() >= situation.wantedVoters()) {
       return Optional.of("it is no longer needed");
     }
-    if (member.otherStorageClass() && !member.claim().orElseThrow().bound()) {
-      return Optional.of("it waits for a volume of a storage class that is no longer wanted");
+    if (member.otherStorageClass()) {
+      return Optional.of("its volume is of a storage class that is no longer wanted");
     }
     if (member.volumeLost() && member.listed().isPresent()) {
       return Optional.of("its volume is gone");

@@ -17,6 +17,7 @@ import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.backup.JobResult;
 import io.kvorum.operator.desired.MemberPod;
 import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.event.FatalLine;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.observe.Observation.ClaimState;
 import io.kvorum.operator.observe.Observation.NodeState;
@@ -190,7 +191,7 @@ final class Surroundings {
 
   private static String why(ContainerStateTerminated ended) {
     String left = ended.getMessage() == null ? "" : ended.getMessage().strip();
-    String said = JobResult.parse(left).map(result -> result.reason() + ": " + result.message()).orElse(left);
+    String said = JobResult.parse(left).map(result -> result.reason() + ": " + result.message()).or(() -> FatalLine.in(left)).orElse(left);
     return tail(said.isEmpty() ? "exit code " + ended.getExitCode() : said);
   }
 

@@ -77,6 +77,14 @@ class SurroundingsTest {
     assertThat(pod("{containerStatuses: [{name: sidecar, " + killed + "}, {name: kvorum}]}").lastTermination()).isEmpty();
   }
 
+  @Test
+  void aCrashLoopShowsTheFatalLineOfTheLogAlone() {
+    String log = "cut off\"}\n\n{\"level\":\"info\",\"msg\":\"starting\"}\n{\"level\":\"fatal\",\"msg\":\"data directory refused\",\"error\":\"permission denied\"}";
+    String last = "lastState: {terminated: {exitCode: 1, message: " + Serialization.asJson(log) + "}}";
+    assertThat(pod("{containerStatuses: [{name: kvorum, state: {waiting: {reason: CrashLoopBackOff}}, " + last + "}]}").waitingReason())
+        .isEqualTo("CrashLoopBackOff: data directory refused: permission denied");
+  }
+
   private static boolean waitsForRestart(Instant now) {
     PersistentVolumeClaim claim =
         Serialization.unmarshal(
