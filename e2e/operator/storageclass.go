@@ -11,11 +11,11 @@ import (
 const movingYaml = `
 apiVersion: v1
 kind: Namespace
-metadata: {name: st-moving}
+metadata: {name: moving}
 ---
 apiVersion: kvorum.io/v1alpha1
 kind: KvorumCluster
-metadata: {name: moving, namespace: st-moving}
+metadata: {name: moving, namespace: moving}
 spec:
   replicas: 1
   version: ` + oldVersion + `
@@ -30,7 +30,7 @@ spec:
 // storageClass corrects a memory limit after the status has named it, and then moves the only
 // member to another storage class while a client writes. At first that class does not exist.
 func storageClass(w *world) error {
-	d := deployed{w, "st-moving", "moving"}
+	d := deployed{w, "moving", "moving"}
 	if err := w.apply(movingYaml); err != nil {
 		return err
 	}

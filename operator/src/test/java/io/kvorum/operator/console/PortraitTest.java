@@ -2,6 +2,8 @@ package io.kvorum.operator.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.api.KvorumBackupSchedule;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.observe.StoreState.ActiveAlarm;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
@@ -103,6 +105,34 @@ class PortraitTest {
     assertThat(seen.summary().message())
         .isEqualTo("Writes are refused: the NOSPACE alarm is raised.");
     assertThat(seen.memberList().get(1).alarms()).containsExactly("NOSPACE");
+  }
+
+  @Test
+  void aSuspendedScheduleHasNoMessageThatSaysItAgain() {
+    KvorumBackupSchedule schedule =
+        Serialization.unmarshal(
+            """
+            apiVersion: kvorum.io/v1alpha1
+            kind: KvorumBackupSchedule
+            metadata: {name: nightly}
+            spec: {clusterRef: kv, schedule: 0 3 * * *, suspend: true}
+            status: {message: suspended}
+            """,
+            KvorumBackupSchedule.class);
+    FakeEstate estate = new FakeEstate();
+    Shown.Cluster seen =
+        Portrait.of(
+            new Portrait.Sight(
+                estate.cluster(estate.put("shop", "kv", STATUS)).orElseThrow(),
+                StoreState.UNKNOWN,
+                List.of(),
+                List.of(schedule),
+                List.of(),
+                new Shown.May(true, true, true, true, true),
+                NOW));
+
+    assertThat(seen.schedules().getFirst().suspended()).isTrue();
+    assertThat(seen.schedules().getFirst().message()).isEmpty();
   }
 
   @Test

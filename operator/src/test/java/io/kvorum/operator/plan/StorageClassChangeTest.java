@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.api.CurrentAction;
+import io.kvorum.operator.api.KvorumMemberStatus;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
+import io.kvorum.operator.observe.Observation.ClaimState;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -56,6 +58,28 @@ class StorageClassChangeTest {
     scene.dead(2, Scene.NOW.toString());
     assertThat(scene.plan().currentAction()).isEmpty();
     assertThat(scene.plan().progress().guard()).isEqualTo("G2");
+  }
+
+  @Test
+  void aFirstMemberWithoutAVolumeSaysWhyAndStartsOverWhenTheClassIsCorrected() {
+    Scene fresh = Scene.of(1).spec("storage", Map.of("size", "1Gi", "storageClassName", "fast"));
+    fresh.status.put("clusterID", "");
+    fresh.current(
+        Steps.begin(
+            CurrentAction.Type.BOOTSTRAP, "c-0", "Create", Scene.NOW, Duration.ofHours(1), "", ""));
+    Scene.One seed = fresh.pod(0, pod -> Change.waiting(pod, "Unschedulable")).member(0);
+    seed.answer = null;
+    seed.listed = null;
+    seed.status = KvorumMemberStatus.EMPTY;
+    seed.claim = new ClaimState("c-0", "c-0", "u", false, false, false, 1L << 30, 0, false, false);
+    fresh.storageClassMissing = true;
+    assertThat(fresh.written().condition("Ready").orElseThrow().message())
+        .contains("there is no StorageClass fast");
+
+    seed.claim = Change.otherClass(seed.claim, true);
+    assertThat(fresh.plan().action()).as("a bound volume may hold data").isEmpty();
+    seed.claim = Change.otherClass(seed.claim, false);
+    assertThat(fresh.plan().action()).contains(new Action.DeletePod("c-0", "uid-0", "Discarded"));
   }
 
   @Test

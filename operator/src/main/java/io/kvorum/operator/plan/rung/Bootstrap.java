@@ -72,12 +72,17 @@ public final class Bootstrap implements Rung {
         "the first member is " + action.member() + (source(situation).isPresent() ? ", created from a backup" + waiting : ""));
     if (seed.isEmpty()) {
       create(situation, action, draft);
-    } else if (seed.get().volumeLost()) {
+    } else if (seed.get().volumeLost() || waitsForFormerClass(situation, seed.get())) {
       discard(situation, seed.get(), draft);
     } else {
       form(situation, action, seed.get(), draft);
     }
     return true;
+  }
+
+  /** The user has corrected the storage class, and the seed never got a volume of the former one. */
+  private static boolean waitsForFormerClass(Situation situation, MemberView seed) {
+    return left(situation).isEmpty() && seed.id() == 0 && seed.otherStorageClass() && !seed.claim().orElseThrow().bound();
   }
 
   /** What the first member is made from; empty for an empty cluster. */

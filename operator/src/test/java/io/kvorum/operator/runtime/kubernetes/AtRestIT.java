@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.api.model.PodStatus;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.http.BasicBuilder;
 import io.fabric8.kubernetes.client.http.HttpRequest;
 import io.fabric8.kubernetes.client.http.Interceptor;
@@ -24,6 +25,7 @@ import io.kvorum.operator.plan.rung.Planner;
 import io.kvorum.operator.status.StatusWriter;
 import io.kvorum.operator.store.StoreAdmin;
 import java.lang.reflect.Proxy;
+import java.net.HttpURLConnection;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.time.Instant;
@@ -112,7 +114,12 @@ class AtRestIT extends ApiServerFixture {
     KvorumClusterStatus status = KvorumClusterStatus.EMPTY;
     for (int i = 0; i < PASSES; i++) {
       now = now.plusSeconds(15);
-      status = engine.pass().status();
+      try {
+        status = engine.pass().status();
+      } catch (KubernetesClientException e) {
+        // As in the reconciler, the next pass repeats a write that met a conflict.
+        assertThat(e.getCode()).isEqualTo(HttpURLConnection.HTTP_CONFLICT);
+      }
     }
     return status;
   }
