@@ -21,6 +21,7 @@ var scenarios = []scenario{
 	{"native", 1, native},
 	{"certificates", 1, certificates},
 	{"connect-an-application", 1, connectAnApplication},
+	{"collect-a-support-bundle", 1, collectASupportBundle},
 	{"restore-application-users", 1, restoreApplicationUsers},
 	{"inject", 1, inject},
 	{"inject-fail-open", 1, failOpen},

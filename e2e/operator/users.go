@@ -189,15 +189,26 @@ spec:
   volumes: [{name: etcd, secret: {secretName: SECRET}}]
 `
 
-// connectAnApplication gives an application a KvorumUser, rotates its password under it, and takes the user away. It uses the shared cluster if that exists.
+// connectAnApplication gives an application a KvorumUser, rotates its password under it, and takes the user away.
 func connectAnApplication(w *world) error {
-	d := w.the()
-	if _, err := d.get(); err != nil {
-		defer w.ctl("delete", "namespace", "us-east", "--wait=false")
-		if d, err = w.usersCluster("us-east", ""); err != nil {
-			return err
-		}
+	return w.withAnyCluster("us-east", connectTo)
+}
+
+// withAnyCluster uses the shared cluster if that exists, and else one of its own in this namespace.
+func (w *world) withAnyCluster(namespace string, use func(deployed) error) error {
+	if _, err := w.the().get(); err == nil {
+		return use(w.the())
 	}
+	defer w.ctl("delete", "namespace", namespace, "--wait=false")
+	d, err := w.usersCluster(namespace, "")
+	if err != nil {
+		return err
+	}
+	return use(d)
+}
+
+func connectTo(d deployed) error {
+	w := d.world
 	begin := time.Now()
 	web, legacy := appUser{d, "web"}, appUser{d, "legacy"}
 	first, err := web.provisioned("rotation: {gracePeriod: 0s}, secretTemplate: {extraKeys: {etcd-password: password}}")

@@ -24,7 +24,7 @@ record HttpKubernetesApi(KubernetesClient client, String namespace) implements K
     String server = client.getMasterUrl().toString().replaceAll("/+$", "");
     HttpRequest request = client.getHttpClient().newHttpRequestBuilder().uri(server + path).build();
     HttpResponse<InputStream> response = send(request);
-    InputStream body = response.body();
+    InputStream body = new Body(response.body());
     if (!endless || !response.isSuccessful()) {
       CompletableFuture.delayedExecutor(BODY_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
           .execute(() -> ContainerLog.closeQuietly(body));
@@ -33,6 +33,41 @@ record HttpKubernetesApi(KubernetesClient client, String namespace) implements K
       return body;
     }
     throw new StatusException(response.code(), message(response.code(), body));
+  }
+
+  /**
+   * The client library resets the connection when a body is closed, even if the body has ended and
+   * the next request uses the connection already. So only a body that has not ended is closed.
+   */
+  static final class Body extends InputStream {
+    private final InputStream in;
+    private volatile boolean ended;
+
+    Body(InputStream in) {
+      this.in = in;
+    }
+
+    @Override
+    public int read() throws IOException {
+      return noted(in.read());
+    }
+
+    @Override
+    public int read(byte[] bytes, int offset, int length) throws IOException {
+      return noted(in.read(bytes, offset, length));
+    }
+
+    private int noted(int result) {
+      ended = result < 0;
+      return result;
+    }
+
+    @Override
+    public void close() throws IOException {
+      if (!ended) {
+        in.close();
+      }
+    }
   }
 
   private HttpResponse<InputStream> send(HttpRequest request) throws IOException {

@@ -51,7 +51,7 @@ interface KubernetesApi {
 
   default JsonNode get(String path) throws IOException {
     try (InputStream body = open(path, false)) {
-      return JSON.readTree(body);
+      return JSON.readTree(body.readAllBytes());
     }
   }
 

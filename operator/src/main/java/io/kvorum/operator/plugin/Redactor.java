@@ -115,8 +115,9 @@ final class Redactor {
       return node;
     }
     boolean foreignCommand = !own && (field.equals("args") || field.equals("command"));
-    return TextNode.valueOf(
-        foreignCommand || SENSITIVE_NAME.matcher(field).find() ? REDACTED : text(node.asText()));
+    // The status has the name of root's Secret in rootSecret.
+    boolean sensitive = SENSITIVE_NAME.matcher(field).find() && !field.equals("rootSecret");
+    return TextNode.valueOf(foreignCommand || sensitive ? REDACTED : text(node.asText()));
   }
 
   private ObjectNode copyObject(String field, ObjectNode object, boolean own) {
