@@ -274,6 +274,39 @@ func connectTo(d deployed) error {
 	return err
 }
 
+// worksWithLateFiles connects again and again while something runs, each time with the Secret as it was 90 s before: a kubelet can take that long.
+func (u appUser) worksWithLateFiles(run func() error) error {
+	type version struct {
+		at   time.Time
+		keys credentials
+	}
+	first, err := u.credentials()
+	if err != nil {
+		return err
+	}
+	versions := []version{{time.Now(), first}}
+	done := make(chan error, 1)
+	go func() { done <- run() }()
+	for {
+		now, err := u.credentials()
+		if err != nil {
+			return err
+		}
+		versions = append(versions, version{time.Now(), now})
+		for len(versions) > 1 && time.Since(versions[1].at) > 90*time.Second {
+			versions = versions[1:]
+		}
+		if err := u.works(versions[0].keys); err != nil {
+			return fmt.Errorf("with the Secret of %v ago: %w", time.Since(versions[0].at).Round(time.Second), err)
+		}
+		select {
+		case err := <-done:
+			return err
+		case <-time.After(3 * time.Second):
+		}
+	}
+}
+
 // saved is an object as a tool like Velero creates it again: without uid, owners and status.
 func (u appUser) saved(kind, name string) (string, error) {
 	o, err := u.kube.get("-n", u.namespace, kind, name)
@@ -350,7 +383,7 @@ func restoreApplicationUsers(w *world) error {
 		func() error { return web.comesBack(false) },
 		func() error { return web.works(old) },
 		func() error { return mtls.comesBack(true) },
-		plugin("rotate-certificates", d.name, "--authority"),
+		func() error { return mtls.worksWithLateFiles(plugin("rotate-certificates", d.name, "--authority")) },
 		func() error {
 			return await("the Secret has the new CA and a certificate of it", time.Minute, func() error {
 				ca, _, err1 := d.trust()

@@ -59,7 +59,7 @@ public record Authority(Phase phase, KeyPairPem signer, Optional<KeyPairPem> oth
     return from.phase == Phase.STABLE
         ? from.with(Phase.REISSUE_LEAVES, from.signer, Optional.empty(), now)
         : from.with(
-            Phase.REISSUE_LEAVES, from.other.orElseThrow(), Optional.of(new KeyPairPem(from.signer.certificate(), "")), from.leavesAfter);
+            Phase.REISSUE_LEAVES, from.other.orElseThrow(), Optional.of(new KeyPairPem(from.signer.certificate(), "")), now);
   }
 
   private Authority with(Phase phase, KeyPairPem signer, Optional<KeyPairPem> other, Instant leavesAfter) {
@@ -76,6 +76,11 @@ public record Authority(Phase phase, KeyPairPem signer, Optional<KeyPairPem> oth
   /** What members and clients trust now: PEM text of one certificate or two. */
   public String bundle() {
     return signer.certificate() + other.map(KeyPairPem::certificate).orElse("");
+  }
+
+  /** When the present phase began, if it is one in which two CAs are trusted. */
+  public Optional<Instant> overlapPhaseStart() {
+    return other.map(one -> phase == Phase.TRUST_BOTH ? one.parsed().getNotBefore().toInstant().plus(Issuer.EARLY) : leavesAfter);
   }
 
   /** Fingerprints of all that is trusted now. */

@@ -208,14 +208,24 @@ public record Observation(
    *
    * @param phase of the certificate authority's rotation
    * @param expected fingerprints that every member must report before the next phase
+   * @param clientsUpdatedAt the phase lasts at least until then, so that kubelets can update the mounted Secrets of clients
    */
-  public record Certificates(Phase phase, List<Certificate> certificates, List<String> expected) {
+  public record Certificates(Phase phase, List<Certificate> certificates, List<String> expected, Instant clientsUpdatedAt) {
     /** Nothing is managed. */
     public static final Certificates NONE = new Certificates(Phase.STABLE, List.of(), List.of());
 
     public Certificates {
       certificates = List.copyOf(certificates);
       expected = List.copyOf(expected);
+    }
+
+    /** With no clients to wait for. */
+    public Certificates(Phase phase, List<Certificate> certificates, List<String> expected) {
+      this(phase, certificates, expected, Instant.EPOCH);
+    }
+
+    public Certificates waitingForClients(Instant until) {
+      return new Certificates(phase, certificates, expected, until);
     }
 
     /** Phases of a rotation of the certificate authority, each confirmed by every member's fingerprints before the next. */

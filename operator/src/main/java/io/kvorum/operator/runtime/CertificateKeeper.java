@@ -23,6 +23,7 @@ import io.kvorum.operator.observe.Observation.Certificates;
 import io.kvorum.operator.observe.Observation.Certificates.Phase;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.store.StoreAccess;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -43,6 +44,9 @@ public final class CertificateKeeper {
 
   /** Name of the authorities' end in the observation. */
   private static final String AUTHORITIES = "ca";
+
+  /** A kubelet updates a mounted Secret within 90 s by default. */
+  private static final Duration SECRET_PROPAGATION = Duration.ofMinutes(2);
 
   private final SecretStore store;
   private final Issuer issuer;
@@ -340,6 +344,11 @@ public final class CertificateKeeper {
 
   private static String authorities(Secret secret) {
     return secret == null ? "" : Secrets.value(secret, Secrets.AUTHORITY);
+  }
+
+  /** While the clients' CA is replaced: when kubelets will have brought the present phase to mounted Secrets, if that is still to come. */
+  public Optional<Instant> clientsUpdatedAt(KvorumCluster cluster) {
+    return authority(cluster, Plane.CLIENT).flatMap(Authority::overlapPhaseStart).map(start -> start.plus(SECRET_PROPAGATION)).filter(clock.instant()::isBefore);
   }
 
   /** Whether the operator itself issues the certificates that clients show. */

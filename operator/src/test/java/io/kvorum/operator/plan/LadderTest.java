@@ -324,6 +324,9 @@ class LadderTest {
       scene.answer(i, answer -> Change.fingerprints(answer, "ab"));
     }
     assertThat(action(scene)).isEqualTo(new Action.RotateCertificates(Certificates.Phase.REISSUE_LEAVES));
+
+    scene.certificates = scene.certificates.waitingForClients(Scene.NOW.plusSeconds(1));
+    assertThat(scene.plan().action()).as("clients may not have the new CA yet").isEmpty();
   }
 
   @Test

@@ -42,6 +42,9 @@ public final class CertificatePhases implements Rung {
       draft.requeue(Draft.PROMPT);
       return false;
     }
+    if (situation.at().isBefore(certificates.clientsUpdatedAt())) {
+      return false;
+    }
     move(situation, next(certificates.phase()), draft);
     return true;
   }

@@ -260,10 +260,15 @@ public final class KubernetesRuntime implements ClusterRuntime {
     return installation.caches().clusters().stream().filter(ImageTurns::rolls).map(one -> one.getMetadata().getUid()).collect(Collectors.toSet());
   }
 
+  private Observation.Certificates certificateFacts() {
+    Observation.Certificates facts = certificates.facts(cluster, members);
+    return certificates.clientsUpdatedAt(cluster).filter(_ -> ClientSecrets.exist(client, cluster)).map(facts::waitingForClients).orElse(facts);
+  }
+
   private Observation.Facts facts(List<Pod> pods, List<PersistentVolumeClaim> claims) {
     return new Observation.Facts(
         TemplateHash.of(cluster, choice.defaults()), true, MemberConfig.sharedHash(cluster.getSpec()), base.configPublished(cluster, members, pods),
-        certificates.missing(cluster), certificates.facts(cluster, members), installation.leads().getAsBoolean(), seenRollouts,
+        certificates.missing(cluster), certificateFacts(), installation.leads().getAsBoolean(), seenRollouts,
         cluster.getMetadata().getDeletionTimestamp() != null && BackupObjects.namespaceEnds(client, target.namespace()),
         installation.caches().workloadProblems(target.namespace(), target.name()), choice.waits(), storageClasses.missing(cluster, members, claims));
   }

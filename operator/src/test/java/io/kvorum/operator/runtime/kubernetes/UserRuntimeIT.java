@@ -9,12 +9,15 @@ import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumUser;
+import io.kvorum.operator.certificates.Pem;
 import io.kvorum.operator.desired.Defaults;
+import io.kvorum.operator.observe.Observation.Certificates.Phase;
 import io.kvorum.operator.users.UserSecret;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.kvorum.operator.workload.ModelUsers;
 import java.security.SecureRandom;
 import java.time.Clock;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -212,6 +215,28 @@ class UserRuntimeIT extends ApiServerFixture {
     reconcile();
     assertThat(store.users).isEmpty();
     assertThat(store.roles).isEmpty();
+  }
+
+  @Test
+  void aNewCaReachesTheSecretAndEachPhaseWaitsForKubelets() {
+    runtime.rotateCertificates(Phase.TRUST_BOTH);
+    assertThat(clientsUpdatedAt()).as("nobody to wait for").isEqualTo(Instant.EPOCH);
+    createUser("web", "");
+    reconcile();
+    Instant trusted = clientsUpdatedAt();
+    assertThat(trusted).isInTheFuture();
+    assertThat(Pem.certificates(text(SECRET, "ca.crt"))).hasSize(2);
+
+    runtime.rotateCertificates(Phase.REISSUE_LEAVES);
+    assertThat(clientsUpdatedAt()).isAfter(trusted);
+    runtime.rotateCertificates(Phase.DROP_OLD);
+    reconcile();
+    assertThat(clientsUpdatedAt()).isEqualTo(Instant.EPOCH);
+    assertThat(Pem.certificates(text(SECRET, "ca.crt"))).hasSize(1);
+  }
+
+  private Instant clientsUpdatedAt() {
+    return runtime.surroundings().facts().certificates().clientsUpdatedAt();
   }
 
   @Test
