@@ -233,6 +233,7 @@ func connectTo(d deployed) error {
 				return nil
 			})
 		},
+		func() error { _, err := w.readyPod(d.namespace, pod); return err },
 		// The pod still has the first password, so that outlasts its grace period.
 		func() (err error) { second, err = web.rotate(first); return err },
 		func() error { return web.works(second) },
