@@ -2335,7 +2335,7 @@ spec:
                     type: "string"
                   outcome:
                     description: "What came of the last action: empty while nothing\
-                      \ is known, done, or what went wrong."
+                      \ is known, running, done, or what went wrong."
                     maxLength: 1024
                     type: "string"
                   podUID:

@@ -1,8 +1,11 @@
 package io.kvorum.operator.act;
 
+import io.kvorum.operator.api.Api;
+import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.plan.Action;
+import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.runtime.ClusterRuntime;
 import io.kvorum.operator.store.StoreAdmin;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
@@ -45,7 +48,7 @@ public final class Executor {
       case Action.ReleaseMember release -> runtime.releaseMember(release.member(), release.keepClaim());
       case Action.Reload reload -> store.reload(endpoint(reload.member()));
       case Action.Compact compact -> store.compact(voters(seen, ""), compact.revision());
-      case Action.Defragment defragment -> store.defragment(endpoint(defragment.member()));
+      case Action.Defragment defragment -> store.defragment(endpoint(defragment.member()), run(seen));
       case Action.DisarmAlarm disarm ->
           store.disarm(voters(seen, ""), new StoreState.ActiveAlarm(disarm.memberId(), StoreState.ActiveAlarm.Kind.valueOf(disarm.alarm())));
       case Action.GrowClaim grow -> runtime.growClaim(grow.member(), grow.bytes());
@@ -61,6 +64,11 @@ public final class Executor {
       case Action.VerifyBackup verify -> runtime.verifyBackup(verify.backup(), verify.request());
       case Action.FinishDeletion finish -> runtime.finishDeletion();
     }
+  }
+
+  /** The first step of a procedure is planned before it is in the status, and at the time that becomes its start. */
+  private static String run(Observation seen) {
+    return new Situation(seen).currentAction().map(CurrentAction::startedAt).orElse(Api.time(seen.at()));
   }
 
   private void remove(Action.RemoveMember remove, Observation seen) throws StoreException {

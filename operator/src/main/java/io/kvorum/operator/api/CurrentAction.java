@@ -38,7 +38,7 @@ public record CurrentAction(
         @Size(max = 64) String podUID,
     @JsonPropertyDescription("Members that this procedure has finished with.")
         @Size(max = 32) List<@Size(max = Api.NAME) String> done,
-    @JsonPropertyDescription("What came of the last action: empty while nothing is known, done, or what went wrong.")
+    @JsonPropertyDescription("What came of the last action: empty while nothing is known, running, done, or what went wrong.")
         @Size(max = 1024) String outcome,
     @JsonPropertyDescription("Name of the KvorumOperation that asked for it; empty for none.")
         @Size(max = Api.NAME) String operation,
@@ -55,6 +55,9 @@ public record CurrentAction(
         Long revision) {
   /** The {@link #outcome} of an action that went well. */
   public static final String DONE = "done";
+
+  /** The {@link #outcome} of an action that takes longer than a pass. */
+  public static final String RUNNING = "running";
 
   public CurrentAction {
     member = Api.orEmpty(member);

@@ -1,6 +1,7 @@
 package io.kvorum.operator.engine;
 
 import io.kvorum.operator.act.Executor;
+import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.api.KvorumMember;
@@ -76,7 +77,7 @@ public final class ClusterEngine {
     this.progress = progress;
   }
 
-  /** One pass; takes at most five seconds beside what the runtime itself takes, and ten minutes when it defragments. */
+  /** One pass; takes a few seconds at most, beside what the runtime itself takes. */
   public Outcome pass() {
     Observation seen = observe();
     runtime.applyBase(seen);
@@ -103,7 +104,7 @@ public final class ClusterEngine {
       runtime.writeStatus(with(written, StatusWriter.outcome(written.getStatus(), failure)));
       progress.reached("outcome-written");
     }
-    return new Outcome(plan, failure, written.getStatus());
+    return new Outcome(plan, failure.equals(CurrentAction.RUNNING) ? "" : failure, written.getStatus());
   }
 
   private static KvorumClusterStatus status(KvorumCluster cluster) {

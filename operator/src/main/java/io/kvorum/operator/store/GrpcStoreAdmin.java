@@ -61,6 +61,7 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
   private volatile List<Endpoint> observed = List.of();
   private final StoreObserver observer;
   private final DataComparisons comparisons;
+  private final LongCalls defragmentations = new LongCalls(Duration.ofSeconds(3));
 
   /**
    * @param access asked for each call, so that rotated files and passwords count at once
@@ -122,7 +123,11 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
   }
 
   @Override
-  public void defragment(Endpoint member) throws StoreException {
+  public void defragment(Endpoint member, String run) throws StoreException {
+    defragmentations.await(member.member() + " " + run, () -> defragmentNow(member));
+  }
+
+  private void defragmentNow(Endpoint member) throws StoreException {
     any(
         List.of(member),
         endpoint ->
@@ -192,6 +197,7 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
   @Override
   public void close() {
     comparisons.close();
+    defragmentations.close();
     channels.close();
   }
 

@@ -34,8 +34,12 @@ public interface StoreAdmin {
   /** Compacts up to a revision; already compacted is success. */
   void compact(List<Endpoint> through, long revision) throws StoreException;
 
-  /** Reclaims the space of one member; bounded by ten minutes. */
-  void defragment(Endpoint member) throws StoreException;
+  /**
+   * Reclaims the space of one member, which may take ten minutes. After a few seconds it throws with the reason {@code RUNNING}, and is to be called again.
+   *
+   * @param run tells the calls of one procedure from those of an earlier one
+   */
+  void defragment(Endpoint member, String run) throws StoreException;
 
   /** Disarms an alarm; absent is success. */
   void disarm(List<Endpoint> through, StoreState.ActiveAlarm alarm) throws StoreException;
@@ -75,6 +79,8 @@ public interface StoreAdmin {
     public enum Reason {
       /** No answer: nothing is known of the effect. */
       UNAVAILABLE,
+      /** The call has not ended yet; the same request in a later pass goes on waiting for it. */
+      RUNNING,
       /** The cluster is not in the state for it yet; a later pass tries again. */
       NOT_READY,
       /** Refused for good. */

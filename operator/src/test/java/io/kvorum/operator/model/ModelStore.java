@@ -2,12 +2,14 @@ package io.kvorum.operator.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.observe.StoreState.ActiveAlarm;
 import io.kvorum.operator.observe.StoreState.ListedMember;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import io.kvorum.operator.observe.StoreState.MemberList;
 import io.kvorum.operator.store.StoreAdmin;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -55,6 +57,7 @@ final class ModelStore implements StoreAdmin {
   long index = 100;
   boolean authEnabled;
   int transfers;
+  Instant defragmentsUntil = Instant.EPOCH;
   private long nextId = 1000;
 
   ModelStore(ModelWorld world, Random random) {
@@ -239,8 +242,11 @@ final class ModelStore implements StoreAdmin {
   }
 
   @Override
-  public void defragment(Endpoint member) throws StoreException {
+  public void defragment(Endpoint member, String run) throws StoreException {
     must();
+    if (world.now.isBefore(defragmentsUntil)) {
+      throw new StoreException(StoreException.Reason.RUNNING, CurrentAction.RUNNING);
+    }
   }
 
   @Override

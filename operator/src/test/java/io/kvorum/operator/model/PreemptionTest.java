@@ -100,6 +100,21 @@ class PreemptionTest {
   }
 
   @Test
+  void aLongDefragmentationCompletesUnlessAMemberMustBeReplaced() {
+    History history = settled(3);
+    history.world.store.defragmentsUntil = history.world.now.plusSeconds(100);
+    KvorumOperation first = history.operation(Map.of("defragment", Map.of()));
+    await(history, 130, () -> isIn(first, Phase.SUCCEEDED));
+
+    history.world.store.defragmentsUntil = history.world.now.plusSeconds(600);
+    KvorumOperation second = history.operation(Map.of("defragment", Map.of()));
+    await(history, 10, () -> isIn(second, Phase.RUNNING));
+    history.world.claims.get("c-2").damaged = true;
+
+    await(history, 15, () -> !history.world.store.list.containsKey("c-2"));
+  }
+
+  @Test
   void theFirstMemberThatFailsWithANewTemplateKeepsItsVolume() {
     History history = settled(3);
     history.spec("healing", Map.of("recreateAfter", "20s", "replaceAfter", "60s"));

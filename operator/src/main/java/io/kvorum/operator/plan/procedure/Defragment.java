@@ -61,6 +61,12 @@ public final class Defragment implements Procedure {
   /** One step, for other procedures as well. */
   static LeaderTransfer.Result step(Situation situation, CurrentAction action, Draft draft) {
     if (!action.member().isEmpty() && action.attempt() > 0) {
+      if (action.outcome().equals(CurrentAction.RUNNING)) {
+        // Waiting for the same call is no further attempt.
+        draft.current(Steps.outcome(action, ""));
+        draft.act(new Action.Defragment(action.member()));
+        return LeaderTransfer.Result.PENDING;
+      }
       if (action.outcome().equals(CurrentAction.DONE)) {
         draft.event(EventReason.DEFRAGMENTED, action.member(), action.member() + " was defragmented and has released its unused disk space");
         return next(situation, action, with(action.done(), action.member()), draft);
