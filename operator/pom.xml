@@ -223,6 +223,7 @@
                 <copy file="${project.basedir}/../store/server/src/main/dist/lib/collector.bash" todir="${kvorum.operator.dist}/lib"/>
                 <chmod dir="${kvorum.operator.dist}/bin" includes="*" perm="755"/>
                 <symlink link="${kvorum.operator.dist}/bin/kvorum-up" resource="kvorum-operator" overwrite="true"/>
+                <symlink link="${kvorum.operator.dist}/bin/kvorum-console" resource="kvorum-operator" overwrite="true"/>
                 <symlink link="${kvorum.operator.dist}/bin/kubectl-kvorum" resource="kvorum-operator" overwrite="true"/>
                 <echo file="${kvorum.operator.dist}/lib/kvorum-operator.jdk" message="${java.home}${line.separator}"/>
               </target>

@@ -49,6 +49,12 @@ store() { # architecture runtime folder: the program as it is used
 	ln -s kvorum "$3/bin/etcd"
 	[ "$1" = "$own" ] || rm -f "$3/lib/kvorum.aot"
 	cp -al "$2" "$3/lib/runtime"
+	# kvorum up and kvorum console, which the store's launcher runs with that runtime.
+	mkdir -p "$3/lib/operator/bin"
+	cp -al "$staged/operator/opt/kvorum/lib" "$3/lib/operator/lib"
+	rm -f "$3"/lib/operator/lib/{kvorum-operator.aot,jvm.options}
+	cp "$tree/operator/target/kvorum-operator/bin/kvorum-operator" "$3/lib/operator/bin/kvorum-up"
+	ln -s kvorum-up "$3/lib/operator/bin/kvorum-console"
 }
 
 debian() { # architecture runtime

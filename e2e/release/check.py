@@ -23,6 +23,7 @@ import sys
 import tarfile
 import tempfile
 import time
+import urllib.request
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -194,6 +195,61 @@ def archive(place: Place) -> str:
         if not program.is_relative_to(home):
             raise Wrong(f"it runs with {program} and not with its own Java")
     return f"first put {done - begin:.1f} s after the archive was opened, {unpacked - begin:.1f} s of them for unpacking"
+
+
+def first_minute(place: Place) -> str:
+    """With the unpacked archive alone: a cluster, a put, a watch and both consoles."""
+    folder = place.folder("first-minute")
+    environment = place.environment()
+    environment["PATH"] = f"{place.work}/archive/kvorum-{place.version}/bin:{environment['PATH']}"
+    begin = time.monotonic()
+    with printing(["kvorum", "up", "--members=1", f"--base-port={low_port()}"], environment, folder / "up.log", "kvorum watch hello") as printed:
+        environment["ETCDCTL_ENDPOINTS"] = printed.split("ETCDCTL_ENDPOINTS=")[1].split()[0]
+        environment["ETCDCTL_DIAL_TIMEOUT"] = environment["ETCDCTL_COMMAND_TIMEOUT"] = "60s"
+        expect(call("kvorum", "put", "hello", "world", env=environment), "OK", "put")
+        with printing(["kvorum", "watch", "hello", "--rev=1"], environment, folder / "watch.log", "PUT\nhello\nworld\n"):
+            expect(console_clusters(printed), '"phase":"Running"', "the console of kvorum up")
+        seconds = time.monotonic() - begin
+        with printing(["kvorum", "console", "--port=0"], environment, folder / "console.log", "#token=") as printed:
+            expect(console_clusters(printed), '"phase":"Running"', "kvorum console")
+    return f"a cluster, a put, a watch and the console after {seconds:.1f} s"
+
+
+def low_port() -> int:
+    """A base port for kvorum up, which takes none above 15433. The next three ports are free too."""
+    for base in range(14400, 15000, 10):
+        try:
+            for port in range(base, base + 4):
+                socket.create_server(("127.0.0.1", port)).close()
+        except OSError:
+            continue
+        return base
+    raise Wrong("no base port is free")
+
+
+@contextmanager
+def printing(command: list[str], env: dict[str, str], log: Path, wanted: str) -> Iterator[str]:
+    """Runs a command in the folder of its log, and yields its output once that contains `wanted`."""
+    with log.open("wb") as sink:
+        process = subprocess.Popen(command, env=env, cwd=log.parent, stdin=subprocess.DEVNULL, stdout=sink, stderr=subprocess.STDOUT)
+    try:
+        latest = time.monotonic() + READY_SECONDS
+        while wanted not in (printed := log.read_text(errors="replace")):
+            if process.poll() is not None or time.monotonic() > latest:
+                raise Wrong(f"{' '.join(command)} did not print '{wanted}':\n{log.read_text(errors='replace')[-4000:]}")
+            time.sleep(0.1)
+        yield printed
+    finally:
+        process.terminate()
+        process.wait(CALL_SECONDS)
+
+
+def console_clusters(printed: str) -> str:
+    """The list of clusters from the console whose address a command has printed."""
+    url, token = printed.split("Console: ")[1].split()[0].split("#token=")
+    request = urllib.request.Request(f"{url}api/v1/clusters", headers={"Authorization": f"Bearer {token}"})
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=READY_SECONDS) as response:
+        return str(response.read().decode())
 
 
 def package(place: Place) -> str:
@@ -484,7 +540,7 @@ def main() -> int:
         if not version:
             parser.error(f"{given.release} has no release notes that say its version")
         place = Place(release, version[1], work, given.etcdctl.resolve(), given.helm, given.install_into)
-        steps = [checksums, archive, package, plugin, chart, bundle, discovery]
+        steps = [checksums, archive, first_minute, package, plugin, chart, bundle, discovery]
         if not given.quick:
             steps += [notes, images, image, emulated, installed]
         results = [run(step.__name__, lambda step=step: step(place)) for step in steps]  # type: ignore[misc]

@@ -63,24 +63,30 @@ export class ClusterPage {
     }
     const { tone, word } = verdict(cluster);
     const state = html`<p class="verdict ${tone}"><strong>${word}</strong> <span>${summary(cluster)}</span></p>`;
+    // Without an operator nobody records actions, backups, certificates or Events.
+    const managed = this.#app.me.mode !== 'endpoints';
     return html`${connection(this.#feed)}
       ${head(this.#route, tone, ring(tone, ringOf(cluster)), state)}
       ${this.#tasks.view(cluster)}
       <div class="columns">
-        ${operator(cluster)}
+        ${managed ? operator(cluster) : nothing}
         ${this.#seen.length ? this.#changes() : nothing}
       </div>
       ${wrong(cluster)}
       <section aria-labelledby="members" class=${tone}><h2 id="members">Members</h2>${members(cluster)}</section>
-      <div class="columns">
+      ${managed ? this.#records(cluster) : nothing}
+      <section aria-labelledby="conditions"><h2 id="conditions">Conditions</h2>${conditions(cluster)}</section>`;
+  }
+
+  #records(cluster) {
+    return html`<div class="columns">
         <section aria-labelledby="backups"><h2 id="backups">Backups</h2>${backups(cluster, this.#app.me.mode)}</section>
         <section aria-labelledby="certificates"><h2 id="certificates">Certificates</h2>${certificates(cluster)}</section>
       </div>
       <section aria-labelledby="events"><h2 id="events">Events</h2>${events(cluster, this.#every, () => {
         this.#every = !this.#every;
         this.#app.changed();
-      })}</section>
-      <section aria-labelledby="conditions"><h2 id="conditions">Conditions</h2>${conditions(cluster)}</section>`;
+      })}</section>`;
   }
 
   #changes() {

@@ -71,18 +71,26 @@ final class ClusterFile {
    * @param before the specification that counts so far, null for a new cluster
    */
   static KvorumCluster read(Path file, KvorumClusterSpec before, Builds builds) throws IOException, RefusedException {
-    KvorumCluster cluster;
-    try {
-      cluster = parse(text(file));
-    } catch (IllegalArgumentException | ClassCastException e) {
-      throw new RefusedException(file.getFileName() + " is not a KvorumCluster: " + firstLine(e.getMessage()));
-    }
-    List<String> faults = faults(cluster, before, builds);
-    if (!faults.isEmpty()) {
-      throw new RefusedException(file.getFileName() + ": " + String.join("; ", faults));
-    }
+    return read(file, before, builds, false);
+  }
+
+  /** @param isNew whether the cluster is to begin, so that the file's name for it counts */
+  static KvorumCluster read(Path file, KvorumClusterSpec before, Builds builds, boolean isNew) throws IOException, RefusedException {
+    ClusterYaml yaml = ClusterYaml.parse(file.getFileName().toString(), text(file));
+    KvorumCluster cluster = yaml.cluster();
     if (cluster.getMetadata() == null) {
       cluster.setMetadata(new ObjectMetaBuilder().build());
+    }
+    List<String> faults = new ArrayList<>(faults(cluster, before, builds));
+    try {
+      if (isNew) {
+        checkName(cluster);
+      }
+    } catch (RefusedException badName) {
+      faults.addFirst(badName.getMessage());
+    }
+    if (!faults.isEmpty()) {
+      throw yaml.refuse(faults);
     }
     return cluster;
   }
@@ -110,11 +118,13 @@ final class ClusterFile {
     if (!SIZES.contains(spec.replicas())) {
       faults.add("spec.replicas must be 1, 3, 5 or 7");
     }
-    if (builds.launcher(spec.version()).isEmpty()) {
+    if (spec.version() == null || spec.version().isEmpty()) {
+      faults.add("spec.version is missing; available: " + String.join(", ", builds.launchers().keySet()));
+    } else if (builds.launcher(spec.version()).isEmpty()) {
       faults.add("spec.version " + spec.version() + " is not available; available: " + String.join(", ", builds.launchers().keySet()));
     }
-    if (spec.storage() == null || spec.storage().size() == null || spec.storage().bytes() < MIN_VOLUME) {
-      faults.add("spec.storage.size must be at least 64Mi");
+    if (volumeBytes(spec) < MIN_VOLUME) {
+      faults.add("spec.storage.size must be at least 64Mi, written like 512Mi or 8Gi");
     }
     if (!OWN.contains(spec.tls().client().mode()) || !OWN.contains(spec.tls().peer().mode())) {
       faults.add("kvorum up issues its own certificates; set spec.tls.client.mode and spec.tls.peer.mode to Managed or Disabled");
@@ -136,6 +146,15 @@ final class ClusterFile {
     return faults;
   }
 
+  /** Returns 0 if the size is missing or is not a quantity. */
+  private static long volumeBytes(KvorumClusterSpec spec) {
+    try {
+      return spec.storage() == null || spec.storage().size() == null ? 0 : spec.storage().bytes();
+    } catch (IllegalArgumentException | ArithmeticException malformed) {
+      return 0;
+    }
+  }
+
   /** What of a new specification cannot follow the one that counts so far. */
   static List<String> changes(KvorumClusterSpec spec, KvorumClusterSpec before) {
     List<String> faults = new ArrayList<>();
@@ -144,11 +163,11 @@ final class ClusterFile {
   }
 
   private static void changes(KvorumClusterSpec spec, KvorumClusterSpec before, List<String> faults) {
-    if (spec.storage() != null && spec.storage().size() != null && spec.storage().bytes() < before.storage().bytes()) {
+    if (volumeBytes(spec) > 0 && volumeBytes(spec) < before.storage().bytes()) {
       faults.add("spec.storage.size cannot be reduced");
     }
     if (spec.tls().client().on() != before.tls().client().on() || spec.tls().peer().on() != before.tls().peer().on()) {
-      faults.add("TLS cannot be switched on or off later on this machine");
+      faults.add("spec.tls: TLS cannot be switched on or off later on this machine");
     }
   }
 
@@ -161,9 +180,5 @@ final class ClusterFile {
     } catch (CharacterCodingException e) {
       throw new RefusedException(file.getFileName() + ": the file is not UTF-8 text; save it as UTF-8");
     }
-  }
-
-  private static String firstLine(String text) {
-    return text == null ? "unreadable" : text.lines().findFirst().orElse("unreadable");
   }
 }

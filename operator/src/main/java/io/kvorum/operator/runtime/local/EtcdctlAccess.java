@@ -5,8 +5,8 @@ import io.kvorum.operator.api.TlsSpec;
 import java.nio.file.Path;
 
 /**
- * What etcdctl needs beside the endpoints, to be pasted into a shell. The password goes by the
- * environment: arguments are shown to everybody by {@code ps}.
+ * What kvorum and etcdctl need beside the endpoints, to be pasted into a shell. The password goes
+ * by the environment: arguments are shown to everybody by {@code ps}.
  *
  * @param login a command to run first, empty where nobody has to log in
  * @param flags each with a space before it
@@ -33,7 +33,7 @@ record EtcdctlAccess(String login, String flags) {
     return new EtcdctlAccess(login, flags.toString());
   }
 
-  private static String quoted(Path path) {
+  static String quoted(Path path) {
     String text = path.toString();
     return text.matches("[-\\w./]+") ? text : "'" + text.replace("'", "'\\''") + "'";
   }

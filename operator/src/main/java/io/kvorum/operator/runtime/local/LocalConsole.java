@@ -1,13 +1,10 @@
 package io.kvorum.operator.runtime.local;
 
-import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.console.Caller;
 import io.kvorum.operator.console.ConsoleServer;
+import io.kvorum.operator.console.Estate;
 import io.kvorum.operator.console.Gate;
 import io.kvorum.operator.console.Right;
-import io.kvorum.operator.event.PlannedEvent;
-import io.kvorum.operator.store.StoreAccess;
-import io.kvorum.operator.store.StoreAdmin.Endpoint;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerOptions;
@@ -20,11 +17,10 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Supplier;
 
 /**
- * The console of {@code kvorum up}: on loopback, for those who have the token of this run, and so
- * may do all.
+ * The console of {@code kvorum up} and {@code kvorum console}. It listens on loopback, and admits
+ * those who have the token of this run.
  */
 final class LocalConsole implements AutoCloseable {
   private static final String HOST = "127.0.0.1";
@@ -32,7 +28,6 @@ final class LocalConsole implements AutoCloseable {
 
   private final Vertx vertx;
   private final ConsoleServer server;
-  private final LocalEstate estate;
 
   /** Knows one token. */
   private static final class OneToken implements Gate {
@@ -66,25 +61,22 @@ final class LocalConsole implements AutoCloseable {
     }
   }
 
-  private LocalConsole(Vertx vertx, ConsoleServer server, LocalEstate estate) {
+  private LocalConsole(Vertx vertx, ConsoleServer server) {
     this.vertx = vertx;
     this.server = server;
-    this.estate = estate;
   }
 
   /**
    * Begins to listen and prints the address. The cluster does not depend on it: what goes wrong is
    * told, and there is no console then.
    *
-   * @param version of the operator
-   * @param folder where operations are asked for
-   * @param access what the members want to be shown, as of now
+   * @param mode which pages there are: "local" with an operator, "endpoints" without
    */
   static Optional<LocalConsole> open(
       UpOptions.Console wanted,
+      String mode,
       String version,
-      LocalFolder folder,
-      Supplier<StoreAccess> access,
+      Estate estate,
       Clock clock,
       PrintStream out) {
     if (!wanted.on()) {
@@ -94,15 +86,14 @@ final class LocalConsole implements AutoCloseable {
     new SecureRandom().nextBytes(random);
     String token = Base64.getUrlEncoder().withoutPadding().encodeToString(random);
     Vertx vertx = Vertx.vertx();
-    LocalEstate estate = new LocalEstate(folder, access, clock);
     ConsoleServer server =
         new ConsoleServer(
             vertx,
-            new ConsoleServer.Terms("local", version, wanted.actions(), true),
+            new ConsoleServer.Terms(mode, version, wanted.actions(), true),
             new OneToken(token, wanted.actions()),
             estate,
             clock);
-    LocalConsole console = new LocalConsole(vertx, server, estate);
+    LocalConsole console = new LocalConsole(vertx, server);
     try {
       int port = listen(server, wanted.port());
       out.println("Console: http://" + HOST + ":" + port + "/console/#token=" + token);
@@ -121,16 +112,6 @@ final class LocalConsole implements AutoCloseable {
     } catch (IllegalStateException inUse) {
       return server.listen(new HttpServerOptions().setHost(HOST).setPort(0));
     }
-  }
-
-  /** Told after each pass how the cluster is. */
-  void seen(KvorumCluster cluster, List<Endpoint> members) {
-    estate.seen(cluster, members);
-  }
-
-  /** Told of each event. */
-  void told(PlannedEvent event) {
-    estate.told(event);
   }
 
   @Override

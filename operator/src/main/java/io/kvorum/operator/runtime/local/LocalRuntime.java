@@ -28,6 +28,7 @@ import java.security.SecureRandom;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -49,6 +50,7 @@ public final class LocalRuntime implements ClusterRuntime {
   private final Places places;
   private final LocalState state;
   private final ProcessTable processes;
+  private final Processes system;
   private final Builds builds;
   private final Readiness readiness;
   private final InstantSource clock;
@@ -64,6 +66,7 @@ public final class LocalRuntime implements ClusterRuntime {
       throws IOException {
     this.places = places;
     this.state = state;
+    this.system = system;
     this.builds = builds;
     this.readiness = readiness;
     this.clock = clock;
@@ -71,7 +74,7 @@ public final class LocalRuntime implements ClusterRuntime {
     this.secrets = new LocalSecrets(places.tlsFolder());
     this.certificates = new CertificateKeeper(secrets, new Issuer(random), new Defaults("", ""), clock);
     this.reports = new DataReports(places.root().resolve("reports.json"));
-    this.processes = new ProcessTable(places.root().resolve("processes.json"), system, record -> launch(system, record), clock);
+    this.processes = new ProcessTable(places.root().resolve("processes.json"), system, this::launch, clock);
   }
 
   @Override
@@ -198,7 +201,7 @@ public final class LocalRuntime implements ClusterRuntime {
         new MemberConfig.Beginning(record.mode(), record.clusterToken(), record.initialPeers()));
   }
 
-  private Processes.Identity launch(Processes system, ProcessRecord record) throws IOException {
+  private Processes.Identity launch(ProcessRecord record) throws IOException {
     if (state.claims().isLost(record.member())) {
       // An empty folder under the identity of a member that has voted could undo what was acknowledged.
       return NOT_STARTED;
@@ -367,6 +370,19 @@ public final class LocalRuntime implements ClusterRuntime {
   /** Politely ends all members; they start again with the next run. */
   void suspend() {
     processes.suspend();
+  }
+
+  Collection<ProcessRecord> processes() {
+    return processes.all();
+  }
+
+  /** The slots of the members that are to be started; those that an earlier run has left running hold their ports already. */
+  List<Integer> stoppedSlots() {
+    return processes.all().stream()
+        .filter(record -> !processes.isAlive(record) && record.terminatingMillis() == 0)
+        .filter(record -> system.find("--config-file=" + places.configFile(record.member())).isEmpty())
+        .map(record -> state.slot(record.member()))
+        .toList();
   }
 
   Optional<ProcessRecord> process(String member) {

@@ -3,6 +3,7 @@ package io.kvorum.operator.runtime.local;
 import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.status.TextTable;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -31,22 +32,22 @@ final class MemberTable {
     return value == null ? "" : value;
   }
 
-  static String firstSteps(List<Endpoint> endpoints, EtcdctlAccess access) {
+  /** @param program how the user has called kvorum */
+  static String firstSteps(String program, List<Endpoint> endpoints, EtcdctlAccess access) {
     return """
-        Try it with any etcd client, for example
+        Try it in another terminal:
 
-        %4$s  etcdctl --endpoints=%1$s%3$s put hello world
-          etcdctl --endpoints=%1$s%3$s get hello
+          export ETCDCTL_ENDPOINTS=%1$s
+        %4$s  %2$s put hello world%3$s
+          %2$s get hello%3$s
+          %2$s watch hello%3$s
 
-        or from your own program: the endpoints are
-          %2$s
-
+        etcdctl and any other etcd client work with these endpoints too.
         Ctrl-C stops all members; their data stays.
 
         """
         .formatted(
-            String.join(",", endpoints.stream().map(endpoint -> endpoint.clientUrl().replaceFirst("^http://", "")).toList()),
-            String.join("\n  ", endpoints.stream().map(Endpoint::clientUrl).toList()), access.flags(),
+            String.join(",", endpoints.stream().map(Endpoint::clientUrl).toList()), EtcdctlAccess.quoted(Path.of(program)), access.flags(),
             access.login().isEmpty() ? "" : "  " + access.login() + "\n");
   }
 }

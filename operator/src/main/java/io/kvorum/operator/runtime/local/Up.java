@@ -10,7 +10,6 @@ import io.kvorum.operator.status.StatusWriter;
 import io.kvorum.operator.store.GrpcStoreAdmin;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
@@ -28,6 +27,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 
 /**
  * {@code kvorum up}: the operator's planner over members that are processes of this machine, until Ctrl-C.
@@ -53,7 +53,8 @@ public final class Up {
   private String shown = "";
   private boolean refusalShown;
   private String failure = "";
-  private Optional<LocalConsole> console = Optional.empty();
+  private LocalEstate estate;
+  private MemberExits exits;
 
   Up(UpOptions options, Builds builds, PrintStream out, ClusterEngine.Progress progress) {
     this.options = options;
@@ -78,9 +79,6 @@ public final class Up {
       KvorumCluster wanted;
       try {
         wanted = options.file().isPresent() ? read(null) : ClusterFile.defaults(options.members(), builds.launchers().keySet().iterator().next());
-        if (!LocalState.isBegun(options.data())) {
-          ClusterFile.checkName(wanted);
-        }
       } catch (ClusterFile.RefusedException refused) {
         out.println("kvorum up: " + refused.getMessage());
         return 1;
@@ -91,6 +89,11 @@ public final class Up {
 
   private int serve(KvorumCluster wanted) throws IOException, InterruptedException {
     Clock clock = Clock.systemUTC();
+    Places places = new Places(options.data(), options.basePort(), wanted.getSpec().tls());
+    // Before anything is written, so that the next attempt is free to ask for another cluster.
+    if (!LocalState.isBegun(options.data()) && !hasPorts(places, firstSlots(wanted), true)) {
+      return 1;
+    }
     LocalState state = LocalState.open(options.data(), wanted, clock);
     List<String> faults = ClusterFile.changes(wanted.getSpec(), state.cluster().getSpec());
     if (!faults.isEmpty()) {
@@ -98,13 +101,17 @@ public final class Up {
       return 1;
     }
     state.accept(wanted.getSpec());
-    Places places = new Places(options.data(), options.basePort(), wanted.getSpec().tls());
     LocalRuntime runtime =
         new LocalRuntime(places, state, new Processes(), builds, new Readiness(), clock, new SecureRandom(), this::tell);
+    if (!wanted.getSpec().hibernated() && !hasPorts(places, runtime.stoppedSlots(), false)) {
+      return 1;
+    }
+    exits = new MemberExits(places, runtime.processes());
+    estate = new LocalEstate(LocalFolder.open(options.data()), runtime::access, clock);
     Thread hook = new Thread(this::stop, "up-stop");
     Runtime.getRuntime().addShutdownHook(hook);
     out.println("Cluster " + state.cluster().getMetadata().getName() + " in " + options.data());
-    console = LocalConsole.open(options.console(), builds.launchers().keySet().iterator().next(), LocalFolder.open(options.data()), runtime::access, clock, out);
+    Optional<LocalConsole> console = LocalConsole.open(options.console(), "local", builds.launchers().keySet().iterator().next(), estate, clock, out);
     try (GrpcStoreAdmin store = new GrpcStoreAdmin(runtime::access, clock)) {
       ClusterEngine engine = new ClusterEngine(runtime, store, new Planner()::plan, StatusWriter::status, progress);
       Duration pause;
@@ -119,17 +126,29 @@ public final class Up {
     return 0;
   }
 
+  private static List<Integer> firstSlots(KvorumCluster cluster) {
+    return IntStream.range(0, cluster.getSpec().hibernated() ? 0 : cluster.getSpec().replicas()).boxed().toList();
+  }
+
+  private boolean hasPorts(Places places, List<Integer> slots, boolean movable) {
+    Optional<String> problem = PortCheck.problem(places, slots, movable);
+    problem.ifPresent(text -> out.println("kvorum up: " + text));
+    return problem.isEmpty();
+  }
+
   /** One pass; a file that cannot be read or written is told and tried again, since a full disk or a lost mount may come back. Returns when the next is due. */
   private Duration pass(ClusterEngine engine, LocalState state, LocalRuntime runtime) {
     try {
       follow(state);
       ClusterEngine.Outcome outcome = engine.pass();
+      exits.since(runtime.processes()).forEach(this::say);
       tellFailure(outcome.failure());
+      estate.seen(state.cluster(), runtime.endpoints());
       show(state, runtime);
-      console.ifPresent(one -> one.seen(state.cluster(), runtime.endpoints()));
       retries.reset();
       return outcome.plan().requeueAfter().compareTo(LONGEST_PAUSE) < 0 ? outcome.plan().requeueAfter() : LONGEST_PAUSE;
-    } catch (IOException | UncheckedIOException e) {
+    } catch (IOException | RuntimeException e) {
+      // Whatever has failed, the members go on serving.
       tellFailure(e.getMessage() == null ? e.toString() : e.getMessage());
       return retries.pause();
     }
@@ -145,10 +164,10 @@ public final class Up {
 
   private KvorumCluster read(LocalState state) throws IOException, ClusterFile.RefusedException {
     Path file = options.file().orElseThrow();
-    if (!Files.isReadable(file)) {
+    if (!Files.isReadable(file) || Files.isDirectory(file)) {
       throw new ClusterFile.RefusedException("cannot read " + file);
     }
-    return ClusterFile.read(file, state == null ? null : state.cluster().getSpec(), builds);
+    return ClusterFile.read(file, state == null ? null : state.cluster().getSpec(), builds, state == null && !LocalState.isBegun(options.data()));
   }
 
   /** Takes an edited file over. */
@@ -170,7 +189,7 @@ public final class Up {
   }
 
   private void tell(PlannedEvent event) {
-    console.ifPresent(one -> one.told(event));
+    estate.told(event);
     say((event.member().isEmpty() ? "" : event.member() + ": ") + event.message());
   }
 
@@ -205,7 +224,7 @@ public final class Up {
     if (!table.equals(shown)) {
       out.print(table);
       if (shown.isEmpty()) {
-        out.print(MemberTable.firstSteps(runtime.endpoints(), EtcdctlAccess.of(options.data(), state.cluster().getSpec())));
+        out.print(MemberTable.firstSteps(System.getProperty("kvorum.command", "kvorum"), runtime.endpoints(), EtcdctlAccess.of(options.data(), state.cluster().getSpec())));
       }
       out.flush();
       shown = table;

@@ -2,6 +2,8 @@ package io.kvorum.operator.runtime.local;
 
 import io.kvorum.operator.engine.HaltingProgress;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -16,8 +18,17 @@ import java.util.List;
 public final class UpMain {
   private UpMain() {}
 
-  public static void main(String[] arguments) throws IOException, InterruptedException {
-    System.exit(run(Arrays.asList(arguments)));
+  public static void main(String[] arguments) throws InterruptedException {
+    try {
+      System.exit(run(Arrays.asList(arguments)));
+    } catch (AccessDeniedException denied) {
+      System.err.println("kvorum up: cannot write " + denied.getFile() + ": permission denied; choose another --data");
+    } catch (FileAlreadyExistsException file) {
+      System.err.println("kvorum up: " + file.getFile() + " is not a directory; choose another --data");
+    } catch (IOException failed) {
+      System.err.println("kvorum up: " + failed.getMessage());
+    }
+    System.exit(1);
   }
 
   private static int run(List<String> arguments) throws IOException, InterruptedException {

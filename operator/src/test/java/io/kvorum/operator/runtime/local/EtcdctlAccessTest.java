@@ -44,7 +44,7 @@ class EtcdctlAccessTest {
             "--cacert=" + data + "/tls/ca.crt",
             "--cert=" + data + "/tls/operator/tls.crt",
             "--key=" + data + "/tls/operator/tls.key");
-    assertThat(MemberTable.firstSteps(java.util.List.of(), access))
-        .contains("\n  " + access.login() + "\n  etcdctl --endpoints=");
+    assertThat(MemberTable.firstSteps("kvorum", java.util.List.of(), access))
+        .contains("\n  " + access.login() + "\n  kvorum put hello world" + access.flags() + "\n");
   }
 }
