@@ -28,6 +28,10 @@
     <kvorum.dist>${project.basedir}/../store/server/target/kvorum</kvorum.dist>
     <runtime>${project.build.directory}/runtime/opt/java</runtime>
     <store>${project.build.directory}/store/opt/kvorum</store>
+    <!-- What makes the store's image work as etcd's does: commands on the PATH, and directories that volumes take their mode from. -->
+    <commands>${project.build.directory}/commands</commands>
+    <volumes>${project.build.directory}/volumes</volumes>
+    <image.data>/var/lib/kvorum/default</image.data>
     <operator>${project.build.directory}/operator/opt/kvorum</operator>
     <!-- NeverActAsServerClassMachine selects the serial collector unless the user chooses another, which UseSerialGC would forbid; TieredCompilation keeps the optimizing compiler. -->
     <operator.options>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED -XX:+NeverActAsServerClassMachine -XX:+TieredCompilation -XX:+UseCompressedOops -XX:MaxRAMPercentage=60 -XX:-UsePerfData -XX:+ExitOnOutOfMemoryError -Djava.util.logging.manager=org.jboss.logmanager.LogManager</operator.options>
@@ -73,6 +77,22 @@
                 <file>/opt/java/lib/jspawnhelper</file>
                 <mode>755</mode>
               </permission>
+              <permission>
+                <file>/usr/local/bin/*</file>
+                <mode>755</mode>
+              </permission>
+              <permission>
+                <file>/var/lib/kvorum</file>
+                <mode>777</mode>
+              </permission>
+              <permission>
+                <file>/var/lib/etcd</file>
+                <mode>777</mode>
+              </permission>
+              <permission>
+                <file>/etcd-data</file>
+                <mode>777</mode>
+              </permission>
             </permissions>
           </extraDirectories>
         </configuration>
@@ -89,6 +109,10 @@
               </to>
               <container>
                 <entrypoint>/opt/java/bin/java,@/opt/kvorum/lib/jvm.options,-XX:+NeverActAsServerClassMachine,-XX:+TieredCompilation,-Djava.library.path=/opt/kvorum/lib/native,-XX:AOTCache=/opt/kvorum/lib/kvorum.aot,-jar,/opt/kvorum/lib/kvorum.jar</entrypoint>
+                <environment>
+                  <KVORUM_IMAGE_DATA_DIR>${image.data}</KVORUM_IMAGE_DATA_DIR>
+                </environment>
+                <ports>2379,2380</ports>
                 <labels>
                   <org.opencontainers.image.title>Kvorum</org.opencontainers.image.title>
                 </labels>
@@ -101,6 +125,12 @@
                   <path>
                     <from>${project.build.directory}/store</from>
                     <excludes>opt/kvorum/bin,opt/kvorum/bin/**,opt/kvorum/lib/kvorum.aot</excludes>
+                  </path>
+                  <path>
+                    <from>${commands}</from>
+                  </path>
+                  <path>
+                    <from>${volumes}</from>
                   </path>
                   <path>
                     <from>${project.build.directory}/store</from>
@@ -181,6 +211,16 @@
                   <patternset includes="META-INF/native/*.so"/>
                   <mapper type="flatten"/>
                 </unzip>
+                <!-- The image has no shell. The kernel runs such a file as "java @OPTIONS FILE ARGUMENTS", and the program takes FILE for its name. -->
+                <concat destfile="${commands}/opt/kvorum/lib/command.options" fixlastline="true">
+                  <path location="${store}/lib/jvm.options"/>
+                  <footer filtering="false">-XX:+NeverActAsServerClassMachine -XX:+TieredCompilation -Djava.library.path=/opt/kvorum/lib/native -XX:AOTCache=/opt/kvorum/lib/kvorum.aot -jar /opt/kvorum/lib/kvorum.jar&#10;</footer>
+                </concat>
+                <echo file="${commands}/usr/local/bin/kvorum" message="#!/opt/java/bin/java @/opt/kvorum/lib/command.options&#10;"/>
+                <copy file="${commands}/usr/local/bin/kvorum" tofile="${commands}/usr/local/bin/etcd" overwrite="true"/>
+                <mkdir dir="${volumes}/var/lib/kvorum"/>
+                <mkdir dir="${volumes}/var/lib/etcd"/>
+                <mkdir dir="${volumes}/etcd-data"/>
                 <copy todir="${operator}/lib">
                   <fileset dir="${project.basedir}/../operator/target/kvorum-operator/lib" excludes="kvorum-operator.jdk"/>
                 </copy>
@@ -285,7 +325,9 @@
                     <entrypoint>/opt/kvorum/bin/kvorum</entrypoint>
                     <environment combine.self="override">
                       <LANG>C.UTF-8</LANG>
+                      <KVORUM_IMAGE_DATA_DIR>${image.data}</KVORUM_IMAGE_DATA_DIR>
                     </environment>
+                    <ports>2379,2380</ports>
                     <labels>
                       <org.opencontainers.image.title>Kvorum</org.opencontainers.image.title>
                     </labels>
@@ -297,11 +339,26 @@
                         <into>/opt/kvorum</into>
                         <excludes>bin/etcd</excludes>
                       </path>
+                      <path>
+                        <from>${volumes}</from>
+                      </path>
                     </paths>
                     <permissions>
                       <permission>
                         <file>/opt/kvorum/bin/kvorum</file>
                         <mode>755</mode>
+                      </permission>
+                      <permission>
+                        <file>/var/lib/kvorum</file>
+                        <mode>777</mode>
+                      </permission>
+                      <permission>
+                        <file>/var/lib/etcd</file>
+                        <mode>777</mode>
+                      </permission>
+                      <permission>
+                        <file>/etcd-data</file>
+                        <mode>777</mode>
                       </permission>
                     </permissions>
                   </extraDirectories>
@@ -366,6 +423,10 @@
                   </to>
                   <container>
                     <entrypoint>/opt/java/bin/java,@/opt/kvorum/lib/jvm.options,-XX:+NeverActAsServerClassMachine,-XX:+TieredCompilation,-Djava.library.path=/opt/kvorum/lib/native,-jar,/opt/kvorum/lib/kvorum.jar</entrypoint>
+                    <environment>
+                      <KVORUM_IMAGE_DATA_DIR>${image.data}</KVORUM_IMAGE_DATA_DIR>
+                    </environment>
+                    <ports>2379,2380</ports>
                     <labels>
                       <org.opencontainers.image.title>Kvorum</org.opencontainers.image.title>
                     </labels>
@@ -378,6 +439,12 @@
                       <path>
                         <from>${project.build.directory}/store</from>
                         <excludes>opt/kvorum/bin,opt/kvorum/bin/**,opt/kvorum/lib/kvorum.aot</excludes>
+                      </path>
+                      <path>
+                        <from>${commands}</from>
+                      </path>
+                      <path>
+                        <from>${volumes}</from>
                       </path>
                     </paths>
                   </extraDirectories>

@@ -46,13 +46,18 @@ public final class Main {
       write(FileDescriptor.err, lost.get() + "\n");
       System.exit(1);
     }
-    String name = System.getProperty("kvorum.name", "kvorum");
+    Optional<String> program = ImageCommand.programName(arguments);
+    if (program.isPresent()) {
+      arguments = arguments.subList(1, arguments.size());
+    }
+    String name = program.orElse(System.getProperty("kvorum.name", "kvorum"));
     Verbs verbs = new Verbs(name, new Shell(System.in, System.out, System.err, System.getenv(), SrvTargets::of));
     List<String> command = verbs.withCommandFirst(arguments);
     if (Verbs.isVerb(command)) {
       Logging.install(new LogSettings(Level.WARNING, false, List.of("stderr")));
       System.exit(verbs.run(command));
     }
+    arguments = ImageCommand.withDefaults(arguments, System.getenv(), ImageCommand::hasDataInWorkingDirectory);
     switch (new ConfigParser(FlagTable.etcd36(), TextFile::read).parse(arguments, System.getenv())) {
       case Parsed.Print print when print.isHelp() && !name.equals("etcd") -> {
         write(FileDescriptor.out, CommandList.help(name) + "\nThe flags of a member follow.\n" + print.out());
@@ -72,7 +77,7 @@ public final class Main {
       case Parsed.Serve serve -> {
         install(serve.config().log());
         serve.notices().forEach(Main::log);
-        Quarkus.run(Application.class, args);
+        Quarkus.run(Application.class, arguments.toArray(String[]::new));
       }
     }
   }
