@@ -62,6 +62,7 @@ debian() { # architecture runtime
 	store "$1" "$2" "$root/usr/lib/kvorum"
 	licences "$root/usr/share/doc/kvorum"
 	mv "$root/usr/share/doc/kvorum/LICENSE" "$root/usr/share/doc/kvorum/copyright"
+	gzip -9n <"$tree/CHANGELOG.md" >"$root/usr/share/doc/kvorum/changelog.gz"
 	mkdir -p "$root/DEBIAN" "$root/usr/bin" "$root/usr/lib/systemd/system" "$root/etc/kvorum" "$root/etc/default"
 	ln -s ../lib/kvorum/bin/kvorum "$root/usr/bin/kvorum"
 	cp "$here/debian/kvorum.service" "$root/usr/lib/systemd/system/"
@@ -85,7 +86,7 @@ plugin() { # architecture runtime
 	cp "$tree/operator/target/kvorum-operator/bin/kvorum-operator" "$to/bin/kubectl-kvorum"
 	cp -al "$staged/operator/opt/kvorum/lib" "$to/lib"
 	rm -f "$to"/lib/{kvorum-operator.aot,jvm.options}
-	cp -al "$2" "$to/lib/runtime"
+	cp -alL "$2" "$to/lib/runtime" # krew refuses an archive with symbolic links
 	licences "$to"
 	archive "$out/kubectl-kvorum-$version-linux-$1.tar.gz" "$to"
 	cat >>"$t/krew" <<-END

@@ -27,7 +27,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # The release notes list the commits since the last tag.
+          fetch-depth: 0 # release/build clones this repository.
           persist-credentials: false
       # A release is built without caches, so that no other run can influence its files.
       - uses: ./.github/actions/setup

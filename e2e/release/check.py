@@ -16,6 +16,7 @@ import json
 import os
 import platform
 import re
+import shlex
 import shutil
 import socket
 import subprocess
@@ -268,9 +269,16 @@ def package(place: Place) -> str:
     (root / "var/lib/kvorum").mkdir(parents=True)
     notify = root.parent / "notify"
     started = [root / command[1].lstrip("/"), "--config-file", settings]
-    with ready(started, place.environment(), root.parent / "log", (notify, str(notify))):
+    with ready(started, place.environment(), root.parent / "log", (notify, str(notify))) as member:
         put_and_get(place, client)
-    return "the unit's command serves"
+        settings.write_text(text + "max-learners: 2\n")
+        reload = re.findall(r"^ExecReload=(.*)$", unit, re.MULTILINE)[0].replace("$$", "$")
+        call(*shlex.split(reload), env={"MAINPID": str(member.pid)})
+        latest = time.monotonic() + READY_SECONDS
+        while "reloaded the configuration" not in (log := (root.parent / "log").read_text()) and member.poll() is None and time.monotonic() < latest:
+            time.sleep(0.1)
+        expect(log.partition("reloaded the configuration")[2], "max-learners", "the log after a reload")
+    return "the unit's commands serve and reload"
 
 
 def package_sums(place: Place, root: Path) -> Path:
@@ -311,6 +319,9 @@ def plugin(place: Place) -> str:
     packed = place.file(f"kubectl-kvorum-*-linux-{ARCHITECTURE}.tar.gz")
     entry = place.file("kvorum.yaml").read_text().split(packed.name, 1)[-1]
     expect(entry.split("uri:")[0], hashlib.sha256(packed.read_bytes()).hexdigest(), "krew's manifest")
+    with tarfile.open(packed) as tar:
+        if special := [member.name for member in tar if not (member.isreg() or member.isdir())]:
+            raise Wrong(f"krew unpacks only files and directories, and not {special[:3]}")
     program = re.search(r"bin: (\S+)", entry)
     folder, links = place.folder("plugin"), place.folder("krew-bin")
     call("tar", "-xzf", packed, "--strip-components=1", cwd=folder)
@@ -443,7 +454,28 @@ def image(place: Place, architecture: str = ARCHITECTURE, emulator: Path | None 
     with ready(command, variables, place.work / f"image-{architecture}.log", (root / "tmp/notify", "/tmp/notify")):
         seconds = time.monotonic() - begin
         put_and_get(place, port)
+    if not emulator:
+        like_etcd(place, root, config, variables)
     return f"{architecture} serves after {seconds:.1f} s"
+
+
+def like_etcd(place: Place, root: Path, config: dict[str, Any], variables: dict[str, str]) -> None:
+    """The image without arguments and with commands for etcd's image, each in a network of its own."""
+    inside = in_root(root, config["User"])
+    variables = variables | {"PATH": f"/usr/local/bin:{variables['PATH']}"}
+    network = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
+    # 127.0.0.2 is served only by a member that listens on all addresses.
+    for number, (command, host) in enumerate(
+        [
+            (config["Entrypoint"], "127.0.0.2"),
+            ([*config["Entrypoint"], "etcd", "--name=default"], "127.0.0.1"),
+            (["/usr/local/bin/etcd", "--data-dir=/etcd-data"], "127.0.0.1"),
+        ]
+    ):
+        notify = f"/tmp/notify-{number}"
+        with ready([*network, *inside, *command], variables, place.work / "like-etcd.log", (root / notify[1:], notify)) as member:
+            put = ["kvorum", "put", "a", "b", f"--endpoints={host}:2379", "--dial-timeout=60s"]
+            expect(call("nsenter", "--net", "--target", member.pid, *inside, *put, env=variables), "OK", "put inside the image")
 
 
 def emulated(place: Place) -> str:

@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import tempfile
 import unittest
@@ -27,6 +28,31 @@ class Scripts(unittest.TestCase):
         call("tar", "-czf", "kvorum-chart-1.2.3.tgz", "kvorum", cwd=self.folder)
         call(SCRIPTS / "oci.py", "chart", "kvorum-chart-1.2.3.tgz", "kvorum-chart-1.2.3.oci.tar", cwd=self.folder)
         return Place(self.folder, "1.2.3", self.folder / "work", Path("etcdctl"), "helm", None)
+
+    def test_the_notes_are_one_section_of_the_changelog(self) -> None:
+        changelog = self.folder / "CHANGELOG.md"
+        changelog.write_text("# Changelog\n\n## Unreleased\n\n- next\n\n## 1.2.3 (2026-01-31)\n\n### Store\n\n- fixed\n\n## 1.2.2\n\n- old\n")
+        self.assertEqual(call(SCRIPTS / "notes.py", changelog, "1.2.3"), "# Kvorum 1.2.3\n\n## Store\n\n- fixed\n")
+        self.assertEqual(call(SCRIPTS / "notes.py", changelog, "1.3.0-rc.1"), "# Kvorum 1.3.0-rc.1\n\n- next\n")
+        changelog.write_text("## Unreleased\n\n## 1.2.2\n\n- old\n")
+        with self.assertRaisesRegex(Wrong, "write what changes for users"):
+            call(SCRIPTS / "notes.py", changelog, "1.2.3")
+
+    def test_an_upgrade_restarts_the_service_if_it_ran_or_is_enabled(self) -> None:
+        """The maintainer scripts run with stand-ins for every program that could change this machine."""
+        tools, log = self.folder / "bin", self.folder / "log"
+        for name in ("run/systemd/system", "var/lib/kvorum", "bin"):
+            (self.folder / name).mkdir(parents=True)
+        stand_in = f'#!/bin/sh\necho "$*" >>{log}\ncase $* in is-active*) echo "$STATE" ;; *is-enabled*) [ "$ENABLED" = yes ] ;; esac\n'
+        for name in ("systemctl", "deb-systemd-helper", "deb-systemd-invoke", "getent"):
+            (tools / name).write_text(stand_in)
+            (tools / name).chmod(0o755)
+        for state, enabled, started in (("active", "no", True), ("activating", "no", True), ("inactive", "no", False), ("inactive", "yes", True)):
+            log.write_text("")
+            for script, action in (("prerm", "upgrade"), ("postinst", "configure")):
+                text = re.sub(r"(?=/(run|var|usr)/)", str(self.folder), (SCRIPTS / "debian" / script).read_text())
+                call("sh", "-c", text, script, action, env={"PATH": f"{tools}:/usr/bin:/bin", "STATE": state, "ENABLED": enabled})
+            self.assertEqual("start kvorum.service" in log.read_text(), started, (state, enabled))
 
     def test_an_out_that_holds_something_is_refused_and_left_alone(self) -> None:
         build = self.folder / "tree/release/build"  # a copy, which has nothing to build

@@ -1,5 +1,5 @@
 # Kvorum's member on this machine, with the names that etcd's configuration files have. `kvorum --help` lists them.
-# After a change: systemctl restart kvorum
+# After a change: systemctl reload kvorum. The journal names the options that need a restart instead.
 #
 # One member that serves this machine alone. For a cluster, write each member's own name and addresses, and all of them into initial-cluster, before the
 # first start: with data in data-dir, initial-* counts for nothing.

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
@@ -90,10 +91,11 @@ class UpFailuresIT {
   }
 
   private void await(String text) throws InterruptedException {
-    while (!output().contains(text)) {
-      assertThat(running.isDone()).as(this::output).isFalse();
+    long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(3);
+    while (!output().contains(text) && !running.isDone() && System.nanoTime() - deadline < 0) {
       Thread.sleep(20);
     }
+    assertThat(output()).contains(text);
   }
 
   private static ServerSocket occupy(int port) throws Exception {

@@ -41,6 +41,11 @@ public final class Reloader {
     record Refused(String reason) implements Outcome {}
   }
 
+  /** Reloads for a caller that gets no response; the log says what came of it. */
+  public void reloadAndLog() {
+    reload();
+  }
+
   synchronized Outcome reload() {
     Reload options;
     try {

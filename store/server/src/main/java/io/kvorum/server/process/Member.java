@@ -86,7 +86,7 @@ final class Member implements AutoCloseable {
   private final RaftNode node;
   private final LogProposals proposals;
   private final Kernel kernel;
-  private final Services services;
+  final Services services;
   private final SnapshotSender snapshots;
   private final SnapshotReceiver received;
   private final ChainMarks chains;

@@ -71,6 +71,11 @@ final class Server implements AutoCloseable {
     this.rootPassword = rootPassword;
   }
 
+  /** Reads the configuration file and the TLS files again, and logs the result. */
+  void reload() {
+    member.services.reloader().reloadAndLog();
+  }
+
   /** Starts a member whose options never change. */
   static Server start(ServerConfig config) throws StartException, IOException {
     return start(config, Optional.empty());

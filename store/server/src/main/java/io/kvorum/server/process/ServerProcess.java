@@ -43,6 +43,10 @@ public class ServerProcess {
     CompletableFuture<End> end = new CompletableFuture<>();
     Signals.watch(signal -> end.complete(new End.Signalled(signal)));
     CompletableFuture<Server> started = new CompletableFuture<>();
+    // Under a service manager, SIGHUP asks for a reload. Elsewhere it means that the terminal is gone, and ends the member as it ends etcd.
+    if (!System.getenv().getOrDefault("NOTIFY_SOCKET", "").isEmpty()) {
+      Signals.onHangup(() -> started.thenAccept(Server::reload));
+    }
     Thread starter = Thread.ofPlatform().name("start").daemon().start(() -> start(config, started, end));
     End reason = end.join();
     if (reason instanceof End.Signalled(Signals.Stop signal)) {

@@ -100,6 +100,7 @@ final class Services {
   final ContentHash hash;
 
   private BackupService backups;
+  private Reloader reloader;
 
   /** How long snapshots for clients took. */
   private final Histogram snapshotDurations = new Histogram(SNAPSHOT_FIRST_SECONDS, SNAPSHOT_BOUNDS);
@@ -190,7 +191,12 @@ final class Services {
     long startedMillis = ManagementFactory.getRuntimeMXBean().getStartTime();
     Description description =
         new Description(kernel, replica.members(), replica.alarms(), current, own.certificates, own.files, own.last, replica.lessor()::size, startedMillis, System::currentTimeMillis);
-    return new AdminService(kernel, description, new Reloader(current, own.certificates), threads.readers()).bindService();
+    reloader = new Reloader(current, own.certificates);
+    return new AdminService(kernel, description, reloader, threads.readers()).bindService();
+  }
+
+  Reloader reloader() {
+    return reloader;
   }
 
   private BackupService backups(Own own, RandomGenerator random) {

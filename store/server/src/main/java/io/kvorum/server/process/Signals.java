@@ -42,6 +42,11 @@ final class Signals {
     }
   }
 
+  /** Calls {@code reload} for each SIGHUP from now on, on a thread of its own. */
+  static void onHangup(Runnable reload) {
+    Signal.handle(new Signal("HUP"), received -> reload.run());
+  }
+
   /**
    * Ends the process by the signal; as process 1, which signals do not kill, by exit code 0. The JVM cannot raise a signal whose handling it has given up, so a
    * shell sends it.
