@@ -156,7 +156,8 @@ class UpFailuresIT {
     Map<String, String> environment = Map.of("ETCDCTL_ENDPOINTS", "127.0.0.1:" + port);
     String ca = "--cacert=" + folder.resolve("data/tls/ca.crt");
     assertThat(ConsoleCommand.run(environment, out, out, ca, "--user=root:wrong")).isEqualTo(1);
-    assertThat(output()).contains("kvorum console: cannot use https://127.0.0.1:" + port, "role root");
+    assertThat(output())
+        .contains("kvorum console: cannot use https://127.0.0.1:" + port, "role root");
 
     String password = "--password-file=" + folder.resolve("data/root-password");
     FutureTask<Integer> console =
