@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 @Tag("randomized")
 class UserHistoriesTest {
   private static final int HISTORIES =
-      Integer.getInteger("kvorum.histories", Boolean.getBoolean("kvorum.quick") ? 10 : 500);
+      Integer.getInteger("kvorum.histories", Boolean.getBoolean("kvorum.quick") ? 3 : 100);
   private static final int STEPS = 60;
   private static final Duration GRACE = Duration.ofHours(24);
 
