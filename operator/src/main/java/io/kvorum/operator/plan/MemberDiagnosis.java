@@ -8,6 +8,7 @@ import io.kvorum.operator.event.Text;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.Observation.Termination;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -19,6 +20,8 @@ public final class MemberDiagnosis {
 
   /** Longer than Kubernetes takes to notice a dead node, and than DNS caches a missing name. */
   private static final Duration UNREACHABLE_AFTER = Duration.ofSeconds(60);
+
+  private static final Duration OUT_OF_MEMORY_SHOWN = Duration.ofMinutes(10);
 
   private static final int LINE_BYTES = 400;
 
@@ -60,12 +63,12 @@ public final class MemberDiagnosis {
     if (member.corrupt() || member.damaged()) {
       return name + " has damaged data";
     }
-    return pod.ready() ? ready(situation, member) : notReady(member, pod);
+    return pod.ready() ? ready(situation, member) : notReady(situation, member, pod);
   }
 
-  private static String notReady(MemberView member, PodState pod) {
+  private static String notReady(Situation situation, MemberView member, PodState pod) {
     String name = member.name();
-    Optional<String> memory = outOfMemory(member);
+    Optional<String> memory = recentOutOfMemory(situation, member);
     if (memory.isPresent()) {
       return memory.get();
     }
@@ -118,7 +121,7 @@ public final class MemberDiagnosis {
   }
 
   /** Returns the last termination of the member's container, if lack of memory caused it. */
-  public static Optional<Termination> outOfMemoryTermination(MemberView member) {
+  static Optional<Termination> outOfMemoryTermination(MemberView member) {
     return member
         .pod()
         .flatMap(PodState::lastTermination)
@@ -126,7 +129,7 @@ public final class MemberDiagnosis {
   }
 
   /** Describes {@link #outOfMemoryTermination} with the limit and the remedy. */
-  public static Optional<String> outOfMemory(MemberView member) {
+  static Optional<String> outOfMemory(MemberView member) {
     return outOfMemoryTermination(member)
         .map(
             ended -> {
@@ -146,6 +149,14 @@ public final class MemberDiagnosis {
                       + restarts
                       + "; raise spec.resources.limits.memory";
             });
+  }
+
+  /** As {@link #outOfMemory}, unless the member has been running for ten minutes since. */
+  public static Optional<String> recentOutOfMemory(Situation situation, MemberView member) {
+    Instant since = situation.at().minus(OUT_OF_MEMORY_SHOWN);
+    return outOfMemoryTermination(member)
+        .filter(ended -> !member.pod().orElseThrow().started() || ended.finishedAt().isAfter(since))
+        .flatMap(ended -> outOfMemory(member));
   }
 
   private static boolean killed(Termination ended) {

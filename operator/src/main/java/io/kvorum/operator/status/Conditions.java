@@ -37,9 +37,6 @@ final class Conditions {
   /** What a status takes of what may be long. */
   private static final int MESSAGE = 2_000;
 
-  /** How long a member that ran out of memory keeps the cluster degraded after it serves again. */
-  private static final Duration OUT_OF_MEMORY_SHOWN = Duration.ofMinutes(10);
-
   private final Situation situation;
   private final Plan plan;
   private final List<Condition> found = new ArrayList<>();
@@ -213,10 +210,7 @@ final class Conditions {
   }
 
   private String recentlyOutOfMemory() {
-    Instant since = situation.at().minus(OUT_OF_MEMORY_SHOWN);
-    return situation.members().stream()
-        .filter(member -> MemberDiagnosis.outOfMemoryTermination(member).filter(ended -> ended.finishedAt().isAfter(since)).isPresent())
-        .flatMap(member -> MemberDiagnosis.outOfMemory(member).stream()).collect(Collectors.joining("; "));
+    return situation.members().stream().flatMap(member -> MemberDiagnosis.recentOutOfMemory(situation, member).stream()).collect(Collectors.joining("; "));
   }
 
   private void accepted() {
@@ -334,8 +328,8 @@ final class Conditions {
         .filter(member -> MemberDiagnosis.unreachable(situation, member) || crashLoopsForMemory(member)).toList()));
   }
 
-  private static boolean crashLoopsForMemory(MemberView member) {
-    return MemberDiagnosis.outOfMemoryTermination(member).isPresent() && !member.podReady() && member.pod().orElseThrow().restarts() > 1;
+  private boolean crashLoopsForMemory(MemberView member) {
+    return MemberDiagnosis.recentOutOfMemory(situation, member).isPresent() && !member.podReady() && member.pod().orElseThrow().restarts() > 1;
   }
 
   private void set(String type, Status status, String reason, String message) {

@@ -113,6 +113,14 @@ class MemberDiagnosisTest {
   }
 
   @Test
+  void anOomKillOfLongAgoIsNotBlamedForALaterFault() {
+    Termination old = new Termination("OOMKilled", 137, "", Scene.NOW.minusSeconds(86_400));
+    Scene scene = Scene.of(3).dead(1, "").pod(1, pod -> Change.terminated(pod, old, 2, 96 << 20));
+    assertThat(condition(scene, "Ready").message()).startsWith("c-1 runs but is not ready");
+    assertThat(condition(scene, "OperatorAttention").status()).isEqualTo(Condition.Status.FALSE);
+  }
+
+  @Test
   void aFullJavaHeapCountsAsOutOfMemory() {
     Termination ended =
         new Termination(
