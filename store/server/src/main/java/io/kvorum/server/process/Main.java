@@ -54,6 +54,8 @@ public final class Main {
     Verbs verbs = new Verbs(name, new Shell(System.in, System.out, System.err, System.getenv(), SrvTargets::of));
     List<String> command = verbs.withCommandFirst(arguments);
     if (Verbs.isVerb(command)) {
+      // Netty wants it only for the ids of its channels, and warns on a machine that has no network interface.
+      System.setProperty("io.netty.machineId", "02:00:00:00:00:00");
       Logging.install(new LogSettings(Level.WARNING, false, List.of("stderr")));
       System.exit(verbs.run(command));
     }

@@ -112,8 +112,8 @@ final class ConnectionOptions {
       order = AFTER_OWN,
       names = "--dial-timeout",
       paramLabel = "DURATION",
-      description = "time to wait for a connection (default: 5s)")
-  Duration dialTimeout = Duration.ofSeconds(5);
+      description = "time to wait for a connection (default: 20s, or 3s if it is refused)")
+  private Duration dialTimeout;
 
   @Option(
       order = AFTER_OWN,
@@ -149,6 +149,16 @@ final class ConnectionOptions {
       paramLabel = "BYTES",
       description = "largest response to accept (default: 2 GiB)")
   private int maxResponseBytes;
+
+  /** The default is long because it includes loading the classes, which is slow under load. */
+  Duration dialTimeout() {
+    return dialTimeout == null ? Duration.ofSeconds(20) : dialTimeout;
+  }
+
+  /** Returns for how long an endpoint that refuses the connection is dialled again. */
+  Duration redialTime() {
+    return dialTimeout == null ? Duration.ofSeconds(3) : dialTimeout;
+  }
 
   int maxRequestBytes() {
     return maxRequestBytes > 0 ? maxRequestBytes : Integer.MAX_VALUE;

@@ -35,7 +35,7 @@ import java.util.stream.Collectors;
  *
  * <ol>
  *   <li>All endpoints are dialled at once, and the first that responds is used. Endpoints that
- *       refuse the connection are dialled again until the dial timeout.
+ *       refuse the connection are dialled again for a while.
  *   <li>A member without a leader rejects the request before it takes effect, so the request goes
  *       to another endpoint, until the command timeout.
  *   <li>A read is also repeated after a lost connection. A write is not: it may have been applied.
@@ -160,7 +160,7 @@ final class Session implements AutoCloseable {
    * @throws ConnectException with the reason for each, if none does within the dial timeout
    */
   Member connect(List<Address> endpoints) throws IOException, InterruptedException {
-    return connect(endpoints, options.dialTimeout.toNanos());
+    return connect(endpoints, options.redialTime().toNanos());
   }
 
   private Member connect(List<Address> endpoints, long redialNanos)
@@ -170,12 +170,12 @@ final class Session implements AutoCloseable {
       candidates.add(member(endpoint));
     }
     long began = System.nanoTime();
-    long deadline = began + options.dialTimeout.toNanos();
+    long deadline = began + options.dialTimeout().toNanos();
     // Each candidate has one probe in flight or in this queue.
     BlockingQueue<Probe> results = new LinkedBlockingQueue<>();
     Map<Address, String> reasons = new LinkedHashMap<>();
     for (Member member : candidates) {
-      reasons.put(member.address(), "no response within " + GoSyntax.text(options.dialTimeout));
+      reasons.put(member.address(), "no response within " + GoSyntax.text(options.dialTimeout()));
       probe(member, deadline, results);
     }
     for (int pending = candidates.size(); pending > 0; ) {
