@@ -26,10 +26,9 @@ spec: {hard: {persistentvolumeclaims: "1"}}
 	if err := w.apply(quota + d.manifest(3, "Delete")); err != nil {
 		return err
 	}
-	var address string
 	err := await("the first member has an address", 3*time.Minute, func() error {
 		pod, err := w.get("-n", d.namespace, "pod", "early-0")
-		if address = pod.text("status", "podIP"); err == nil && address == "" {
+		if err == nil && pod.text("status", "podIP") == "" {
 			err = errors.New("it has none")
 		}
 		return err
@@ -41,7 +40,6 @@ spec: {hard: {persistentvolumeclaims: "1"}}
 	if err != nil {
 		return err
 	}
-	trust.ServerName = "localhost"
 	anonymous := access{tls: new(atomic.Pointer[tls.Config])}
 	anonymous.tls.Store(trust)
 	attempts := 0
@@ -50,7 +48,7 @@ spec: {hard: {persistentvolumeclaims: "1"}}
 		if time.Now().After(end) {
 			return fmt.Errorf("the first member never responded: %w", err)
 		}
-		if err = addUser(anonymous, "https://"+address+":2379"); err == nil {
+		if err = addUser(anonymous, "https://early-0.early-peer.early.svc.cluster.local:2379"); err == nil {
 			return errors.New("a client without a login has created a user")
 		}
 	}

@@ -16,6 +16,7 @@ import io.kvorum.operator.api.StartMode;
 import io.kvorum.operator.backup.BackupAction;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.SeedRestore;
+import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.observe.Inventory;
 import io.kvorum.operator.observe.Observation;
@@ -27,6 +28,8 @@ import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.runtime.ClusterRuntime;
+import io.kvorum.operator.runtime.RefusedException;
+import io.kvorum.operator.status.Refusal;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -97,6 +100,7 @@ final class ModelWorld implements ClusterRuntime {
   Instant now = Instant.parse("2026-01-01T00:00:00Z");
   boolean faults;
   boolean deleted;
+  int claimQuota = Integer.MAX_VALUE;
   /** As in the annotation of the KvorumCluster. */
   long recordedClusterId;
   /** A member whose process never comes up, empty for none. */
@@ -279,6 +283,9 @@ final class ModelWorld implements ClusterRuntime {
 
   @Override
   public void createMember(Action.CreateMember action) {
+    if (claims.size() >= claimQuota) {
+      throw new RefusedException(new Refusal("PersistentVolumeClaim " + action.member(), true, EventReason.OBJECT_REFUSED, "exceeded quota"));
+    }
     if (!members.containsKey(action.member())) {
       assertThat(ordinals.add(action.member())).as("%s is used once", action.member()).isTrue();
       KvorumMember member = new KvorumMember();

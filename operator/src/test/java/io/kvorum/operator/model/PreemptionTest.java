@@ -115,6 +115,14 @@ class PreemptionTest {
   }
 
   @Test
+  void theFirstMemberServesClientsWhileAQuotaRefusesTheSecond() {
+    History history = new History(7, 3);
+    history.world.claimQuota = 1;
+
+    await(history, 30, () -> history.world.pods.containsKey("c-0") && history.world.pods.get("c-0").serves);
+  }
+
+  @Test
   void theFirstMemberThatFailsWithANewTemplateKeepsItsVolume() {
     History history = settled(3);
     history.spec("healing", Map.of("recreateAfter", "20s", "replaceAfter", "60s"));

@@ -3,6 +3,7 @@ package io.kvorum.operator.plan.rung;
 import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.api.KvorumOperationStatus.Phase;
 import io.kvorum.operator.plan.Draft;
+import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.procedure.AddMember;
 import io.kvorum.operator.plan.procedure.Defragment;
@@ -32,11 +33,24 @@ public final class FinishCurrent implements Rung {
     if (Preemption.decide(situation, action, draft)) {
       return true;
     }
+    if (retriesRefusedStep(action)) {
+      upkeep.act(situation, draft, action.member());
+      if (draft.acts()) {
+        draft.progress(action.type() == CurrentAction.Type.ADD_MEMBER ? Reason.SCALING_UP : Reason.ROLLING_UPDATE, action.member() + ": " + action.outcome());
+        return true;
+      }
+    }
     procedure(action.type()).advance(situation, action, draft);
     if (!draft.acts() && draft.current().isPresent()) {
       upkeep.act(situation, draft, action.member());
     }
     return true;
+  }
+
+  /** A quota can refuse a PVC or a pod for hours. The retries must not take every pass from the other members. */
+  private static boolean retriesRefusedStep(CurrentAction action) {
+    boolean creates = action.type() == CurrentAction.Type.ADD_MEMBER || action.type() == CurrentAction.Type.RESTART_MEMBER;
+    return creates && action.attempt() > 1 && !action.outcome().isEmpty() && !action.outcome().equals(CurrentAction.DONE);
   }
 
   static Procedure procedure(CurrentAction.Type type) {

@@ -55,9 +55,6 @@ public final class Operations implements Rung {
 
   @Override
   public boolean decide(Situation situation, Draft draft) {
-    if (replaceUnhealthy(situation, draft)) {
-      return true;
-    }
     for (KvorumOperation recovery : situation.observation().operations()) {
       if (Aftermath.of(situation, recovery) && Aftermath.advance(situation, recovery, draft)) {
         return true;
