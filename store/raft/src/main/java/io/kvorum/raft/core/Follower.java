@@ -12,7 +12,7 @@ import io.kvorum.raft.SnapshotMeta;
  *       index follows the leader's, up to what is known to match.
  *   <li>APPEND without entries that only brings a new commit index is not answered, except for the first one after a heartbeat: if an earlier
  *       answer got lost, the leader asks again after a heartbeat.
- *   <li>APPEND below the commit index: answered by the commit index, for everything up to it matches.
+ *   <li>APPEND below the commit index: answered by the commit index, for everything up to it matches. If it does not, the member stops.
  *   <li>APPEND whose previous entry does not match: refused with the highest index at which the logs may match, given the term that the
  *       leader named, and the term there.
  *   <li>SNAPSHOT that is no news, or whose last entry the log already holds: the commit index moves, nothing is installed. Otherwise it
@@ -49,6 +49,7 @@ final class Follower {
     }
     RaftLog log = parts.log;
     if (m.index() < log.commit()) {
+      requireSameHistory(m);
       promise(parts.outbox.matched(m.from(), parts.roles.term(), log.commit(), log.commit()));
       return;
     }
@@ -69,6 +70,22 @@ final class Follower {
     }
     answeredTo = matched;
     promise(parts.outbox.matched(m.from(), parts.roles.term(), matched, log.commit()));
+  }
+
+  /**
+   * Every leader has all committed entries, unless a majority has lost some, for example to volume snapshots that were taken at different times. This member has
+   * then applied writes that the others will never have. By the log matching property, the last committed entry of the message decides.
+   */
+  private void requireSameHistory(Message m) {
+    RaftLog log = parts.log;
+    int committed = (int) Math.min(m.entries().size(), log.commit() - m.index());
+    long index = m.index() + committed;
+    long term = committed == 0 ? m.logTerm() : m.entries().get(committed - 1).term();
+    if (index >= log.firstIndex() && !log.matches(index, term)) {
+      throw new IllegalStateException(
+          "data is damaged; replace this member: it has committed entry " + index + " of term " + log.term(index) + ", but the leader's entry is of term " + term
+              + ", so the other members were restored to an earlier time");
+    }
   }
 
   void onHeartbeat(Message m) {

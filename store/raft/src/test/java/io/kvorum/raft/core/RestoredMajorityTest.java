@@ -1,0 +1,47 @@
+package io.kvorum.raft.core;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.raft.HardState;
+import io.kvorum.raft.Membership;
+import java.util.List;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+
+/** The volumes of a running cluster are snapshotted one after the other, and all are restored. */
+class RestoredMajorityTest {
+  private static final List<Long> IDS = List.of(1L, 2L, 3L);
+  private final ScriptCluster cluster = new ScriptCluster(Rules.RAFT);
+
+  private void pass(int ticks) {
+    for (int i = 0; i < ticks; i++) {
+      IDS.forEach(id -> cluster.node(id).core.tick());
+      cluster.stabilize();
+    }
+  }
+
+  @Test
+  void aMemberThatIsAheadOfTheNewLeaderStopsInsteadOfDiverging() {
+    Membership voters = new Membership(new TreeSet<>(IDS), new TreeSet<>());
+    IDS.forEach(id -> cluster.add(id, voters, 16, 200));
+    cluster.elect(1, List.of(2L, 3L));
+    pass(3);
+    MemoryLog earlyLog = cluster.node(2).durable.copy();
+    HardState earlyState = cluster.node(2).hardState;
+    cluster.node(1).core.propose(List.of(new byte[] {1}), 0);
+    pass(3);
+    for (long id : IDS) {
+      TestMember member = cluster.node(id);
+      cluster.crash(id, -1);
+      member.durable = id == 1 ? member.durable : earlyLog.copy();
+      member.hardState = id == 1 ? new HardState(1, 1, member.durable.lastIndex()) : earlyState;
+      cluster.restart(id);
+    }
+
+    cluster.elect(2, List.of(3L));
+
+    assertThatThrownBy(() -> pass(3))
+        .hasMessageStartingWith(
+            "data is damaged; replace this member: it has committed entry 2 of term 1");
+  }
+}
