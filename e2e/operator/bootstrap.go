@@ -48,7 +48,8 @@ spec: {hard: {persistentvolumeclaims: "1"}}
 		if time.Now().After(end) {
 			return fmt.Errorf("the first member never responded: %w", err)
 		}
-		if err = addUser(anonymous, "https://early-0.early-peer.early.svc.cluster.local:2379"); err == nil {
+		err = addUser(anonymous, "https://early-0.early-peer.early.svc.cluster.local:2379")
+		if err == nil || strings.Contains(err.Error(), "already exists") {
 			return errors.New("a client without a login has created a user")
 		}
 	}

@@ -65,9 +65,10 @@ func shortRun() []stage {
 	return []stage{
 		{laneOf("definitions", "install")},
 		{
-			laneOf("authentication", "growth", "scale", "leader-transfer", "compaction", "certificates", "inject", "discovery"),
-			laneOf("helm-test", "backup", "schedule", "destroyed"),
+			laneOf("authentication", "growth", "scale", "leader-transfer", "compaction", "certificates", "connect-an-application", "inject", "discovery"),
+			laneOf("helm-test", "backup", "schedule", "destroyed", "delete-and-apply-again"),
 		},
+		{laneOf("damage-a-volume"), laneOf("connect-during-bootstrap")},
 	}
 }
 

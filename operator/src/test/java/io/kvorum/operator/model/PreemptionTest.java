@@ -119,7 +119,10 @@ class PreemptionTest {
     History history = new History(7, 3);
     history.world.claimQuota = 1;
 
-    await(history, 30, () -> history.world.pods.containsKey("c-0") && history.world.pods.get("c-0").serves);
+    await(
+        history,
+        30,
+        () -> history.world.pods.containsKey("c-0") && history.world.pods.get("c-0").serves);
   }
 
   @Test

@@ -22,7 +22,8 @@ import java.util.Optional;
  * Repairs unhealthy voters, the most urgent repair first.
  *
  * <ol>
- *   <li>A voter that is due for it is replaced (see {@link Replacement}), and so is a faulty one that the user names.
+ *   <li>A voter that is due for it is replaced (see {@link Replacement}), and so is a faulty one
+ *       that the user names.
  *   <li>A voter that has a volume and no pod gets a pod at once.
  *   <li>An unhealthy voter gets a new pod every {@code recreateAfter}, at most {@code maxAttempts}
  *       times. That is pointless on a node that does not respond, where no pod can be stopped.
@@ -34,7 +35,8 @@ public final class Healing implements Rung {
     if (situation.voters().stream().anyMatch(MemberView::broken)) {
       draft.requeue(Draft.PROMPT);
     }
-    return new Replacement().decide(situation, draft) || Operations.replaceUnhealthy(situation, draft)
+    return new Replacement().decide(situation, draft)
+        || Operations.replaceUnhealthy(situation, draft)
         || startMissingPod(situation, draft)
         || recreatePod(situation, draft, "");
   }
