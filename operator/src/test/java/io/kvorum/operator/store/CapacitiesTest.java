@@ -2,7 +2,6 @@ package io.kvorum.operator.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.UnknownFieldSet;
 import io.kvorum.operator.observe.StoreState.Capacity;
 import io.kvorum.protocol.v1.DataSizes;
 import io.kvorum.protocol.v1.DescribeResponse;
@@ -25,15 +24,10 @@ class CapacitiesTest {
   }
 
   @Test
-  void aMemberReportsItsReserveAndItsHeap() throws Exception {
-    UnknownFieldSet wire =
-        UnknownFieldSet.newBuilder()
-            .mergeVarintField(8, 72 << 20)
-            .mergeVarintField(9, 100)
-            .mergeVarintField(10, 100)
-            .build();
+  void aMemberReportsItsReserveAndItsHeap() {
     Capacity capacity =
-        of(RELEASED.toBuilder().mergeFrom(wire.toByteString()).build()).orElseThrow();
+        of(RELEASED.toBuilder().setDiskReserve(72 << 20).setHeapData(100).setHeapQuota(100).build())
+            .orElseThrow();
     assertThat(capacity.reserveBytes()).isEqualTo(72L << 20);
     assertThat(capacity.heapFull()).isTrue();
   }
