@@ -455,6 +455,9 @@ spec:
           sizeLimit: 64Mi
       nodeSelector:
         kubernetes.io/arch: amd64
+      tolerations:
+        - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
+        - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
 ---
 # Source: kvorum/templates/webhook.yaml
 # Pods with the label kvorum.io/inject get an agent. The operator puts its own authority into caBundle; until then, and whenever it does not answer, pods are made as they are.

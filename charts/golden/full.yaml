@@ -676,6 +676,8 @@ spec:
       tolerations:
         - key: a
           operator: Exists
+        - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
+        - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
       topologySpreadConstraints:
         - labelSelector:
             matchLabels:

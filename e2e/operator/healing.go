@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// follower returns a member that does not lead, with the node of its pod.
+// follower returns a member that does not lead, with the node of its pod. It prefers one on the operator's node, which is the harder case when that node fails.
 func (d deployed) follower() (name, node string, err error) {
 	leader, _, err := d.leader()
 	if err != nil {
@@ -20,12 +20,20 @@ func (d deployed) follower() (name, node string, err error) {
 	if err != nil {
 		return "", "", err
 	}
-	for name, pod := range pods {
-		if name != leader {
-			return name, pod.text("spec", "nodeName"), nil
+	operators, err := d.list("-n", operatorNamespace, "pods", "-l", "app.kubernetes.io/name=kvorum-operator")
+	if err != nil {
+		return "", "", err
+	}
+	for candidate, pod := range pods {
+		where := pod.text("spec", "nodeName")
+		if candidate != leader && (name == "" || len(operators) > 0 && operators[0].text("spec", "nodeName") == where) {
+			name, node = candidate, where
 		}
 	}
-	return "", "", errors.New("the cluster has no follower")
+	if name == "" {
+		return "", "", errors.New("the cluster has no follower")
+	}
+	return name, node, nil
 }
 
 // replacedAfter breaks a member while clients write, and expects a whole cluster without it within the limit.
@@ -123,7 +131,8 @@ func (w *world) withoutAFollowersNode(replaceAfter string, then func(node string
 		return err
 	}
 	number := strings.TrimPrefix(node, "node")
-	err = d.replacedAfter(member, replaceAfter, 3*time.Minute, func() error {
+	// The operator may be on that node too, and then has to move first.
+	err = d.replacedAfter(member, replaceAfter, 4*time.Minute, func() error {
 		return errors.Join(w.script("node.sh", "stop", number), then(node))
 	})
 	if err := errors.Join(err, w.script("node.sh", number)); err != nil {

@@ -153,10 +153,18 @@ spec:
       nodeSelector:
         {{- . | nindent 8 }}
       {{- end }}
-      {{- with .Values.tolerations }}
       tolerations:
+        {{- with .Values.tolerations }}
         {{- toYaml . | nindent 8 }}
-      {{- end }}
+        {{- end }}
+        {{- /* By default Kubernetes leaves a pod on a dead node for five minutes, in which no cluster would be healed. */}}
+        {{- range $taint := list "node.kubernetes.io/not-ready" "node.kubernetes.io/unreachable" }}
+        {{- $given := false }}
+        {{- range $.Values.tolerations }}{{ $given = or $given (eq (.key | default "") $taint) }}{{ end }}
+        {{- if not $given }}
+        - {key: {{ $taint }}, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
+        {{- end }}
+        {{- end }}
       {{- with .Values.topologySpreadConstraints }}
       topologySpreadConstraints:
         {{- $operators := dict "labelSelector" (dict "matchLabels" (include "kvorum.selector" $ | fromYaml)) }}
