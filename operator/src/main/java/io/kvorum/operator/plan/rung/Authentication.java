@@ -2,6 +2,7 @@ package io.kvorum.operator.plan.rung;
 
 import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.api.CurrentAction.Type;
+import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.SpecCheck;
@@ -30,6 +31,10 @@ public final class Authentication implements Rung {
     }
     boolean wanted = situation.spec().wantsAuth();
     if (wanted == enforced.get()) {
+      if (wanted && situation.status().memory().rootSecret().isEmpty()) {
+        // The member has enabled it at its start.
+        draft.event(EventReason.AUTH_ENABLED, "", "authentication is enabled");
+      }
       draft.memory().rootSecret(wanted ? situation.cluster().rootSecret() : "");
       return false;
     }
