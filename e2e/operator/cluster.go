@@ -11,6 +11,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
 // deployed is a KvorumCluster.
@@ -331,23 +333,36 @@ spec:
 
 // read gets one key over the members' addresses.
 func (d deployed) read(key string) (string, error) {
+	answer, err := d.lookUp(key)
+	if err != nil || len(answer.Kvs) == 0 {
+		return "", err
+	}
+	return string(answer.Kvs[0].Value), nil
+}
+
+// modRevision returns the revision of the key's last write.
+func (d deployed) modRevision(key string) (int64, error) {
+	answer, err := d.lookUp(key)
+	if err != nil {
+		return 0, err
+	}
+	if len(answer.Kvs) == 0 {
+		return 0, fmt.Errorf("the key %s does not exist", key)
+	}
+	return answer.Kvs[0].ModRevision, nil
+}
+
+func (d deployed) lookUp(key string) (*clientv3.GetResponse, error) {
 	a, err := d.access()
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	c, err := a.client(a.endpoints()...)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
-	answer, err := c.Get(ctx, key)
-	if err != nil {
-		return "", err
-	}
-	if len(answer.Kvs) == 0 {
-		return "", nil
-	}
-	return string(answer.Kvs[0].Value), nil
+	return c.Get(ctx, key)
 }

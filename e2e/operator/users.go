@@ -177,7 +177,7 @@ spec:
   containers:
   - name: app
     image: localhost/etcdctl:1
-    args: [watch, web/key, --rev=1]
+    args: [watch, web/key, --rev=REVISION]
     env:
     - {name: ETCDCTL_ENDPOINTS, valueFrom: {secretKeyRef: {name: SECRET, key: endpoints}}}
     - {name: ETCDCTL_USER, valueFrom: {secretKeyRef: {name: SECRET, key: username}}}
@@ -223,7 +223,12 @@ func connectTo(d deployed) error {
 	err = inTurn(
 		func() error { return web.works(first) },
 		func() error {
-			return w.apply(strings.NewReplacer("POD", pod, "NAMESPACE", d.namespace, "SECRET", web.secretName()).Replace(consumerYaml))
+			// Earlier revisions of a shared cluster may be compacted.
+			revision, err := d.modRevision("web/key")
+			if err != nil {
+				return err
+			}
+			return w.apply(strings.NewReplacer("REVISION", fmt.Sprint(revision), "POD", pod, "NAMESPACE", d.namespace, "SECRET", web.secretName()).Replace(consumerYaml))
 		},
 		func() error {
 			return await("the application reads its key", 2*time.Minute, func() error {

@@ -12,6 +12,7 @@ import io.fabric8.kubernetes.client.http.BasicBuilder;
 import io.fabric8.kubernetes.client.http.HttpRequest;
 import io.fabric8.kubernetes.client.http.Interceptor;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.Names;
@@ -37,6 +38,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** At rest the operator sends the API server no write, and still repairs what others change. */
@@ -47,6 +49,12 @@ class AtRestIT extends ApiServerFixture {
   private final List<String> writes = new CopyOnWriteArrayList<>();
   private Instant now = Instant.now();
   private final Clock clock = ((InstantSource) () -> now).withZone(ZoneOffset.UTC);
+
+  /** A Running cluster would take its turn in the image rollouts of later tests. */
+  @AfterEach
+  void deleteCluster() {
+    client.resources(KvorumCluster.class).inNamespace(namespace).withName("kv").delete();
+  }
 
   @Test
   void nothingIsWrittenUntilSomebodyChangesAnObject() {
