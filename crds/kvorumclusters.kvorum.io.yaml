@@ -296,8 +296,9 @@ spec:
                     type: "string"
                 type: "object"
               bootstrap:
-                description: "What a new cluster begins with. Without it: empty. It\
-                  \ is read once and cannot be changed."
+                description: "What a new cluster begins with. Without it, the cluster\
+                  \ adopts the PVCs of an earlier cluster of this name, or starts\
+                  \ empty if there are none. It is read once and cannot be changed."
                 properties:
                   empty:
                     description: "Start empty even if a deleted cluster of the same\

@@ -8,7 +8,7 @@ import io.fabric8.generator.annotation.Pattern;
 import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
 
-/** How the cluster comes into being; absent for an empty one. */
+/** The data that a new cluster starts with. Without it, existing PVCs are adopted. */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 @ValidationRule(value = "!(has(self.recovery) && has(self.volumeClaim))", message = "a cluster begins with a recovery or with a volumeClaim")
 @ValidationRule(

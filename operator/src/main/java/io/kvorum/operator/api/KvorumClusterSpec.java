@@ -91,7 +91,7 @@ public record KvorumClusterSpec(
         MaintenanceSpec maintenance,
     @JsonPropertyDescription("Where backups go, and deltas that are taken by themselves. Full backups on a schedule are a KvorumBackupSchedule.")
         BackupSpec backup,
-    @JsonPropertyDescription("What a new cluster begins with. Without it: empty. It is read once and cannot be changed.")
+    @JsonPropertyDescription("What a new cluster begins with. Without it, the cluster adopts the PVCs of an earlier cluster of this name, or starts empty if there are none. It is read once and cannot be changed.")
         BootstrapSpec bootstrap,
     @JsonPropertyDescription("What happens before a deleted or hibernated cluster stops.")
         DeletionSpec deletion,

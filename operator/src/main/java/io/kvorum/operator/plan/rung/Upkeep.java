@@ -82,13 +82,13 @@ public final class Upkeep implements Rung {
 
   private static boolean serve(Situation situation, Draft draft, String busy) {
     // No client is sent to a member before the authentication that the cluster asks for is in force.
-    boolean closed = !situation.spec().wantsAuth() || situation.observation().store().authEnabled().orElse(false);
+    boolean authAsWanted = !situation.spec().wantsAuth() || situation.observation().store().authEnabled().orElse(false);
     for (MemberView voter : situation.voters()) {
       boolean settled = !voter.name().equals(busy) && !voter.deletedByUser();
       if (settled && voter.status().phase() != Phase.VOTING) {
         draft.phase(voter.name(), Phase.VOTING);
       }
-      if (settled && closed && voter.podReady() && !voter.pod().get().servesClients()) {
+      if (settled && authAsWanted && voter.podReady() && !voter.pod().get().servesClients()) {
         draft.act(new Action.ServeClients(voter.name(), true));
         return true;
       }
