@@ -59,7 +59,7 @@ public record Tls(Optional<Pem> authorities, Optional<Identity> identity, boolea
   ChannelCredentials credentials() throws IOException {
     TlsChannelCredentials.Builder builder = TlsChannelCredentials.newBuilder();
     if (anyServer) {
-      builder.trustManager(new AnyServer());
+      builder.trustManager(new InsecureTrustManager());
     } else if (authorities.isPresent()) {
       builder.trustManager(trust(authorities.get().read()));
     } else {
@@ -90,7 +90,7 @@ public record Tls(Optional<Pem> authorities, Optional<Identity> identity, boolea
       KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
       store.load(null, null);
       CertificateFactory factory = CertificateFactory.getInstance("X.509");
-      Matcher found = CERTIFICATE.matcher(MarkedText.decode(pem));
+      Matcher found = CERTIFICATE.matcher(BomDecoder.decode(pem));
       while (found.find()) {
         byte[] der = Base64.getMimeDecoder().decode(found.group(1));
         store.setCertificateEntry(

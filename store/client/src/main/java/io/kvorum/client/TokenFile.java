@@ -14,7 +14,7 @@ public final class TokenFile {
    * @throws IOException when it cannot be read or holds no token
    */
   public static String read(Path file) throws IOException {
-    return MarkedText.decode(Files.readAllBytes(file))
+    return BomDecoder.decode(Files.readAllBytes(file))
         .lines()
         .map(String::strip)
         .filter(line -> !line.isEmpty())

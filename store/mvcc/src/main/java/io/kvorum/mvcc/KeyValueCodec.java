@@ -1,6 +1,6 @@
 package io.kvorum.mvcc;
 
-import static io.kvorum.mvcc.Memory.byteAt;
+import static io.kvorum.mvcc.MemoryReads.byteAt;
 
 import java.lang.foreign.MemorySegment;
 

@@ -17,18 +17,18 @@ class MetadataTest {
 
   @Test
   void listsEveryMessageCommandAndOption() throws Exception {
-    assertThat(Needs.unmet(Needs.declared(), Metadata.parse(shipped)))
+    assertThat(RequiredMetadata.unmet(RequiredMetadata.declared(), Metadata.parse(shipped)))
         .as("store/native/metadata add")
         .isEmpty();
   }
 
   @Test
   void anEntryThatIsTakenOutIsMissed() throws Exception {
-    Map<String, String> needs = Needs.declared();
+    Map<String, String> needs = RequiredMetadata.declared();
     for (String type : Set.of("etcdserverpb.PutRequest", "mirror.MirrorCommand")) {
       String less = shipped.replaceFirst(".*\"type\":\"[\\w.]*" + type + "\".*\n", "");
 
-      assertThat(Needs.unmet(needs, Metadata.parse(less)).keySet())
+      assertThat(RequiredMetadata.unmet(needs, Metadata.parse(less)).keySet())
           .isNotEmpty()
           .allMatch(need -> need.contains(type));
     }

@@ -17,11 +17,11 @@ final class MetadataTool {
     SortedSet<String> allowed = Metadata.parse(Files.readString(FILE));
     boolean add = args[0].equals("add");
     if (add) {
-      allowed.addAll(Needs.declared().keySet());
+      allowed.addAll(RequiredMetadata.declared().keySet());
     }
     if (args.length > 1) {
-      SortedMap<String, String> recorded = Needs.recorded(Path.of(args[1]));
-      SortedMap<String, String> unmet = Needs.unmet(recorded, allowed);
+      SortedMap<String, String> recorded = RequiredMetadata.recorded(Path.of(args[1]));
+      SortedMap<String, String> unmet = RequiredMetadata.unmet(recorded, allowed);
       unmet.forEach((need, caller) -> System.out.println(need + ", for " + caller));
       System.out.println(recorded.size() + " accesses, " + unmet.size() + " not in the metadata");
       if (!add && (recorded.isEmpty() || !unmet.isEmpty())) {

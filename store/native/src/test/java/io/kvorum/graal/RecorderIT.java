@@ -46,8 +46,8 @@ class RecorderIT {
     assertThat(process.exitValue()).as(process.errorReader().readAllAsString()).isZero();
 
     assertThat(
-            Needs.unmet(
-                Needs.recorded(directory), Metadata.parse(Files.readString(MetadataTool.FILE))))
+            RequiredMetadata.unmet(
+                RequiredMetadata.recorded(directory), Metadata.parse(Files.readString(MetadataTool.FILE))))
         .containsOnlyKeys(
             "type java.util.BitSet",
             "method java.util.BitSet <init> int",

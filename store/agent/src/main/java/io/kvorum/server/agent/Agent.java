@@ -163,7 +163,7 @@ final class Agent implements AutoCloseable {
     }
     Ranges ranges = new Ranges(budgeted, shown, reads);
     metrics.add(ranges);
-    Forwarding forwarding = new Forwarding(ClientInterceptors.intercept(budgeted, new ClusterLimit(inbound)), shown);
+    Forwarding forwarding = new Forwarding(ClientInterceptors.intercept(budgeted, new UpstreamRequestLimit(inbound)), shown);
     HistoryHeader history = new HistoryHeader(upstream.history()::id);
     return List.of(
         ServerInterceptors.intercept(forwarding.service(KVGrpc.getServiceDescriptor(), ranges.methods()), history),

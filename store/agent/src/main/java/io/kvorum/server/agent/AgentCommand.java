@@ -1,6 +1,6 @@
 package io.kvorum.server.agent;
 
-import io.kvorum.server.base.HeapKeeper;
+import io.kvorum.server.base.HeapTrimmer;
 import io.kvorum.server.logging.LogSettings;
 import io.kvorum.server.logging.Logging;
 import java.io.IOException;
@@ -87,7 +87,7 @@ public final class AgentCommand implements Callable<Integer> {
     Logging.install(new LogSettings(level, true, List.of("stderr")));
     try (Agent agent = Agent.start(settings)) {
       agent.announceReady();
-      HeapKeeper.start(HEAP_GROWTH_BYTES);
+      HeapTrimmer.start(HEAP_GROWTH_BYTES);
       agent.stopping(stop.join());
     }
     return 0;

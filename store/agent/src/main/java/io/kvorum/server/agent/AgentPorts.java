@@ -20,7 +20,7 @@ import io.kvorum.server.front.OutboundBudget;
 import io.kvorum.server.front.PortTls;
 import io.kvorum.server.gateway.Gateway;
 import io.kvorum.server.kv.AnswerLimits;
-import io.kvorum.server.kv.OpenCalls;
+import io.kvorum.server.kv.OpenCallLimiter;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.CallMeter;
 import io.kvorum.server.metrics.MetricSource;
@@ -39,7 +39,7 @@ import java.util.stream.Stream;
 
 /** Where the agent listens: gRPC and the gateway for callers of this machine, health and metrics for everybody. */
 final class AgentPorts implements AutoCloseable {
-  /** The cluster's own limit is smaller unless its users want it otherwise; {@link ClusterLimit} hears of it. */
+  /** The cluster's own limit is smaller unless its users want it otherwise; {@link UpstreamRequestLimit} hears of it. */
   static final int REQUEST_BYTES_MAX = 16 << 20;
 
   private static final Log LOG = Log.of(AgentPorts.class);
@@ -96,7 +96,7 @@ final class AgentPorts implements AutoCloseable {
 
   private void listen(Content content) throws IOException {
     CallMeter meter = new CallMeter(content.services, false, CallMeter.NEVER_NANOS, report -> {});
-    List<ServerInterceptor> interceptors = List.of(content.access, new AnswerLimits(), new OpenCalls(MemoryShares.ofProcess().openCalls()));
+    List<ServerInterceptor> interceptors = List.of(content.access, new AnswerLimits(), new OpenCallLimiter(MemoryShares.ofProcess().openCalls()));
     inside.start(content.services, interceptors, meter);
     HealthEndpoints health = new HealthEndpoints(content.health);
     List<MetricSource> sources = Stream.concat(content.sources.stream(), Stream.of(meter, health)).toList();

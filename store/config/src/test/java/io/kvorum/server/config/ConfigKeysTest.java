@@ -117,7 +117,7 @@ class ConfigKeysTest {
 
   @Test
   void the_line_of_the_start_has_given_values_and_defaults() {
-    assertThat(Arrays.asList(StartSettings.after(parse(FILE).config(), "pid", 1)))
+    assertThat(Arrays.asList(StartupLogFields.appendTo(parse(FILE).config(), "pid", 1)))
         .startsWith("pid", 1)
         .containsSequence("snapshot-count", 77L)
         .containsSequence("trusted-ca-file", "Ca.crt")

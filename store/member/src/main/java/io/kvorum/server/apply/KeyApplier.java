@@ -42,7 +42,7 @@ final class KeyApplier {
       writes.end(txn);
       return new Result.Refusal(EtcdError.KEY_NOT_FOUND);
     }
-    ResponseDraft draft = draft(heard);
+    WriteResponseBuilder draft = draft(heard);
     PutResponse response = put(txn, writes.revision(), request, draft);
     writes.end(txn);
     return draft.result(response, writes.revision());
@@ -55,7 +55,7 @@ final class KeyApplier {
       return new Result.Refusal(refusal);
     }
     WriteTxn txn = writes.begin();
-    ResponseDraft draft = draft(heard);
+    WriteResponseBuilder draft = draft(heard);
     PutResponse put = put(txn, writes.revision(), request.getPut(), draft);
     writes.end(txn);
     if (!draft.wanted()) {
@@ -68,7 +68,7 @@ final class KeyApplier {
 
   Result deleteRange(DeleteRangeRequest request, boolean heard) {
     WriteTxn txn = writes.begin();
-    ResponseDraft draft = draft(heard);
+    WriteResponseBuilder draft = draft(heard);
     DeleteRangeResponse response = deleteRange(txn, request, draft);
     writes.end(txn);
     return draft.result(response, writes.revision());
@@ -84,7 +84,7 @@ final class KeyApplier {
       writes.end(txn);
       return new Result.Refusal(refusal);
     }
-    ResponseDraft draft = draft(heard);
+    WriteResponseBuilder draft = draft(heard);
     var response = path.run(op -> run(txn, reader, before, op, draft)).setHeader(header(txn.revision()));
     meter.txn(path.ops().size());
     writes.end(txn);
@@ -103,11 +103,11 @@ final class KeyApplier {
     return ResponseHeader.newBuilder().setRevision(revision).build();
   }
 
-  private ResponseDraft draft(boolean heard) {
-    return new ResponseDraft(heard, responses.open());
+  private WriteResponseBuilder draft(boolean heard) {
+    return new WriteResponseBuilder(heard, responses.open());
   }
 
-  private ResponseOp run(WriteTxn txn, KeyReader reader, long before, RequestOp op, ResponseDraft draft) {
+  private ResponseOp run(WriteTxn txn, KeyReader reader, long before, RequestOp op, WriteResponseBuilder draft) {
     switch (op.getRequestCase()) {
       case REQUEST_RANGE -> {
         meter.range();
@@ -126,7 +126,7 @@ final class KeyApplier {
     throw new IllegalStateException("unreachable");
   }
 
-  private PutResponse put(WriteTxn txn, long before, PutRequest request, ResponseDraft draft) {
+  private PutResponse put(WriteTxn txn, long before, PutRequest request, WriteResponseBuilder draft) {
     byte[] key = request.getKey().toByteArray();
     boolean keeps = request.getIgnoreValue() || request.getIgnoreLease();
     boolean tells = request.getPrevKv() && draft.wanted();
@@ -158,7 +158,7 @@ final class KeyApplier {
     return records.getFirst();
   }
 
-  private DeleteRangeResponse deleteRange(WriteTxn txn, DeleteRangeRequest request, ResponseDraft draft) {
+  private DeleteRangeResponse deleteRange(WriteTxn txn, DeleteRangeRequest request, WriteResponseBuilder draft) {
     byte[] key = request.getKey().toByteArray();
     byte[] end = request.getRangeEnd().toByteArray();
     DeleteRangeResponse.Builder response = draft.wanted() ? DeleteRangeResponse.newBuilder() : null;

@@ -14,7 +14,7 @@ import io.kvorum.raft.MembershipChange;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.raft.SnapshotMeta;
 import io.kvorum.raft.node.StateMachine;
-import io.kvorum.server.base.MemoryRefusals;
+import io.kvorum.server.base.MemoryErrors;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -67,7 +67,7 @@ public final class Machine implements StateMachine {
       switch (result) {
         case Result.Answer answer -> call.succeeded(answer.message());
         case Result.Refusal refusal -> call.refused(refusal.reason());
-        case Result.ResponseDropped dropped -> call.responseDropped(MemoryRefusals.afterWrite(dropped.revision()));
+        case Result.ResponseDropped dropped -> call.responseDropped(MemoryErrors.afterWrite(dropped.revision()));
       }
     }
   }

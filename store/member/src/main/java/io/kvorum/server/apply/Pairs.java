@@ -22,7 +22,7 @@ public final class Pairs {
    */
   public static void reserve(Iterable<Record> records, boolean keysOnly, ResponseBudget.Reservation memory) {
     long bytes = 0;
-    for (Iterator<Record> rest = records.iterator(); rest.hasNext() && bytes <= memory.roomBytes(); ) {
+    for (Iterator<Record> rest = records.iterator(); rest.hasNext() && bytes <= memory.remainingBytes(); ) {
       Record record = rest.next();
       bytes += MESSAGE_OVERHEAD_BYTES + (keysOnly ? record.key().length : record.length());
     }

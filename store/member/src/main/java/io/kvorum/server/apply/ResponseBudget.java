@@ -1,7 +1,7 @@
 package io.kvorum.server.apply;
 
 import io.kvorum.client.EtcdError;
-import io.kvorum.server.base.MemoryRefusals;
+import io.kvorum.server.base.MemoryErrors;
 import io.kvorum.server.base.MemoryShares;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -46,7 +46,7 @@ public final class ResponseBudget {
     public void add(long moreBytes) {
       long wanted = bytes + moreBytes;
       if (wanted > totalBytes) {
-        throw new ResponseTooLargeException(MemoryRefusals.tooLarge(totalBytes));
+        throw new ResponseTooLargeException(MemoryErrors.tooLarge(totalBytes));
       }
       if (wanted > UNCOUNTED_BYTES) {
         long uncounted = wanted - countedBytes;
@@ -64,7 +64,7 @@ public final class ResponseBudget {
     }
 
     /** The most that this reservation could still add. */
-    long roomBytes() {
+    long remainingBytes() {
       return totalBytes - bytes;
     }
 

@@ -1,6 +1,6 @@
 package io.kvorum.server.cluster;
 
-import io.kvorum.server.base.OwnersFiles;
+import io.kvorum.server.base.PrivateFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -45,7 +45,7 @@ public final class GenesisFile {
   public void write(Genesis genesis) throws IOException {
     byte[] message = genesis.toProto().toByteArray();
     ByteBuffer out = ByteBuffer.allocate(HEADER_BYTES + message.length).putInt(MAGIC).putInt(crc(message, 0)).put(message);
-    OwnersFiles.replace(file, out.array());
+    PrivateFiles.replace(file, out.array());
   }
 
   private static int crc(byte[] bytes, int from) {

@@ -17,7 +17,7 @@ import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.server.apply.ResponseTooLargeException;
-import io.kvorum.server.base.MemoryRefusals;
+import io.kvorum.server.base.MemoryErrors;
 import io.kvorum.server.front.OutboundBudget;
 
 /**
@@ -117,12 +117,12 @@ public final class AnswerLimits implements ServerInterceptor {
 
     private Status bufferRefusal(long size) {
       if (read && size > connection.responseBytesMax()) {
-        return MemoryRefusals.tooLarge(connection.responseBytesMax());
+        return MemoryErrors.tooLarge(connection.responseBytesMax());
       }
       if (size <= UNCOUNTED_BYTES || take(size)) {
         return null;
       }
-      return read ? EtcdError.TOO_MANY_REQUESTS.status() : MemoryRefusals.afterWrite(0);
+      return read ? EtcdError.TOO_MANY_REQUESTS.status() : MemoryErrors.afterWrite(0);
     }
 
     private boolean take(long size) {

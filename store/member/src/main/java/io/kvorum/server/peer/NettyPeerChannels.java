@@ -75,7 +75,7 @@ public final class NettyPeerChannels implements PeerChannels {
             }
           });
     }
-    InternalNettyChannelBuilder.setProtocolNegotiatorFactory(builder, () -> new ConnectionSteps(endpoint.isTls() ? tls : null, failed, patienceMillis));
+    InternalNettyChannelBuilder.setProtocolNegotiatorFactory(builder, () -> new HandshakeTimeouts(endpoint.isTls() ? tls : null, failed, patienceMillis));
     return builder.build();
   }
 

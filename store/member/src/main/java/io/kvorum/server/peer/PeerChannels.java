@@ -18,11 +18,11 @@ public interface PeerChannels {
 
   /** For a caller that keeps trying: a connection that stays silent is soon given up for the next. */
   default ManagedChannel open(PeerUrls.Endpoint endpoint, Consumer<String> failed) {
-    return open(endpoint, failed, ConnectionSteps.PATIENCE_MILLIS_MIN);
+    return open(endpoint, failed, HandshakeTimeouts.TIMEOUT_MILLIS_MIN);
   }
 
   /** For a single call, which learns of a failure itself. It has no second connection, so it waits for a slow proxy. */
   default ManagedChannel open(PeerUrls.Endpoint endpoint) {
-    return open(endpoint, why -> {}, ConnectionSteps.SINGLE_CALL_MILLIS);
+    return open(endpoint, why -> {}, HandshakeTimeouts.SINGLE_CALL_MILLIS);
   }
 }

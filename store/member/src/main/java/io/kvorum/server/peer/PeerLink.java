@@ -37,7 +37,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * </pre>
  *
  * <p>A broken stream is opened again at once; a member that cannot be reached is tried every 50 to 200 ms, one that refuses us every second. With
- * several URLs, each try takes the next. Each step of a try has a bound of its own ({@link ConnectionSteps}, and here the stream's), and a member that calls us while we
+ * several URLs, each try takes the next. Each step of a try has a bound of its own ({@link HandshakeTimeouts}, and here the stream's), and a member that calls us while we
  * try is tried anew at once: what has gone out before it listened may have ended at a proxy that keeps quiet. If that member still cannot be reached a second
  * later, its messages go over the stream that it has opened ({@link ReturnPath}) until ours is up.
  */

@@ -108,7 +108,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
 
   @Override
   public void leaseRenewMany(LeaseRenewals request, StreamObserver<LeaseRenewed> observer) {
-    RenewalAnswers.serve(leases, request, (ServerCallStreamObserver<LeaseRenewed>) observer);
+    RenewalBatchResponder.serve(leases, request, (ServerCallStreamObserver<LeaseRenewed>) observer);
   }
 
   @Override

@@ -20,7 +20,7 @@ import java.util.concurrent.RejectedExecutionException;
  * share one call. None waits for company, or for the answer to another.
  *
  * <p>Bounds: one renewal of each keep-alive stream waits here, and a call has at most {@value
- * RenewalAnswers#RENEWALS_MAX}.
+ * RenewalBatchResponder#RENEWALS_MAX}.
  */
 final class RenewalBatches {
   /** The two calls of the peer service. */
@@ -91,8 +91,8 @@ final class RenewalBatches {
   private void send() {
     for (Map.Entry<Long, List<Renewal>> waiting : take().entrySet()) {
       List<Renewal> all = waiting.getValue();
-      for (int from = 0; from < all.size(); from += RenewalAnswers.RENEWALS_MAX) {
-        int to = Math.min(all.size(), from + RenewalAnswers.RENEWALS_MAX);
+      for (int from = 0; from < all.size(); from += RenewalBatchResponder.RENEWALS_MAX) {
+        int to = Math.min(all.size(), from + RenewalBatchResponder.RENEWALS_MAX);
         send(waiting.getKey(), all.subList(from, to));
       }
     }
@@ -139,7 +139,7 @@ final class RenewalBatches {
     }
 
     private static void answer(Renewal renewal, long ttl) {
-      if (ttl == RenewalAnswers.REFUSED) {
+      if (ttl == RenewalBatchResponder.REFUSED) {
         fail(renewal, Status.UNAVAILABLE);
       } else {
         renewal.done(

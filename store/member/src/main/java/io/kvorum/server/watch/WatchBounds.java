@@ -9,7 +9,7 @@ package io.kvorum.server.watch;
  * @param sliceBytes bytes of records and previous pairs in one slice of history, at least one revision
  * @param cohort watchers that share a slice
  * @param fragmentBytes responses of this size or more are split for clients that ask for it
- * @param unmergedResponses responses that wait before a {@link Backlog} merges; as many as in etcd before it treats a watcher as slow
+ * @param unmergedResponses responses that wait before a {@link ResponseBacklog} merges; as many as in etcd before it treats a watcher as slow
  * @param revisionRecords a revision with more records is streamed from history by {@link LargeRevisions}; a slice ends after the revision that reaches this number
  * @param revisionBytes the same for bytes, previous pairs included; also what live delivery copies of the previous pairs of one revision
  */

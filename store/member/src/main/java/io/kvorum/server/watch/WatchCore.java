@@ -18,7 +18,7 @@ import java.util.function.LongSupplier;
  * <ol>
  *   <li>{@code revision} is the newest revision whose changes went through {@link #published}. A watcher is SYNCED when everything up to it that the watcher may
  *       see is with its stream; it is then in the index. Its {@code next} holds back what is too early: a start in the future, or what history already gave.
- *   <li>A synced watcher gets one response per main revision, unless a long {@link Backlog} merges them. When its stream refuses one, the watcher leaves the index
+ *   <li>A synced watcher gets one response per main revision, unless a long {@link ResponseBacklog} merges them. When its stream refuses one, the watcher leaves the index
  *       with {@code next} at that revision and is BEHIND; nothing of the revision was sent, so nothing is torn.
  *   <li>A watcher that is BEHIND, or was created in the past, reads history in slices (see {@link HistoryReader}) whenever its stream keeps up, and enters the
  *       index once its {@code next} is above {@code revision}. Batches that arrive later and were read as history already are below {@code next}: no gap, no

@@ -20,7 +20,7 @@ final class WatchStream {
   private final WatchBounds bounds;
   private final WatchMemory memory;
   private final Map<Long, Watcher> watchers = new LinkedHashMap<>();
-  private final Backlog backlog;
+  private final ResponseBacklog backlog;
   private int requestsOwed;
   private long nextId;
   private boolean closed;
@@ -44,7 +44,7 @@ final class WatchStream {
     this.memory = memory;
     this.sink = sink;
     this.bounds = bounds;
-    this.backlog = new Backlog(bounds.unmergedResponses());
+    this.backlog = new ResponseBacklog(bounds.unmergedResponses());
   }
 
   Collection<Watcher> watchers() {
@@ -183,7 +183,7 @@ final class WatchStream {
     return backlog.isEmpty() || (backlog.size() + responses <= bounds.streamResponses() && backlog.bytes() + bytes <= bounds.streamBytes());
   }
 
-  /** Takes whole revisions of one watcher, which the {@link Backlog} may merge with its earlier ones; see {@link #offer(List)}. */
+  /** Takes whole revisions of one watcher, which the {@link ResponseBacklog} may merge with its earlier ones; see {@link #offer(List)}. */
   boolean offerEvents(Watcher watcher, WatchMessage message) {
     if (sendsAtOnce(message)) {
       return true;

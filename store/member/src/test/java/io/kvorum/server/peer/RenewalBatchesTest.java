@@ -67,7 +67,7 @@ class RenewalBatchesTest implements RenewalBatches.Calls, LeaseLeader {
             if (older) {
               super.leaseRenewMany(request, answers);
             } else {
-              RenewalAnswers.serve(RenewalBatchesTest.this, request, served);
+              RenewalBatchResponder.serve(RenewalBatchesTest.this, request, served);
             }
           }
         };

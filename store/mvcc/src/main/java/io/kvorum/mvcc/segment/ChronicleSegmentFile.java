@@ -49,7 +49,7 @@ final class ChronicleSegmentFile implements AutoCloseable {
     ChronicleMap<byte[], ChronicleValue> map = null;
     boolean created = false;
     try {
-      OwnersFiles.make(path);
+      PrivateFiles.make(path);
       // Before Chronicle touches it: it writes its header through a mapping, and a hole on a full disk would be a fault there.
       allocator.allocate(path, size.fileBytesEstimate());
       map = open(path, size);

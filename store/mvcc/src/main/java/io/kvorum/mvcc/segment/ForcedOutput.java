@@ -17,7 +17,7 @@ final class ForcedOutput implements AutoCloseable {
   private long flushed;
 
   ForcedOutput(Path path) throws IOException {
-    channel = OwnersFiles.write(path);
+    channel = PrivateFiles.write(path);
   }
 
   void putInt(int value) throws IOException {

@@ -1,7 +1,7 @@
 package io.kvorum.mvcc.segment;
 
-import static io.kvorum.mvcc.Memory.byteAt;
-import static io.kvorum.mvcc.Memory.longAt;
+import static io.kvorum.mvcc.MemoryReads.byteAt;
+import static io.kvorum.mvcc.MemoryReads.longAt;
 
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;

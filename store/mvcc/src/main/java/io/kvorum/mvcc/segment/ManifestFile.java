@@ -141,7 +141,7 @@ record ManifestFile(RevisionLog.Manifest facts, List<SegmentInfo> segments) {
     failPoint.reached(FailPoints.MANIFEST_BEFORE_WRITE);
     syncDirectory(directory);
     Path temporary = directory.resolve(FileNames.MANIFEST + FileNames.TEMPORARY);
-    try (FileChannel channel = OwnersFiles.write(temporary)) {
+    try (FileChannel channel = PrivateFiles.write(temporary)) {
       ByteBuffer bytes = ByteBuffer.wrap(encode());
       while (bytes.hasRemaining()) {
         channel.write(bytes);

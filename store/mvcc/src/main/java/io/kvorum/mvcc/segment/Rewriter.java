@@ -15,8 +15,8 @@ import java.util.function.LongSupplier;
 /**
  * Writes sealed segments anew without what is dead, and merges small ones, on a thread of its own and at its own pace.
  *
- * <p>Per request: (1) each sealed segment's {@link Survey} is brought up to date; (2) {@link ReclaimPolicy} chooses segments and {@link MergePolicy} groups them;
- * (3) oldest first, a group is cut into pieces that fit the free space, and the records that are not {@link Droppable} are copied into one new file of exactly their
+ * <p>Per request: (1) each sealed segment's {@link SegmentLiveness} is brought up to date; (2) {@link ReclaimPolicy} chooses segments and {@link MergePolicy} groups them;
+ * (3) oldest first, a group is cut into pieces that fit the free space, and the records that are not {@link DroppableRecords} are copied into one new file of exactly their
  * size, each compared with its checksum, forced in steps; (4) the new segment takes the piece's place for readers; (5) the next checkpoint's manifest names it, and
  * the old files go once nobody reads them. A crash before (5) finds the old segments. Pieces for which the disk has no room are tried again after the others.
  */
@@ -42,7 +42,7 @@ final class Rewriter {
   private record Request(RevisionLog.Liveness liveness, boolean all, CompletableFuture<Void> done) {}
 
   /** What the last request knew of each segment; it holds no references. Rewrite thread only. */
-  private Map<Segment, Survey> known = Map.of();
+  private Map<Segment, SegmentLiveness> known = Map.of();
 
   private long knownResets;
 
@@ -113,7 +113,7 @@ final class Rewriter {
     private final RecordCheck check = new RecordCheck();
 
     /** The sealed segments, oldest first. */
-    private final List<Survey> surveys = new ArrayList<>();
+    private final List<SegmentLiveness> surveys = new ArrayList<>();
 
     private NoSpaceException refused;
     private long removedBytes;
@@ -124,7 +124,7 @@ final class Rewriter {
       known = resets == knownResets ? known : Map.of();
       knownResets = resets;
       SegmentSet set = chain.pin();
-      set.segments().stream().takeWhile(Segment::sealed).forEach(segment -> surveys.add(new Survey(segment.retain())));
+      set.segments().stream().takeWhile(Segment::sealed).forEach(segment -> surveys.add(new SegmentLiveness(segment.retain())));
       set.release();
     }
 
@@ -140,12 +140,12 @@ final class Rewriter {
 
     private void survey() throws IOException {
       for (int i = 0; i < surveys.size(); i++) {
-        Survey earlier = known.get(surveys.get(i).segment());
+        SegmentLiveness earlier = known.get(surveys.get(i).segment());
         if (earlier != null && earlier.continuesTo(liveness.progress())) {
           surveys.set(i, earlier);
           earlier.update(liveness, check, files.directory(), this::step);
         } else {
-          surveys.get(i).askAll(liveness, this::step);
+          surveys.get(i).scanAll(liveness, this::step);
         }
       }
     }
@@ -168,24 +168,24 @@ final class Rewriter {
     }
 
     private void reclaim(Function<List<ReclaimPolicy.Usage>, BitSet> policy) throws IOException {
-      List<MergePolicy.Group> groups = MergePolicy.reclaim(parts(), policy.apply(surveys.stream().map(Survey::usage).toList()));
-      List<List<Survey>> members = groups.stream().map(group -> List.copyOf(surveys.subList(group.from(), group.to()))).toList();
-      for (List<Survey> group : members) {
+      List<MergePolicy.Group> groups = MergePolicy.reclaim(parts(), policy.apply(surveys.stream().map(SegmentLiveness::usage).toList()));
+      List<List<SegmentLiveness>> members = groups.stream().map(group -> List.copyOf(surveys.subList(group.from(), group.to()))).toList();
+      for (List<SegmentLiveness> group : members) {
         for (int done = 0; done < group.size(); ) {
-          Piece piece = firstPiece(group.subList(done, group.size()));
+          RewriteGroup piece = firstPiece(group.subList(done, group.size()));
           done += piece.parts().size();
           reclaim(piece);
         }
       }
     }
 
-    private Piece firstPiece(List<Survey> group) {
-      List<Droppable.Part> older = new ArrayList<>(whole(surveys.subList(0, surveys.indexOf(group.getFirst()))));
+    private RewriteGroup firstPiece(List<SegmentLiveness> group) {
+      List<DroppableRecords.Part> older = new ArrayList<>(whole(surveys.subList(0, surveys.indexOf(group.getFirst()))));
       long bytesMax = space.joinedBytesMax();
-      Piece piece = Piece.EMPTY;
-      for (Survey survey : group) {
-        Droppable.Part part = Droppable.of(survey, older, this::step);
-        Piece longer = piece.with(part);
+      RewriteGroup piece = RewriteGroup.EMPTY;
+      for (SegmentLiveness survey : group) {
+        DroppableRecords.Part part = DroppableRecords.of(survey, older, this::step);
+        RewriteGroup longer = piece.with(part);
         if (!piece.parts().isEmpty() && longer.fileBytes() > bytesMax) {
           break;
         }
@@ -195,8 +195,8 @@ final class Rewriter {
       return piece;
     }
 
-    private void reclaim(Piece piece) throws IOException {
-      Survey first = piece.parts().getFirst().survey();
+    private void reclaim(RewriteGroup piece) throws IOException {
+      SegmentLiveness first = piece.parts().getFirst().survey();
       if (piece.parts().size() == 1) {
         ReclaimPolicy.Usage usage = first.usage();
         first.needs(piece.payloadBytes() - usage.liveBytes());
@@ -208,7 +208,7 @@ final class Rewriter {
         if (piece.entries() > 0) {
           space.require(piece.fileBytes(), this::step);
         }
-        replace(piece, fresh -> Survey.ofRewritten(fresh, piece.keptDead(), first));
+        replace(piece, fresh -> SegmentLiveness.ofRewritten(fresh, piece.keptDead(), first));
       } catch (NoSpaceException e) {
         refused = e;
       }
@@ -218,11 +218,11 @@ final class Rewriter {
     private void merge() throws IOException {
       for (MergePolicy.Group group : MergePolicy.merge(parts())) {
         long bytesMax = surveys.size() > MergePolicy.SEGMENTS_MAX ? Long.MAX_VALUE : space.joinedBytesMax();
-        Piece piece = Piece.EMPTY;
-        for (Droppable.Part part : whole(surveys.subList(group.from(), group.to()))) {
+        RewriteGroup piece = RewriteGroup.EMPTY;
+        for (DroppableRecords.Part part : whole(surveys.subList(group.from(), group.to()))) {
           if (piece.with(part).fileBytes() > bytesMax) {
             merge(piece);
-            piece = Piece.EMPTY;
+            piece = RewriteGroup.EMPTY;
           }
           piece = piece.with(part);
         }
@@ -230,27 +230,27 @@ final class Rewriter {
       }
     }
 
-    private void merge(Piece piece) throws IOException {
+    private void merge(RewriteGroup piece) throws IOException {
       if (piece.parts().size() > 1 && space.hasSpare(piece.fileBytes())) {
-        replace(piece, Survey::new);
+        replace(piece, SegmentLiveness::new);
       }
     }
 
-    private static List<Droppable.Part> whole(List<Survey> segments) {
-      return segments.stream().map(survey -> new Droppable.Part(survey, new BitSet())).toList();
+    private static List<DroppableRecords.Part> whole(List<SegmentLiveness> segments) {
+      return segments.stream().map(survey -> new DroppableRecords.Part(survey, new BitSet())).toList();
     }
 
     private List<MergePolicy.Part> parts() {
       List<MergePolicy.Part> parts = new ArrayList<>();
-      for (Survey survey : surveys) {
+      for (SegmentLiveness survey : surveys) {
         OffsetTable table = survey.segment().table();
         parts.add(new MergePolicy.Part(survey.usage().bytes(), survey.usage().deadBytes(), table.main(0), table.main(table.count() - 1)));
       }
       return parts;
     }
 
-    private void replace(Piece piece, Function<Segment, Survey> surveyOf) throws IOException {
-      List<Segment> old = piece.parts().stream().map(Droppable.Part::segment).toList();
+    private void replace(RewriteGroup piece, Function<Segment, SegmentLiveness> surveyOf) throws IOException {
+      List<Segment> old = piece.parts().stream().map(DroppableRecords.Part::segment).toList();
       List<Segment> fresh = piece.entries() == 0 ? List.of() : List.of(copy(piece));
       files.failPoint().reached(FailPoints.REWRITE_BEFORE_SWAP);
       fresh.forEach(Segment::retain);
@@ -272,12 +272,12 @@ final class Rewriter {
       files.failPoint().reached(FailPoints.REWRITE_AFTER_SWAP);
     }
 
-    private Segment copy(Piece piece) throws IOException {
+    private Segment copy(RewriteGroup piece) throws IOException {
       ActiveSegment target = files.create(piece.size());
       try {
         long stepped = 0;
         long forced = 0;
-        for (Droppable.Part part : piece.parts()) {
+        for (DroppableRecords.Part part : piece.parts()) {
           OffsetTable table = part.segment().table();
           for (int i = part.dropped().nextClearBit(0); i < table.count(); i = part.dropped().nextClearBit(i + 1)) {
             byte[] encoded = check.read(part.segment(), i, files.directory());
@@ -307,8 +307,8 @@ final class Rewriter {
 
     @Override
     public void close() {
-      Map<Segment, Survey> next = new HashMap<>();
-      for (Survey survey : surveys) {
+      Map<Segment, SegmentLiveness> next = new HashMap<>();
+      for (SegmentLiveness survey : surveys) {
         Segment segment = survey.segment();
         next.put(segment, liveness == EVERYTHING ? known.getOrDefault(segment, survey) : survey);
         segment.release();

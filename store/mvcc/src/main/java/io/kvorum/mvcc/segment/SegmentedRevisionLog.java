@@ -105,7 +105,7 @@ public final class SegmentedRevisionLog implements RevisionLog {
    * @throws IOException also when a newer version wrote the files
    */
   public static SegmentedRevisionLog open(Path directory, MvccOptions options) throws IOException {
-    OwnersFiles.makeDirectory(directory);
+    PrivateFiles.makeDirectory(directory);
     ManifestFile found = ManifestFile.read(directory);
     if (found == null) {
       try (var content = Files.list(directory)) {

@@ -1,7 +1,7 @@
 package io.kvorum.mvcc.segment;
 
-import static io.kvorum.mvcc.Memory.intAt;
-import static io.kvorum.mvcc.Memory.longAt;
+import static io.kvorum.mvcc.MemoryReads.intAt;
+import static io.kvorum.mvcc.MemoryReads.longAt;
 
 import io.kvorum.mvcc.StoreCorruptException;
 import java.io.IOException;

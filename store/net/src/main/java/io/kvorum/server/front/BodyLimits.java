@@ -120,14 +120,14 @@ final class BodyLimits extends ChannelDuplexHandler {
         message instanceof HttpResponse response
             && response.status().codeClass() == HttpStatusClass.INFORMATIONAL;
     if (message instanceof LastHttpContent && !goOn && !held.isEmpty()) {
-      budget.giveBack(held.removeFirst());
+      budget.release(held.removeFirst());
     }
     super.write(context, message, promise);
   }
 
   @Override
   public void handlerRemoved(ChannelHandlerContext context) {
-    held.forEach(budget::giveBack);
+    held.forEach(budget::release);
     held.clear();
   }
 }

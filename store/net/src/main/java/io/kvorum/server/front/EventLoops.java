@@ -33,12 +33,12 @@ public final class EventLoops implements AutoCloseable {
   private final Class<? extends ServerChannel> serverChannel;
 
   /** Of the ports on these loops; null when they let everybody in at once. */
-  private final Entrance entrance;
+  private final AcceptGate entrance;
 
   /** Of the ports on these loops; null for none. */
   private final ConnectionLimit limit;
 
-  private EventLoops(EventLoops shared, Entrance entrance, ConnectionLimit limit) {
+  private EventLoops(EventLoops shared, AcceptGate entrance, ConnectionLimit limit) {
     this.group = shared.group;
     this.serverChannel = shared.serverChannel;
     this.entrance = entrance;
@@ -66,7 +66,7 @@ public final class EventLoops implements AutoCloseable {
   }
 
   /** The same threads, for ports that open with the entrance. */
-  public EventLoops behind(Entrance closed) {
+  public EventLoops behind(AcceptGate closed) {
     return new EventLoops(this, closed, limit);
   }
 

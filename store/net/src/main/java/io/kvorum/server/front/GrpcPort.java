@@ -87,7 +87,7 @@ public final class GrpcPort implements AutoCloseable {
       SocketAddress address, EventLoops loops, List<ServerServiceDefinition> services, List<ServerInterceptor> interceptors,
       ServerStreamTracer.Factory meter, HttpHandler http, PortTls tls, Bounds bounds, OutboundBudget outbound, InboundBudget inbound, ConnectionCheck check)
       throws IOException {
-    RequestRefusals refusals = new RequestRefusals();
+    RejectionMarkers refusals = new RejectionMarkers();
     PortNegotiator negotiator = new PortNegotiator(http, bounds, tls, outbound, inbound, refusals, check);
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(loops.bindable(address))

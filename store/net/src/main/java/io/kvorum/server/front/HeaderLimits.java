@@ -148,7 +148,7 @@ final class HeaderLimits {
 
     @Override
     public void handlerRemoved(ChannelHandlerContext context) {
-      budget.giveBack(heldBytes);
+      budget.release(heldBytes);
       heldBytes = 0;
     }
   }

@@ -41,11 +41,11 @@ public final class HeaderTrace implements ServerInterceptor {
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    tell(call.getMethodDescriptor().getFullMethodName(), call.getAuthority(), headers);
+    trace(call.getMethodDescriptor().getFullMethodName(), call.getAuthority(), headers);
     return next.startCall(call, headers);
   }
 
-  void tell(String method, String authority, Metadata headers) {
+  void trace(String method, String authority, Metadata headers) {
     field(":path", quoted("/" + method));
     if (authority != null) {
       field(":authority", quoted(authority));

@@ -45,7 +45,7 @@ final class Http2HeaderLimits extends Http2FrameListenerDecorator {
   private void closed(int stream) {
     Long held = heldBytes.isEmpty() ? null : heldBytes.remove(stream);
     if (held != null) {
-      budget.giveBack(held);
+      budget.release(held);
     }
   }
 

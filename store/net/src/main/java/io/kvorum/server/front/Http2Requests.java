@@ -101,7 +101,7 @@ final class Http2Requests extends Http2FrameListenerDecorator {
     Request request = requests.remove(stream);
     if (request != null) {
       if (request.heldBytes > 0) {
-        inbound.giveBack(request.heldBytes);
+        inbound.release(request.heldBytes);
       }
       request.exchange.gone();
     }

@@ -35,7 +35,7 @@ public final class HttpPort implements AutoCloseable {
   public static HttpPort open(
       SocketAddress address, EventLoops loops, HttpHandler handler, PortTls tls, int maxBodyBytes, OutboundBudget outbound, InboundBudget inbound)
       throws BindException {
-    Misdirected misdirected = new Misdirected();
+    ProtocolMismatch misdirected = new ProtocolMismatch();
     InboundBudget headers = HeaderLimits.budget();
     ServerBootstrap bootstrap =
         new ServerBootstrap()

@@ -20,7 +20,7 @@ public final class InboundBudget implements MetricSource {
    * How long it is believed that whoever is behind the port takes no more than was said: the
    * configuration may change.
    */
-  static final long TOLD_NANOS = TimeUnit.MINUTES.toNanos(1);
+  static final long UPSTREAM_LIMIT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final long totalBytes;
   private final LongSupplier nanoTime;
@@ -47,7 +47,7 @@ public final class InboundBudget implements MetricSource {
   /** Largest request now, where the port itself takes so much. */
   int largest(int maxMessageBytes) {
     Told now = told;
-    return now == null || nanoTime.getAsLong() - now.at > TOLD_NANOS
+    return now == null || nanoTime.getAsLong() - now.at > UPSTREAM_LIMIT_NANOS
         ? maxMessageBytes
         : Math.min(now.messageBytes, maxMessageBytes);
   }
@@ -68,7 +68,7 @@ public final class InboundBudget implements MetricSource {
     return false;
   }
 
-  void giveBack(long bytes) {
+  void release(long bytes) {
     held.addAndGet(-bytes);
   }
 

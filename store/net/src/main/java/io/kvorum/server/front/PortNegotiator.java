@@ -42,9 +42,9 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
   private final PortTls tls;
   private final OutboundBudget outbound;
   private final InboundBudget inbound;
-  private final RequestRefusals refusals;
+  private final RejectionMarkers refusals;
   private final ConnectionCheck check;
-  private final Misdirected misdirected = new Misdirected();
+  private final ProtocolMismatch misdirected = new ProtocolMismatch();
   private final InboundBudget headers = HeaderLimits.budget();
   private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
@@ -56,7 +56,7 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
    * @param check null when everybody may call
    */
   PortNegotiator(
-      HttpHandler http, GrpcPort.Bounds bounds, PortTls tls, OutboundBudget outbound, InboundBudget inbound, RequestRefusals refusals, ConnectionCheck check) {
+      HttpHandler http, GrpcPort.Bounds bounds, PortTls tls, OutboundBudget outbound, InboundBudget inbound, RejectionMarkers refusals, ConnectionCheck check) {
     this.inbound = inbound;
     this.refusals = refusals;
     this.check = check;
@@ -146,10 +146,10 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
         bytes = Unpooled.wrappedBuffer(seen, bytes);
         seen = Unpooled.EMPTY_BUFFER;
       }
-      if (secured == null && Misdirected.isTls(bytes)) {
+      if (secured == null && ProtocolMismatch.isTls(bytes)) {
         if (tls.incoming() == null) {
           bytes.release();
-          misdirected.tls(context);
+          misdirected.rejectTls(context);
         } else {
           secure(context);
           context.pipeline().fireChannelRead(bytes);
@@ -172,7 +172,7 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
         toHttp1(context);
       } else {
         bytes.release();
-        misdirected.noHttp2(context);
+        misdirected.rejectNonHttp2(context);
         return;
       }
       context.fireChannelRead(bytes);
@@ -206,7 +206,7 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
         attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, secured.engine().getSession());
       }
       if (inbound != null) {
-        grpc.decoder().frameListener(RequestLengths.before(grpc.decoder().frameListener(), grpc.connection(), inbound, bounds.maxMessageBytes(), refusals));
+        grpc.decoder().frameListener(GrpcRequestLimits.before(grpc.decoder().frameListener(), grpc.connection(), inbound, bounds.maxMessageBytes(), refusals));
       }
       if (http != null) {
         // Before all that reads streams as calls.

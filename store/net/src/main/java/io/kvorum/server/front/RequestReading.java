@@ -21,7 +21,7 @@ import java.io.UncheckedIOException;
 
 /**
  * Reads requests as etcd does: bytes that are no message end the call with Internal and say why, where grpc-java would say that an application failed; messages may be
- * nested as deep as a transaction may be; and one that is too large is refused in the words of grpc-go. Where no {@link RequestLengths} does so at its length, more is read than is
+ * nested as deep as a transaction may be; and one that is too large is refused in the words of grpc-go. Where no {@link GrpcRequestLimits} does so at its length, more is read than is
  * taken for those words: what is larger still gets grpc-java's.
  */
 final class RequestReading {
@@ -43,13 +43,13 @@ final class RequestReading {
     return (int) Math.min(Integer.MAX_VALUE, Math.max(READ_BYTES_LEAST, (long) READ_TIMES_MORE * maxMessageBytes));
   }
 
-  static ServerServiceDefinition of(ServerServiceDefinition service, int maxMessageBytes, RequestRefusals refusals) {
+  static ServerServiceDefinition of(ServerServiceDefinition service, int maxMessageBytes, RejectionMarkers refusals) {
     ServerServiceDefinition.Builder reading = ServerServiceDefinition.builder(service.getServiceDescriptor().getName());
     service.getMethods().forEach(method -> reading.addMethod(of(method, maxMessageBytes, refusals)));
     return reading.build();
   }
 
-  private static <Q, A> ServerMethodDefinition<Object, A> of(ServerMethodDefinition<Q, A> method, int maxMessageBytes, RequestRefusals refusals) {
+  private static <Q, A> ServerMethodDefinition<Object, A> of(ServerMethodDefinition<Q, A> method, int maxMessageBytes, RejectionMarkers refusals) {
     MethodDescriptor<Q, A> descriptor = method.getMethodDescriptor();
     Marshaller<Object> lenient = new Lenient(deep(descriptor.getRequestMarshaller()), maxMessageBytes, refusals);
     ServerCallHandler<Q, A> next = method.getServerCallHandler();
@@ -69,7 +69,7 @@ final class RequestReading {
     return new Guard<>(call, listener);
   }
 
-  private record Lenient(Marshaller<?> inner, int maxMessageBytes, RequestRefusals refusals) implements Marshaller<Object> {
+  private record Lenient(Marshaller<?> inner, int maxMessageBytes, RejectionMarkers refusals) implements Marshaller<Object> {
     @Override
     public InputStream stream(Object request) {
       throw new UnsupportedOperationException("requests are only read");
@@ -80,10 +80,10 @@ final class RequestReading {
       try {
         int size = stream instanceof KnownLength ? stream.available() : 0;
         if (size > maxMessageBytes) {
-          return new Refused(RequestRefusals.tooLarge(size, maxMessageBytes));
+          return new Refused(RejectionMarkers.tooLarge(size, maxMessageBytes));
         }
         InputStream message = stream;
-        if (size == RequestRefusals.MESSAGE_BYTES) {
+        if (size == RejectionMarkers.MESSAGE_BYTES) {
           byte[] bytes = stream.readAllBytes();
           Status refusal = refusals.read(bytes);
           if (refusal != null) {

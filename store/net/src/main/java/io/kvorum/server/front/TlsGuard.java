@@ -1,7 +1,7 @@
 package io.kvorum.server.front;
 
 import io.kvorum.server.tls.IncomingTls;
-import io.kvorum.server.tls.Refusal;
+import io.kvorum.server.tls.HandshakeErrors;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
@@ -38,7 +38,7 @@ final class TlsGuard extends ChannelInboundHandlerAdapter {
       return;
     }
     if (!handshake.isSuccess()) {
-      refuse(context, Refusal.ofCaller(handshake.cause()), false);
+      refuse(context, HandshakeErrors.ofIncoming(handshake.cause()), false);
       return;
     }
     CompletionStage<String> check = tls.check(context.pipeline().get(SslHandler.class).engine().getSession(), context.channel().remoteAddress());

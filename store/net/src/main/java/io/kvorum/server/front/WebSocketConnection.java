@@ -43,7 +43,7 @@ final class WebSocketConnection extends ChannelDuplexHandler implements HttpHand
   private static final long CLOSE_SECONDS = 1;
 
   private final ArrayDeque<byte[]> received = new ArrayDeque<>();
-  private final MessageLimits limits;
+  private final WebSocketMessageLimits limits;
   private ChannelHandlerContext context;
   private ChannelWaits waits;
   private Consumer<byte[]> receiver;
@@ -59,7 +59,7 @@ final class WebSocketConnection extends ChannelDuplexHandler implements HttpHand
 
   private WebSocketConnection(InboundBudget budget, OutboundBudget.Connection outbound) {
     this.outbound = outbound;
-    this.limits = new MessageLimits(budget, this::refuse);
+    this.limits = new WebSocketMessageLimits(budget, this::refuse);
   }
 
   /**

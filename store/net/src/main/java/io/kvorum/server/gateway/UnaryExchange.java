@@ -5,7 +5,7 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.kvorum.client.EtcdError;
-import io.kvorum.server.base.MemoryRefusals;
+import io.kvorum.server.base.MemoryErrors;
 import io.kvorum.server.base.MemoryShares;
 import io.kvorum.server.front.HttpHandler;
 import java.util.Map;
@@ -64,9 +64,9 @@ final class UnaryExchange extends ClientCall.Listener<Message> {
     if (cost <= limit && ((!changesNothing && cost <= UNCOUNTED_WRITE_BYTES) || responder.reserve(cost))) {
       answer = message;
     } else if (!changesNothing) {
-      refusal = MemoryRefusals.afterWrite(0);
+      refusal = MemoryErrors.afterWrite(0);
     } else {
-      refusal = cost > limit ? MemoryRefusals.tooLarge(limit) : EtcdError.TOO_MANY_REQUESTS.status();
+      refusal = cost > limit ? MemoryErrors.tooLarge(limit) : EtcdError.TOO_MANY_REQUESTS.status();
     }
   }
 

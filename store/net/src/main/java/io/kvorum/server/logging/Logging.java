@@ -1,6 +1,6 @@
 package io.kvorum.server.logging;
 
-import io.kvorum.server.base.OwnersFiles;
+import io.kvorum.server.base.PrivateFiles;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -65,7 +65,7 @@ public final class Logging extends Handler {
       Path file = Path.of(output);
       return rotation != null
           ? new RotatingFile(file, rotation, Clock.systemDefaultZone())
-          : OwnersFiles.append(file);
+          : PrivateFiles.append(file);
     } catch (IOException e) {
       String reason = e instanceof NoSuchFileException ? "no such file or directory" : e instanceof AccessDeniedException ? "permission denied" : e.getMessage();
       throw new IOException("open sink \"" + output + "\": open " + output + ": " + reason, e);

@@ -1,6 +1,6 @@
 package io.kvorum.server.logging;
 
-import io.kvorum.server.base.OwnersFiles;
+import io.kvorum.server.base.PrivateFiles;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -38,12 +38,12 @@ final class RotatingFile extends OutputStream {
     this.file = file.toAbsolutePath().normalize();
     this.rotation = rotation;
     this.clock = clock;
-    OwnersFiles.makeDirectories(this.file.getParent());
+    PrivateFiles.makeDirectories(this.file.getParent());
     open();
   }
 
   private void open() throws IOException {
-    out = OwnersFiles.append(file);
+    out = PrivateFiles.append(file);
     bytes = Files.size(file);
   }
 
@@ -154,7 +154,7 @@ final class RotatingFile extends OutputStream {
   private static void compress(Path file) throws IOException {
     Path target = Path.of(file + COMPRESSED);
     Files.deleteIfExists(target);
-    try (OutputStream packed = new GZIPOutputStream(OwnersFiles.append(target))) {
+    try (OutputStream packed = new GZIPOutputStream(PrivateFiles.append(target))) {
       Files.copy(file, packed);
     }
     copyMode(file, target);

@@ -98,7 +98,7 @@ final class Contexts {
 
   private static TrustManager trust(TlsSettings settings, TlsMaterial material, SessionExpiry expiry) throws TlsException {
     List<X509Certificate> authorities = material.authorities().isEmpty() ? authoritiesOfRuntime() : material.authorities();
-    return new ChainTrust(authorities, settings.allowedNames(), settings.allowedHostnames(), InstantSource.system(), expiry);
+    return new ChainTrustManager(authorities, settings.allowedNames(), settings.allowedHostnames(), InstantSource.system(), expiry);
   }
 
   private static List<X509Certificate> authoritiesOfRuntime() throws TlsException {

@@ -38,7 +38,7 @@ public final class IncomingTls {
   private static final long LOOKUP_MILLIS = 5_000;
   private static final long IDLE_SECONDS = 10;
 
-  private final Rejections rejections;
+  private final RejectedConnectionLog rejections;
   private final TlsSettings settings;
   private final TlsFiles files;
   private final CurrentContext http;
@@ -69,7 +69,7 @@ public final class IncomingTls {
    * @throws TlsException when the files cannot be used
    */
   public IncomingTls(Side side, TlsSettings settings, TlsFiles files) throws TlsException {
-    this.rejections = new Rejections(side.rejected);
+    this.rejections = new RejectedConnectionLog(side.rejected);
     this.settings = settings;
     this.files = files;
     this.http = context(List.of(Contexts.HTTP1));
@@ -121,7 +121,7 @@ public final class IncomingTls {
       // The certificate of a resumed session may have expired since this connection was accepted.
       CertificateChains.checkDates(chain[0], Instant.now());
     } catch (CertificateException expired) {
-      return CompletableFuture.completedFuture(Refusal.ofCaller(expired));
+      return CompletableFuture.completedFuture(HandshakeErrors.ofIncoming(expired));
     }
     for (X509CRL list : files.look().revocations()) {
       for (X509Certificate certificate : chain) {

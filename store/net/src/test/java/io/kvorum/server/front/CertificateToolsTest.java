@@ -11,8 +11,8 @@ import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.server.config.TlsSettings;
 import io.kvorum.server.tls.Authority;
 import io.kvorum.server.tls.IncomingTls;
-import io.kvorum.server.tls.Issued;
-import io.kvorum.server.tls.Issued.Recipe;
+import io.kvorum.server.tls.TestCertificate;
+import io.kvorum.server.tls.TestCertificate.Recipe;
 import io.kvorum.server.tls.OutgoingTls;
 import io.kvorum.server.tls.TlsFiles;
 import java.net.InetAddress;
@@ -44,7 +44,7 @@ class CertificateToolsTest {
     OPENSSL {
       @Override
       void write(Path to) {
-        Issued root =
+        TestCertificate root =
             new Recipe("O=example,CN=ca").keys("RSA", 2048).authority(-1).usage(0).selfSigned();
         int usage = KeyUsage.nonRepudiation | KeyUsage.keyEncipherment | KeyUsage.dataEncipherment;
         files(
@@ -54,7 +54,7 @@ class CertificateToolsTest {
                 .keys("RSA", 2048)
                 .noAuthority()
                 .usage(usage)
-                .purposes(Issued.BOTH)
+                .purposes(TestCertificate.BOTH)
                 .names("localhost", "127.0.0.1")
                 .by(root),
             new Recipe("CN=client").keys("RSA", 2048).by(root));
@@ -66,20 +66,20 @@ class CertificateToolsTest {
     CFSSL {
       @Override
       void write(Path to) {
-        Issued root = new Recipe("C=US,O=example,OU=ca,CN=ca").authority(-1).selfSigned();
+        TestCertificate root = new Recipe("C=US,O=example,OU=ca,CN=ca").authority(-1).selfSigned();
         files(
             to,
             root,
             new Recipe("O=etcd,CN=member")
                 .noAuthority()
                 .usage(SIGN_AND_ENCIPHER)
-                .purposes(Issued.BOTH)
+                .purposes(TestCertificate.BOTH)
                 .names("localhost", "127.0.0.1")
                 .by(root),
             new Recipe("O=etcd,CN=client")
                 .noAuthority()
                 .usage(SIGN_AND_ENCIPHER)
-                .purposes(Issued.CLIENT)
+                .purposes(TestCertificate.CLIENT)
                 .by(root));
       }
     },
@@ -90,7 +90,7 @@ class CertificateToolsTest {
     KUBEADM {
       @Override
       void write(Path to) {
-        Issued root =
+        TestCertificate root =
             new Recipe("CN=etcd-ca")
                 .keys("RSA", 2048)
                 .authority(-1)
@@ -104,14 +104,14 @@ class CertificateToolsTest {
                 .keys("RSA", 2048)
                 .noAuthority()
                 .usage(SIGN_AND_ENCIPHER)
-                .purposes(Issued.BOTH)
+                .purposes(TestCertificate.BOTH)
                 .names("node1", "localhost", "127.0.0.1", "::1")
                 .by(root),
             new Recipe("CN=kube-apiserver-etcd-client")
                 .keys("RSA", 2048)
                 .noAuthority()
                 .usage(SIGN_AND_ENCIPHER)
-                .purposes(Issued.CLIENT)
+                .purposes(TestCertificate.CLIENT)
                 .by(root));
       }
     },
@@ -122,7 +122,7 @@ class CertificateToolsTest {
     CERT_MANAGER {
       @Override
       void write(Path to) {
-        Issued root =
+        TestCertificate root =
             new Recipe("CN=ca")
                 .keys("RSA", 2048)
                 .authority(-1)
@@ -149,24 +149,24 @@ class CertificateToolsTest {
     STEP {
       @Override
       void write(Path to) {
-        Issued root = new Recipe("O=example,CN=example Root CA").authority(1).selfSigned();
-        Issued between = new Recipe("O=example,CN=example Intermediate CA").authority(0).by(root);
+        TestCertificate root = new Recipe("O=example,CN=example Root CA").authority(1).selfSigned();
+        TestCertificate between = new Recipe("O=example,CN=example Intermediate CA").authority(0).by(root);
         files(
             to,
             root,
             new Recipe("CN=member")
                 .usage(SIGN)
-                .purposes(Issued.BOTH)
+                .purposes(TestCertificate.BOTH)
                 .names("localhost", "127.0.0.1")
                 .by(between),
-            new Recipe("CN=client").usage(SIGN).purposes(Issued.BOTH).names("client").by(between),
+            new Recipe("CN=client").usage(SIGN).purposes(TestCertificate.BOTH).names("client").by(between),
             between);
       }
     };
 
     abstract void write(Path to);
 
-    private static void files(Path to, Issued root, Issued member, Issued client, Issued... chain) {
+    private static void files(Path to, TestCertificate root, TestCertificate member, TestCertificate client, TestCertificate... chain) {
       Authority.write(to.resolve("ca"), Authority.pem(root.certificate()));
       member.write(to.resolve("cert"), to.resolve("key"), chain);
       client.write(to.resolve("client-cert"), to.resolve("client-key"), chain);

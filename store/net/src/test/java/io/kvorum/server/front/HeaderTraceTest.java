@@ -25,7 +25,7 @@ class HeaderTraceTest {
 
     HeaderTrace.of(Map.of("GODEBUG", "x=1,http2debug=2"), lines::add)
         .orElseThrow()
-        .tell("etcdserverpb.KV/Put", "store:2379", headers);
+        .trace("etcdserverpb.KV/Put", "store:2379", headers);
 
     assertThat(lines)
         .map(line -> line.replace("http2: decoded hpack field header field ", ""))

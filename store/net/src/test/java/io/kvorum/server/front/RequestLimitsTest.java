@@ -181,7 +181,7 @@ class RequestLimitsTest {
         .isEqualTo(
             "RESOURCE_EXHAUSTED: grpc: received message larger than max (200004 vs. 100000)");
     assertThat(range(90_000)).isEqualTo("90000");
-    now.set(InboundBudget.TOLD_NANOS + 1);
+    now.set(InboundBudget.UPSTREAM_LIMIT_NANOS + 1);
     assertThat(range(200_000)).isEqualTo("200000");
   }
 
@@ -396,7 +396,7 @@ class RequestLimitsTest {
     assertThat(small.take(8)).isTrue();
     assertThat(small.take(1)).isTrue();
     assertThat(small.takeMore(8, 8)).isFalse();
-    small.giveBack(1);
+    small.release(1);
     assertThat(small.takeMore(8, 8)).isTrue();
   }
 }

@@ -14,8 +14,8 @@ import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.server.config.TlsSettings;
 import io.kvorum.server.tls.Authority;
 import io.kvorum.server.tls.IncomingTls;
-import io.kvorum.server.tls.Issued;
-import io.kvorum.server.tls.Issued.Recipe;
+import io.kvorum.server.tls.TestCertificate;
+import io.kvorum.server.tls.TestCertificate.Recipe;
 import io.kvorum.server.tls.OutgoingTls;
 import io.kvorum.server.tls.TlsFiles;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
@@ -61,8 +61,8 @@ class TlsRulesTest {
 
   private final EventLoops loops = EventLoops.single("test");
   private final List<AutoCloseable> ports = new ArrayList<>();
-  private final Issued root = new Recipe("CN=root").authority(-1).selfSigned();
-  private final Issued server = new Recipe("CN=server").names("127.0.0.1").by(root);
+  private final TestCertificate root = new Recipe("CN=root").authority(-1).selfSigned();
+  private final TestCertificate server = new Recipe("CN=server").names("127.0.0.1").by(root);
   private int files;
 
   @AfterEach
@@ -74,7 +74,7 @@ class TlsRulesTest {
   }
 
   /** With a trusted CA, clients must show a certificate. */
-  private TlsSettings settings(Issued trusted, Issued own, Issued... chain) {
+  private TlsSettings settings(TestCertificate trusted, TestCertificate own, TestCertificate... chain) {
     Path cert = temp.resolve("cert" + ++files);
     Path key = temp.resolve("key" + files);
     Path ca = temp.resolve("ca" + files);
@@ -117,7 +117,7 @@ class TlsRulesTest {
     return port.address();
   }
 
-  private List<InetSocketAddress> everyPort(Issued trusted) throws Exception {
+  private List<InetSocketAddress> everyPort(TestCertificate trusted) throws Exception {
     TlsSettings settings = settings(trusted, server);
     return List.of(
         grpcPort(IncomingTls.Side.CLIENT, settings),
@@ -130,10 +130,10 @@ class TlsRulesTest {
     private final SSLContext context = SSLContext.getInstance("TLS");
     private final InetSocketAddress port;
     private final String protocol;
-    private Issued[] chain;
+    private TestCertificate[] chain;
     private int fullHandshakes;
 
-    Client(InetSocketAddress port, String protocol, Issued... chain) throws Exception {
+    Client(InetSocketAddress port, String protocol, TestCertificate... chain) throws Exception {
       this.port = port;
       this.protocol = protocol;
       this.chain = chain;
@@ -166,7 +166,7 @@ class TlsRulesTest {
     @Override
     public X509Certificate[] getCertificateChain(String alias) {
       fullHandshakes++;
-      return Arrays.stream(chain).map(Issued::certificate).toArray(X509Certificate[]::new);
+      return Arrays.stream(chain).map(TestCertificate::certificate).toArray(X509Certificate[]::new);
     }
 
     @Override
@@ -210,7 +210,7 @@ class TlsRulesTest {
     }
   }
 
-  private static ManagedChannel library(InetSocketAddress port, Issued trusted) throws IOException {
+  private static ManagedChannel library(InetSocketAddress port, TestCertificate trusted) throws IOException {
     Tls.Pem pem = Tls.Pem.of(Authority.pem(trusted.certificate()));
     return Address.parse("https://127.0.0.1:" + port.getPort(), false)
         .connect(new Tls(Optional.of(pem), Optional.empty(), false))
@@ -222,19 +222,19 @@ class TlsRulesTest {
         NettyChannelBuilder.forAddress("127.0.0.1", port.getPort()).sslContext(tls).build());
   }
 
-  private OutgoingTls outgoing(Issued trusted) throws Exception {
+  private OutgoingTls outgoing(TestCertificate trusted) throws Exception {
     TlsSettings settings = settings(trusted, server);
     return new OutgoingTls(settings, TlsFiles.open(settings));
   }
 
   @Test
   void every_port_enforces_the_limits_of_the_trusted_ca() throws Exception {
-    Issued ca = new Recipe("CN=limited").authority(0).permits("ours.test").selfSigned();
-    Issued sub = new Recipe("CN=sub").authority(0).by(ca);
+    TestCertificate ca = new Recipe("CN=limited").authority(0).permits("ours.test").selfSigned();
+    TestCertificate sub = new Recipe("CN=sub").authority(0).by(ca);
     for (InetSocketAddress port : everyPort(ca)) {
-      Issued inside = new Recipe("CN=a").names("a.ours.test").by(ca);
-      Issued outside = new Recipe("CN=a").names("a.theirs.test").by(ca);
-      Issued tooDeep = new Recipe("CN=a").names("a.ours.test").by(sub);
+      TestCertificate inside = new Recipe("CN=a").names("a.ours.test").by(ca);
+      TestCertificate outside = new Recipe("CN=a").names("a.theirs.test").by(ca);
+      TestCertificate tooDeep = new Recipe("CN=a").names("a.ours.test").by(sub);
       assertThat(new Client(port, "TLSv1.3", inside).isServed()).isTrue();
       assertThat(new Client(port, "TLSv1.3", outside).isServed()).isFalse();
       assertThat(new Client(port, "TLSv1.3", tooDeep, sub).isServed()).isFalse();
@@ -244,9 +244,9 @@ class TlsRulesTest {
   @Test
   void members_and_the_client_library_enforce_the_limits_of_the_trusted_ca() throws Exception {
     Instant now = Instant.now();
-    Issued inside = new Recipe("CN=ca").authority(0).permits("127.0.0.0/8").selfSigned();
-    Issued outside = new Recipe("CN=ca").authority(0).permits("10.0.0.0/8").selfSigned();
-    Issued expired =
+    TestCertificate inside = new Recipe("CN=ca").authority(0).permits("127.0.0.0/8").selfSigned();
+    TestCertificate outside = new Recipe("CN=ca").authority(0).permits("10.0.0.0/8").selfSigned();
+    TestCertificate expired =
         new Recipe("CN=ca").authority(0).valid(now.minusSeconds(99), now.minusSeconds(9)).by(root);
     assertServerIsTrusted(true, inside, inside);
     assertServerIsTrusted(false, outside, outside);
@@ -254,9 +254,9 @@ class TlsRulesTest {
     assertServerIsTrusted(false, inside, new Recipe("CN=sub").authority(0).by(inside));
   }
 
-  private void assertServerIsTrusted(boolean expected, Issued trusted, Issued issuer)
+  private void assertServerIsTrusted(boolean expected, TestCertificate trusted, TestCertificate issuer)
       throws Exception {
-    Issued own = new Recipe("CN=server").names("127.0.0.1").by(issuer);
+    TestCertificate own = new Recipe("CN=server").names("127.0.0.1").by(issuer);
     InetSocketAddress port = grpcPort(IncomingTls.Side.PEER, settings(null, own, issuer));
     assertThat(arrives(port, outgoing(trusted))).as("member").isEqualTo(expected);
     assertThat(arrives(library(port, trusted))).as("client library").isEqualTo(expected);
@@ -270,9 +270,9 @@ class TlsRulesTest {
     assertThat(arrives(library(everyPort(null).getFirst(), root))).isTrue();
     Instant begin = Instant.now().minusSeconds(60);
     Instant end = Instant.now().plus(SHORT_LIFE);
-    Issued brief = new Recipe("CN=brief").names("127.0.0.1").valid(begin, end).by(root);
-    Issued briefCa = new Recipe("CN=brief CA").authority(0).valid(begin, end).by(root);
-    Issued underBriefCa = new Recipe("CN=lasting").by(briefCa);
+    TestCertificate brief = new Recipe("CN=brief").names("127.0.0.1").valid(begin, end).by(root);
+    TestCertificate briefCa = new Recipe("CN=brief CA").authority(0).valid(begin, end).by(root);
+    TestCertificate underBriefCa = new Recipe("CN=lasting").by(briefCa);
     InetSocketAddress client = grpcPort(IncomingTls.Side.CLIENT, settings(root, server));
     InetSocketAddress peer = grpcPort(IncomingTls.Side.PEER, settings(root, server));
     InetSocketAddress metrics = metricsPort(settings(briefCa, server));
@@ -301,7 +301,7 @@ class TlsRulesTest {
       Thread.sleep(Duration.between(Instant.now(), end).plusMillis(1));
     }
 
-    renewing.forEach(each -> each.chain = new Issued[] {server});
+    renewing.forEach(each -> each.chain = new TestCertificate[] {server});
     assertThat(renewing).allMatch(Client::isServed);
     assertThat(expiring).noneMatch(Client::isServed);
     assertThat(arrives(briefServer, member)).isFalse();

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.client.x509.CertificateChains;
 import io.kvorum.client.x509.CertificateChains.Purpose;
-import io.kvorum.server.tls.Issued.Recipe;
+import io.kvorum.server.tls.TestCertificate.Recipe;
 import java.security.KeyPair;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -24,19 +24,19 @@ class ChainsTest {
   private final Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
   private final Instant yesterday = now.minus(Duration.ofDays(1));
   private final Instant longAgo = now.minus(Duration.ofDays(9));
-  private final Issued root = new Recipe("CN=root").authority(-1).selfSigned();
+  private final TestCertificate root = new Recipe("CN=root").authority(-1).selfSigned();
 
-  private void verify(Purpose purpose, List<Issued> trusted, Issued... shown)
+  private void verify(Purpose purpose, List<TestCertificate> trusted, TestCertificate... shown)
       throws CertificateException {
     CertificateChains.verify(
         certificates(Arrays.asList(shown)), certificates(trusted), purpose, now);
   }
 
-  private static List<X509Certificate> certificates(List<Issued> issued) {
-    return issued.stream().map(Issued::certificate).toList();
+  private static List<X509Certificate> certificates(List<TestCertificate> issued) {
+    return issued.stream().map(TestCertificate::certificate).toList();
   }
 
-  private void refused(String why, List<Issued> trusted, Issued... shown) {
+  private void refused(String why, List<TestCertificate> trusted, TestCertificate... shown) {
     assertThatThrownBy(() -> verify(Purpose.CLIENT, trusted, shown))
         .isInstanceOf(CertificateException.class)
         .hasMessage(why);
@@ -45,9 +45,9 @@ class ChainsTest {
   @Test
   void an_authority_that_has_expired_vouches_for_nobody_until_it_is_renewed() throws Exception {
     KeyPair keys = Authority.keys("EC", 256);
-    Issued old =
+    TestCertificate old =
         new Recipe("CN=old").keys(keys).authority(-1).valid(longAgo, yesterday).selfSigned();
-    Issued leaf = new Recipe("CN=leaf").by(old);
+    TestCertificate leaf = new Recipe("CN=leaf").by(old);
     refused(
         "x509: certificate has expired or is not yet valid: \"CN=old\" was valid until "
             + yesterday,
@@ -58,14 +58,14 @@ class ChainsTest {
             + yesterday,
         List.of(root, old),
         leaf);
-    Issued renewed = new Recipe("CN=old").keys(keys).authority(-1).selfSigned();
+    TestCertificate renewed = new Recipe("CN=old").keys(keys).authority(-1).selfSigned();
     verify(Purpose.CLIENT, List.of(old, renewed), leaf);
   }
 
   @Test
   void an_intermediate_counts_by_its_own_dates_whether_it_is_trusted_or_sent() throws Exception {
-    Issued expired = new Recipe("CN=between").authority(0).valid(longAgo, yesterday).by(root);
-    Issued leaf = new Recipe("CN=leaf").by(expired);
+    TestCertificate expired = new Recipe("CN=between").authority(0).valid(longAgo, yesterday).by(root);
+    TestCertificate leaf = new Recipe("CN=leaf").by(expired);
     refused(
         "x509: certificate has expired or is not yet valid: \"CN=between\" was valid until "
             + yesterday,
@@ -77,8 +77,8 @@ class ChainsTest {
         List.of(root),
         leaf,
         expired);
-    Issued valid = new Recipe("CN=between").authority(0).by(root);
-    Issued other = new Recipe("CN=leaf").by(valid);
+    TestCertificate valid = new Recipe("CN=between").authority(0).by(root);
+    TestCertificate other = new Recipe("CN=leaf").by(valid);
     verify(Purpose.CLIENT, List.of(valid), other);
     verify(Purpose.CLIENT, List.of(root), other, valid);
     refused(
@@ -89,9 +89,9 @@ class ChainsTest {
 
   @Test
   void the_path_length_of_every_ca_counts() throws Exception {
-    Issued strict = new Recipe("CN=strict").authority(0).by(root);
-    Issued sub = new Recipe("CN=sub").authority(-1).by(strict);
-    Issued leaf = new Recipe("CN=leaf").by(sub);
+    TestCertificate strict = new Recipe("CN=strict").authority(0).by(root);
+    TestCertificate sub = new Recipe("CN=sub").authority(-1).by(strict);
+    TestCertificate leaf = new Recipe("CN=leaf").by(sub);
     String why = "x509: too many intermediates for path length constraint: \"CN=strict\" allows 0";
     refused(why, List.of(strict), leaf, sub);
     refused(why, List.of(root), leaf, sub, strict);
@@ -128,11 +128,11 @@ class ChainsTest {
   void name_constraints_count_on_a_trusted_ca_and_on_one_that_is_sent(
       String rule, String subtree, String name, boolean allowed) throws Exception {
     Recipe recipe = new Recipe("CN=limited").authority(-1);
-    Issued limited =
+    TestCertificate limited =
         (rule.equals("permits") ? recipe.permits(subtree) : recipe.excludes(subtree)).by(root);
-    Issued sub = new Recipe("O=ours,CN=sub").authority(0).by(limited);
-    Issued leaf = new Recipe("O=ours,CN=alice").names(name).by(sub);
-    for (Issued trusted : List.of(limited, root)) {
+    TestCertificate sub = new Recipe("O=ours,CN=sub").authority(0).by(limited);
+    TestCertificate leaf = new Recipe("O=ours,CN=alice").names(name).by(sub);
+    for (TestCertificate trusted : List.of(limited, root)) {
       if (allowed) {
         verify(Purpose.CLIENT, List.of(trusted), leaf, sub, limited);
       } else {
@@ -145,9 +145,9 @@ class ChainsTest {
   @Test
   void a_second_certificate_of_a_ca_is_tried_when_the_first_forbids_the_name() throws Exception {
     KeyPair keys = Authority.keys("EC", 256);
-    Issued narrow = new Recipe("CN=ca").keys(keys).authority(0).permits("a.com").selfSigned();
-    Issued wide = new Recipe("CN=ca").keys(keys).authority(0).permits("com").selfSigned();
-    Issued leaf = new Recipe("CN=leaf").names("b.com").by(narrow);
+    TestCertificate narrow = new Recipe("CN=ca").keys(keys).authority(0).permits("a.com").selfSigned();
+    TestCertificate wide = new Recipe("CN=ca").keys(keys).authority(0).permits("com").selfSigned();
+    TestCertificate leaf = new Recipe("CN=leaf").names("b.com").by(narrow);
     refused(
         "x509: a root or intermediate certificate is not authorized to sign for this name: DNS name"
             + " \"b.com\" is not permitted by any constraint (\"CN=leaf\" under the CA \"CN=ca\")",
@@ -158,7 +158,7 @@ class ChainsTest {
 
   @Test
   void a_leaf_that_is_sent_as_an_intermediate_signs_nothing() {
-    Issued user = new Recipe("CN=user").permits("a.com").by(root);
+    TestCertificate user = new Recipe("CN=user").permits("a.com").by(root);
     refused(
         "x509: certificate is not authorized to sign other certificates: \"CN=user\"",
         List.of(root),
@@ -168,12 +168,12 @@ class ChainsTest {
 
   @Test
   void whose_authority_is_missing_is_said() {
-    Issued stranger = new Recipe("CN=stranger").authority(-1).selfSigned();
+    TestCertificate stranger = new Recipe("CN=stranger").authority(-1).selfSigned();
     refused(
         "x509: certificate signed by unknown authority: \"CN=leaf\" was issued by \"CN=stranger\"",
         List.of(root),
         new Recipe("CN=leaf").by(stranger));
-    Issued sameName = new Recipe("CN=root").authority(-1).selfSigned();
+    TestCertificate sameName = new Recipe("CN=root").authority(-1).selfSigned();
     refused(
         "x509: certificate signed by unknown authority: \"CN=leaf\" was issued by \"CN=root\"; an"
             + " authority with this name is known, but it has a different key",
@@ -187,7 +187,7 @@ class ChainsTest {
 
   @Test
   void purposes_count_and_uses_of_keys_do_not() throws Exception {
-    Issued server = new Recipe("CN=server").purposes(Issued.SERVER).by(root);
+    TestCertificate server = new Recipe("CN=server").purposes(TestCertificate.SERVER).by(root);
     verify(Purpose.SERVER, List.of(root), server);
     refused(
         "x509: certificate specifies an incompatible key usage: \"CN=server\" is not for client"
@@ -199,9 +199,9 @@ class ChainsTest {
         List.of(root),
         new Recipe("CN=leaf")
             .usage(KeyUsage.keyEncipherment | KeyUsage.dataEncipherment)
-            .purposes(Issued.CLIENT)
+            .purposes(TestCertificate.CLIENT)
             .by(root));
-    Issued narrow = new Recipe("CN=narrow").authority(0).purposes(Issued.SERVER).by(root);
+    TestCertificate narrow = new Recipe("CN=narrow").authority(0).purposes(TestCertificate.SERVER).by(root);
     refused(
         "x509: certificate specifies an incompatible key usage: \"CN=narrow\" is not for client"
             + " authentication",
@@ -212,11 +212,11 @@ class ChainsTest {
 
   @Test
   void a_certificate_may_be_trusted_itself_and_one_that_is_no_authority_signs_nothing() {
-    Issued self = new Recipe("CN=self").noAuthority().selfSigned();
+    TestCertificate self = new Recipe("CN=self").noAuthority().selfSigned();
     assertThatCode(() -> verify(Purpose.CLIENT, List.of(self), self)).doesNotThrowAnyException();
     assertThatThrownBy(() -> verify(Purpose.CLIENT, List.of(self), new Recipe("CN=leaf").by(self)))
         .isInstanceOf(CertificateException.class);
-    Issued expired = new Recipe("CN=self").valid(longAgo, yesterday).selfSigned();
+    TestCertificate expired = new Recipe("CN=self").valid(longAgo, yesterday).selfSigned();
     refused(
         "x509: certificate has expired or is not yet valid: \"CN=self\" was valid until "
             + yesterday,

@@ -38,7 +38,7 @@ final class Applier {
   private final Snapshots snapshots;
   private final CheckpointTimer timer;
   private final CoreLock lock;
-  private final Activity activity;
+  private final OperationTracker activity;
   private List<Entry> queued = List.of();
 
   /** The queue is a copy that may be added to; usually it is the core's own list. */
@@ -70,7 +70,7 @@ final class Applier {
 
   Applier(
       long id, RaftCore core, SegmentedLog log, StateMachine machine, TimeSource time, FailPoint failPoint, SnapshotMeta start, Snapshots snapshots,
-      CoreLock lock, Activity activity) {
+      CoreLock lock, OperationTracker activity) {
     this.lock = lock;
     this.activity = activity;
     this.id = id;

@@ -33,8 +33,8 @@ final class LogStage implements AutoCloseable {
   private final Transport transport;
   private final Consumer<Throwable> onFailure;
   private final Doorbell raftThread;
-  private final Activity raftActivity;
-  private final Activity logActivity = new Activity();
+  private final OperationTracker raftActivity;
+  private final OperationTracker logActivity = new OperationTracker();
   private final Doorbell bell = new Doorbell();
   private final MpscQueue<Work> queued = new MpscQueue<>(IN_FLIGHT_MAX);
   private final AtomicReference<Durable> durable = new AtomicReference<>();
@@ -49,7 +49,7 @@ final class LogStage implements AutoCloseable {
    * @param raftActivity records the writes that the raft thread makes itself
    * @param onFailure told once, on the log thread, when the log failed
    */
-  LogStage(SegmentedLog log, Transport transport, Doorbell raftThread, Activity raftActivity, Consumer<Throwable> onFailure) {
+  LogStage(SegmentedLog log, Transport transport, Doorbell raftThread, OperationTracker raftActivity, Consumer<Throwable> onFailure) {
     this.log = log;
     this.transport = transport;
     this.raftThread = raftThread;
@@ -59,7 +59,7 @@ final class LogStage implements AutoCloseable {
   }
 
   /** What the log thread is doing. */
-  Activity activity() {
+  OperationTracker activity() {
     return logActivity;
   }
 
@@ -121,13 +121,13 @@ final class LogStage implements AutoCloseable {
     }
   }
 
-  private void sync(Activity activity) throws IOException {
+  private void sync(OperationTracker activity) throws IOException {
     activity.begin(Operation.WAL_SYNC);
     log.sync();
     activity.end();
   }
 
-  private void mark(Activity activity) throws IOException {
+  private void mark(OperationTracker activity) throws IOException {
     activity.begin(Operation.WAL_SYNC);
     log.mark();
     activity.end();

@@ -83,7 +83,7 @@ public final class RaftDriver implements RaftNode {
     this.reads = new ReadQueue(options, time, time.nanoTime());
     Applier.Snapshots snapshots = new Applier.Snapshots(start);
     RaftCore core = new RaftCore(config, log.hardState(), start.membership(), start.index(), log, jitter, snapshots::newest);
-    Activity activity = new Activity();
+    OperationTracker activity = new OperationTracker();
     LogStage stage = new LogStage(log, transport, bell, activity, this::fail);
     Applier applier = new Applier(config.id(), core, log, machine, time, failPoint, start, snapshots, lock, activity);
     Inbox inbox = new Inbox(bell, messages, messageBytes, controls, machineTasks, proposals, reads);

@@ -24,8 +24,8 @@ final class StallDetector {
 
   private record Verdict(Health health, Optional<Stall> stall) {}
 
-  private final List<Activity> activities;
-  private final Activity.Run[] samples;
+  private final List<OperationTracker> activities;
+  private final OperationTracker.Run[] samples;
   private final long[] runningNanos;
   private final long tickNanos;
   private final long timeoutNanos;
@@ -36,9 +36,9 @@ final class StallDetector {
   /**
    * @param activities if several have stalled, the first one is reported
    */
-  StallDetector(List<Activity> activities, long tickNanos, long electionNanos) {
+  StallDetector(List<OperationTracker> activities, long tickNanos, long electionNanos) {
     this.activities = activities;
-    this.samples = new Activity.Run[activities.size()];
+    this.samples = new OperationTracker.Run[activities.size()];
     this.runningNanos = new long[activities.size()];
     this.tickNanos = tickNanos;
     this.timeoutNanos = Math.max(electionNanos, TIMEOUT_MIN_NANOS);
@@ -51,7 +51,7 @@ final class StallDetector {
     slowForNanos = Math.max(0, slowForNanos - elapsed);
     Stall stall = null;
     for (int i = 0; i < samples.length; i++) {
-      Activity.Run sample = activities.get(i).sample();
+      OperationTracker.Run sample = activities.get(i).sample();
       runningNanos[i] = Objects.equals(sample, samples[i]) ? runningNanos[i] + elapsed : 0;
       samples[i] = sample;
       if (sample == null) {

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class StallDetectorTest {
   private static final long TICK_NANOS = 100_000_000;
 
-  private final Activity activity = new Activity();
+  private final OperationTracker activity = new OperationTracker();
   private final StallDetector detector =
       new StallDetector(List.of(activity), TICK_NANOS, 10 * TICK_NANOS);
   private long now;

@@ -11,7 +11,7 @@ import javax.naming.directory.DirContext;
 import javax.naming.spi.NamingManager;
 
 /** Asks by the runtime's own resolver, which gives up after some fifteen seconds. */
-final class DnsLookup implements ServiceRecords.Lookup {
+final class DnsLookup implements SrvDiscovery.Lookup {
   private static final int PORT_FIELD = 2;
   private static final int HOST_FIELD = 3;
 
@@ -27,7 +27,7 @@ final class DnsLookup implements ServiceRecords.Lookup {
   /** The provider of this scheme gives text, and never makes objects of what a server answers. */
   @Override
   @SuppressWarnings("BanJNDI")
-  public List<ServiceRecords.Target> targets(String name) throws IOException {
+  public List<SrvDiscovery.Target> targets(String name) throws IOException {
     try {
       // Not by an initial context, which is switched off in this process.
       DirContext context = (DirContext) NamingManager.getURLContext("dns", new Hashtable<>());
@@ -36,12 +36,12 @@ final class DnsLookup implements ServiceRecords.Lookup {
       if (records == null) {
         throw new IOException("lookup " + name + ": no SRV records");
       }
-      List<ServiceRecords.Target> targets = new ArrayList<>();
+      List<SrvDiscovery.Target> targets = new ArrayList<>();
       for (Object record : Collections.list(records.getAll())) {
         // Priority, weight, port, host.
         String[] fields = String.valueOf(record).split(" ");
         targets.add(
-            new ServiceRecords.Target(fields[HOST_FIELD], Integer.parseInt(fields[PORT_FIELD])));
+            new SrvDiscovery.Target(fields[HOST_FIELD], Integer.parseInt(fields[PORT_FIELD])));
       }
       return targets;
     } catch (NamingException failed) {

@@ -7,7 +7,7 @@ import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.config.Urls;
 import io.kvorum.server.front.AccessRules;
 import io.kvorum.server.front.DescriptorBudget;
-import io.kvorum.server.front.Entrance;
+import io.kvorum.server.front.AcceptGate;
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.front.GrpcPort;
 import io.kvorum.server.front.HeaderTrace;
@@ -68,7 +68,7 @@ final class ClientPorts implements AutoCloseable {
   record Content(
       List<ServerServiceDefinition> services, List<ServerInterceptor> interceptors, CallMeter meter, OutboundBudget outbound, InboundBudget inbound, LocalPort local, HttpHandler gateway,
       HealthEndpoints health, ServerMetrics metrics,
-      Supplier<String> clusterVersion, Entrance entrance) {}
+      Supplier<String> clusterVersion, AcceptGate entrance) {}
 
   /**
    * Listens on all of them, or on none. Clients are let in with {@link Content#entrance}.

@@ -1,7 +1,7 @@
 package io.kvorum.server.process;
 
 import io.kvorum.raft.log.SegmentedLog;
-import io.kvorum.server.base.OwnersFiles;
+import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.base.Version;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  * <p>Opening, in this order:
  *
  * <ol>
- *   <li>etcd's own data ({@link EtcdFiles}) is refused: it is moved in from a snapshot, never taken over.
+ *   <li>etcd's own data ({@link EtcdDirectoryGuard}) is refused: it is moved in from a snapshot, never taken over.
  *   <li>The directory is made and locked; a second process is refused.
  *   <li>A marker of a newer format is refused, and so is a directory with a log or a store but no marker.
  *   <li>Without a marker one is written, forced, renamed into place, and the directory is forced. A crash before leaves an empty directory.
@@ -89,7 +89,7 @@ final class DataDirectory implements AutoCloseable {
     if (Files.exists(root) && !Files.isDirectory(root)) {
       throw new RefusedException(root + " is not a directory");
     }
-    new EtcdFiles(root, log).requireAbsent();
+    new EtcdDirectoryGuard(root, log).requireAbsent();
     make(root);
     make(member);
     FileChannel channel = lock(root, member.resolve(LOCK));
@@ -99,9 +99,9 @@ final class DataDirectory implements AutoCloseable {
       checkLog(root, member, log);
       make(log);
       make(member.resolve("store"));
-      OwnersAlone owners = new OwnersAlone();
-      owners.tightenAll(member.toRealPath());
-      owners.tighten(log, name -> SegmentedLog.isOwn(name) || name.equals(EtcdFiles.WAL_GUARD), member);
+      FilePermissionFixer owners = new FilePermissionFixer();
+      owners.restrictAll(member.toRealPath());
+      owners.restrict(log, name -> SegmentedLog.isOwn(name) || name.equals(EtcdDirectoryGuard.WAL_GUARD), member);
       opened = true;
       return new DataDirectory(root, log, channel, created, owners.warnings());
     } finally {
@@ -115,7 +115,7 @@ final class DataDirectory implements AutoCloseable {
   private static void checkLog(Path root, Path member, Path log) throws IOException, RefusedException {
     String known = read(member.resolve(MARKER)).getProperty(LOG);
     if (known != null && !hasLog(log)) {
-      String found = Files.isDirectory(log) && !isEmpty(log, EtcdFiles.WAL_GUARD) ? " has no log files" : " is empty";
+      String found = Files.isDirectory(log) && !isEmpty(log, EtcdDirectoryGuard.WAL_GUARD) ? " has no log files" : " is empty";
       String place = known.equals(INSIDE) ? member.resolve("log").toString() : known;
       throw new RefusedException(root + " has its log in " + place + ", but " + log + found + "; mount the missing volume, or set --wal-dir as before");
     }
@@ -132,7 +132,7 @@ final class DataDirectory implements AutoCloseable {
 
   /** Stops etcd from starting here. Call it before the directory gets a member's data, and at each later start. */
   void guardAgainstEtcd() {
-    new EtcdFiles(root, logDirectory).guard();
+    new EtcdDirectoryGuard(root, logDirectory).guard();
   }
 
   /** Notes where the log is, once it is there. */
@@ -171,7 +171,7 @@ final class DataDirectory implements AutoCloseable {
     if (isOpenHere(file)) {
       throw new RefusedException(root + " is in use by another process (" + file + " is locked)");
     }
-    FileChannel channel = OwnersFiles.open(file);
+    FileChannel channel = PrivateFiles.open(file);
     FileLock lock = null;
     try {
       lock = channel.tryLock();
@@ -215,7 +215,7 @@ final class DataDirectory implements AutoCloseable {
       return false;
     }
     for (Path part : List.of(log, member.resolve("store"), member.resolve("genesis"))) {
-      if (Files.exists(part) && (!Files.isDirectory(part) || !isEmpty(part, EtcdFiles.WAL_GUARD))) {
+      if (Files.exists(part) && (!Files.isDirectory(part) || !isEmpty(part, EtcdDirectoryGuard.WAL_GUARD))) {
         throw new RefusedException(root + " is half-initialised: " + part + " exists, but not the marker file " + marker + "; put the whole directory back, or replace this member");
       }
     }
@@ -233,7 +233,7 @@ final class DataDirectory implements AutoCloseable {
   private static void write(Path member, Properties content) throws IOException {
     StringBuilder text = new StringBuilder();
     content.stringPropertyNames().stream().sorted().forEach(key -> text.append(key).append('=').append(content.getProperty(key)).append('\n'));
-    OwnersFiles.replace(member.resolve(MARKER), text.toString().getBytes(StandardCharsets.UTF_8));
+    PrivateFiles.replace(member.resolve(MARKER), text.toString().getBytes(StandardCharsets.UTF_8));
   }
 
   /**
@@ -309,7 +309,7 @@ final class DataDirectory implements AutoCloseable {
     Map<String, String> places = new LinkedHashMap<>();
     place(store(), "the data directory " + root, places);
     place(logDirectory, "the log in " + logDirectory, places);
-    places.forEach((type, place) -> all.add(UnreservedSpace.warning(type, place)));
+    places.forEach((type, place) -> all.add(PreallocationWarning.warning(type, place)));
     all.removeIf(Objects::isNull);
     return all;
   }

@@ -37,12 +37,12 @@ final class DataReport {
   }
 
   /** Prints each entry that is known to be committed and that the log still holds, in order. */
-  void dump(EntryLines lines) throws IOException, DataDirectory.RefusedException {
+  void dump(EntryPrinter lines) throws IOException, DataDirectory.RefusedException {
     try (DataDirectory directory = open(dataDirectory, walDirectory);
         SegmentedLog log = SegmentedLog.open(directory.log(), LogOptions.defaults());
         MvccStore store = VersionedStore.open(directory.store(), MvccOptions.DEFAULT)) {
       // Behind a snapshot that the log does not know, nothing more than it noted itself is certain.
-      long last = StoppedLog.isVoid(log, store.checkpoint()) ? log.hardState().commit() : committed(directory, log, store.checkpoint());
+      long last = OfflineLog.isSuperseded(log, store.checkpoint()) ? log.hardState().commit() : committed(directory, log, store.checkpoint());
       lines.print(log, log.firstIndex(), last);
     }
   }

@@ -68,20 +68,20 @@ final class DumpLogCommand implements Callable<Integer> {
               + " times --wal-dir: give it"
               + " once for each data directory, or not at all");
     }
-    List<ClusterReport.Place> places = IntStream.range(0, members).mapToObj(this::place).toList();
-    EntryLines lines = new EntryLines(out, index);
+    List<ClusterLogDump.Place> places = IntStream.range(0, members).mapToObj(this::place).toList();
+    EntryPrinter lines = new EntryPrinter(out, index);
     if (members == 1) {
       new DataReport(places.getFirst().dataDirectory(), places.getFirst().walDirectory(), out)
           .dump(lines);
     } else {
-      new ClusterReport(places, lines, err).dump();
+      new ClusterLogDump(places, lines, err).dump();
     }
     out.flush();
     return 0;
   }
 
-  private ClusterReport.Place place(int member) {
+  private ClusterLogDump.Place place(int member) {
     Path wal = walDirectories.isEmpty() ? null : walDirectories.get(member);
-    return new ClusterReport.Place(dataDirectories.get(member), wal);
+    return new ClusterLogDump.Place(dataDirectories.get(member), wal);
   }
 }

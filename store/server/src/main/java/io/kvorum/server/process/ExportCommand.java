@@ -1,7 +1,7 @@
 package io.kvorum.server.process;
 
 import io.kvorum.bbolt.BoltWriter;
-import io.kvorum.server.backup.DiskFull;
+import io.kvorum.server.backup.DiskFullErrors;
 import io.kvorum.server.migrate.FrozenState;
 import io.kvorum.server.migrate.Progress;
 import io.kvorum.server.migrate.SnapshotWriter;
@@ -56,7 +56,7 @@ final class ExportCommand implements Callable<Integer> {
       try {
         SnapshotWriter.write(writer, layout, file, progress);
       } catch (IOException failed) {
-        throw DiskFull.explain(failed, file, "the export", layout.bytes(), "file");
+        throw DiskFullErrors.explain(failed, file, "the export", layout.bytes(), "file");
       }
       progress.end();
       out.printf(

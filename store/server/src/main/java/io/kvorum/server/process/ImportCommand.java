@@ -1,7 +1,7 @@
 package io.kvorum.server.process;
 
 import io.kvorum.protocol.internal.MachineState;
-import io.kvorum.server.backup.DiskFull;
+import io.kvorum.server.backup.DiskFullErrors;
 import io.kvorum.server.cluster.BootstrapException;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.MemberIds;
@@ -83,7 +83,7 @@ final class ImportCommand implements Callable<Integer> {
       try {
         result = work.run(source, state.build(), staged.store());
       } catch (IOException failed) {
-        throw DiskFull.explain(failed, config.dataDir(), "the import", DiskFull.restoredBytes(source.size()), "--data-dir");
+        throw DiskFullErrors.explain(failed, config.dataDir(), "the import", DiskFullErrors.restoredBytes(source.size()), "--data-dir");
       }
       staged.finish(genesis);
       tell(result, config, genesis);

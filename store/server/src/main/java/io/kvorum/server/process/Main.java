@@ -2,10 +2,10 @@ package io.kvorum.server.process;
 
 import io.kvorum.server.base.TextFile;
 import io.kvorum.server.bootstrap.SrvTargets;
-import io.kvorum.server.cli.Shell;
+import io.kvorum.server.cli.CommandContext;
 import io.kvorum.server.config.ConfigParser;
 import io.kvorum.server.config.FlagTable;
-import io.kvorum.server.config.LostLetters;
+import io.kvorum.server.config.ArgumentEncodingCheck;
 import io.kvorum.server.config.Parsed;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.logging.LogSettings;
@@ -41,7 +41,7 @@ public final class Main {
     Security.setProperty("networkaddress.cache.ttl", ADDRESS_SECONDS);
     System.setProperty("networkaddress.cache.ttl", ADDRESS_SECONDS);
     List<String> arguments = List.of(args);
-    Optional<String> lost = LostLetters.in(arguments, System.getenv(), Charset.forName(System.getProperty("sun.jnu.encoding")));
+    Optional<String> lost = ArgumentEncodingCheck.check(arguments, System.getenv(), Charset.forName(System.getProperty("sun.jnu.encoding")));
     if (lost.isPresent()) {
       write(FileDescriptor.err, lost.get() + "\n");
       System.exit(1);
@@ -51,9 +51,9 @@ public final class Main {
       arguments = arguments.subList(1, arguments.size());
     }
     String name = program.orElse(System.getProperty("kvorum.name", "kvorum"));
-    Verbs verbs = new Verbs(name, new Shell(System.in, System.out, System.err, System.getenv(), SrvTargets::of));
+    CommandDispatcher verbs = new CommandDispatcher(name, new CommandContext(System.in, System.out, System.err, System.getenv(), SrvTargets::of));
     List<String> command = verbs.withCommandFirst(arguments);
-    if (Verbs.isVerb(command)) {
+    if (CommandDispatcher.startsWithCommand(command)) {
       // Netty wants it only for the ids of its channels, and warns on a machine that has no network interface.
       System.setProperty("io.netty.machineId", "02:00:00:00:00:00");
       Logging.install(new LogSettings(Level.WARNING, false, List.of("stderr")));

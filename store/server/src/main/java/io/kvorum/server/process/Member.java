@@ -29,7 +29,7 @@ import io.kvorum.server.base.Kernel;
 import io.kvorum.server.base.Limits;
 import io.kvorum.server.base.Version;
 import io.kvorum.server.cluster.Genesis;
-import io.kvorum.server.cluster.HistoryDuty;
+import io.kvorum.server.cluster.HistoryIdAssigner;
 import io.kvorum.server.cluster.LeaderDuties;
 import io.kvorum.server.cluster.Publisher;
 import io.kvorum.server.config.CurrentConfig;
@@ -90,7 +90,7 @@ final class Member implements AutoCloseable {
   private final SnapshotSender snapshots;
   private final SnapshotReceiver received;
   private final ChainMarks chains;
-  private final EtcdPeers etcdPeers;
+  private final EtcdPeerGuard etcdPeers;
   private final DamageAlarm damage;
   private final ClientPorts.Content content;
   private final List<GrpcPort> peerPorts = new ArrayList<>();
@@ -137,7 +137,7 @@ final class Member implements AutoCloseable {
     this.services = new Services(current, kernel, tokens, replica, threads, transport);
     this.snapshots = new SnapshotSender(identity, transport, network.channels(), opened.store, node, 0, opened.failPoint);
     this.received = new SnapshotReceiver(directory.member(), opened.store, node, opened.failPoint);
-    this.etcdPeers = new EtcdPeers(network.etcdProbe(), replica.members(), genesis.memberId(), () -> isFounding(opened.log), id -> transport.connectedMillis(id) >= 0);
+    this.etcdPeers = new EtcdPeerGuard(network.etcdProbe(), replica.members(), genesis.memberId(), () -> isFounding(opened.log), id -> transport.connectedMillis(id) >= 0);
     this.damage = new DamageAlarm(genesis.memberId(), opened::damage, new OwnProposals(proposals), replica.alarms(), node);
     Certificates certificates = new Certificates(network.tls().files().client(), network.tls().files().peer());
     DataFiles files = new DataFiles(directory.store(), directory.log());
@@ -306,7 +306,7 @@ final class Member implements AutoCloseable {
     etcdPeers.watch(threads.timer(), failure::complete);
     duties = new LeaderDuties(replica.members(), node::status, proposals, Version.CLUSTER);
     threads.timer().scheduleWithFixedDelay(duties, DUTIES_FIRST_MILLIS, DUTIES_MILLIS, TimeUnit.MILLISECONDS);
-    HistoryDuty history = new HistoryDuty(replica.members(), node::status, proposals, new SecureRandom());
+    HistoryIdAssigner history = new HistoryIdAssigner(replica.members(), node::status, proposals, new SecureRandom());
     threads.timer().scheduleWithFixedDelay(history, DUTIES_FIRST_MILLIS, DUTIES_MILLIS, TimeUnit.MILLISECONDS);
     new PeriodicWork(current, kernel.with(new OwnProposals(proposals)), corruption(services.calls), threads).start();
   }

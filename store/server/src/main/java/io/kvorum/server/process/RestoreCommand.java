@@ -5,7 +5,7 @@ import com.google.gson.JsonParser;
 import io.kvorum.mvcc.FailPoint;
 import io.kvorum.protocol.internal.MachineState;
 import io.kvorum.server.auth.RootPassword;
-import io.kvorum.server.backup.DiskFull;
+import io.kvorum.server.backup.DiskFullErrors;
 import io.kvorum.server.backup.RepositoryCommand;
 import io.kvorum.server.backup.Restoring;
 import io.kvorum.server.backup.Selection;
@@ -130,7 +130,7 @@ final class RestoreCommand extends RepositoryCommand {
         tell(dataDir, json);
         return json;
       } catch (IOException failed) {
-        throw DiskFull.explain(failed, dataDir, selection.chain(), "--data-dir");
+        throw DiskFullErrors.explain(failed, dataDir, selection.chain(), "--data-dir");
       }
     }
   }

@@ -1,7 +1,7 @@
 package io.kvorum.server.process;
 
 import io.kvorum.raft.node.RemovedException;
-import io.kvorum.server.bootstrap.Founders;
+import io.kvorum.server.bootstrap.InitialMembers;
 import io.kvorum.server.cluster.Bootstrap;
 import io.kvorum.server.cluster.BootstrapException;
 import io.kvorum.server.cluster.ClusterFlags;
@@ -13,7 +13,7 @@ import io.kvorum.server.config.CurrentConfig;
 import io.kvorum.server.config.Discovery;
 import io.kvorum.server.config.Parsed;
 import io.kvorum.server.config.ServerConfig;
-import io.kvorum.server.config.StartSettings;
+import io.kvorum.server.config.StartupLogFields;
 import io.kvorum.server.front.BindException;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.peer.GrpcPeerDirectory;
@@ -35,7 +35,7 @@ import java.util.concurrent.TimeoutException;
  *   <li>certificates are read, or made;
  *   <li>the genesis is read, or made from the flags and the other members, and made durable;
  *   <li>store, log and state machine are opened ({@link Member}), and what the log knows to be committed begins to be applied;
- *   <li>a founder that has never had a leader is refused if one of its peers is etcd ({@link EtcdPeers});
+ *   <li>a founder that has never had a leader is refused if one of its peers is etcd ({@link EtcdPeerGuard});
  *   <li>with the feature gate InitialCorruptCheck, a member that has data compares it with the others';
  *   <li>the ports are bound: a taken one refuses the start before anything was said to anybody;
  *   <li>consensus and the connections to the other members begin;
@@ -112,7 +112,7 @@ final class Server implements AutoCloseable {
         identify(directory, genesis);
       }
       LOG.info(
-          "starting an etcd server", StartSettings.after(config,
+          "starting an etcd server", StartupLogFields.appendTo(config,
           "etcd-version", io.kvorum.server.base.Version.ETCD, "kvorum-version", io.kvorum.server.base.Version.kvorum(),
           "name", config.name(), "data-dir", config.dataDir().toString(), "cluster-id", MemberIds.hex(genesis.clusterId()),
           "local-member-id", MemberIds.hex(genesis.memberId()), "new-member", directory.isNew(), "force-new-cluster", config.cluster().forceNew(),
@@ -190,7 +190,7 @@ final class Server implements AutoCloseable {
     }
     LOG.info("Initialize and start etcd server", "data-dir", config.dataDir().toString(), "dir-type", "empty");
     try {
-      Genesis genesis = bootstrap(Founders.flags(config), network);
+      Genesis genesis = bootstrap(InitialMembers.flags(config), network);
       directory.guardAgainstEtcd();
       file.write(genesis);
       return genesis;
@@ -205,13 +205,13 @@ final class Server implements AutoCloseable {
   /** A member that joins through a Kvorum peer founds nothing, so for it etcd peers matter only as the reason why it could not join. */
   private static Genesis bootstrap(ClusterFlags flags, PeerNetwork network) throws BootstrapException, StartException {
     if (!flags.existing()) {
-      EtcdPeers.requireNone(network.etcdProbe(), flags);
+      EtcdPeerGuard.requireNone(network.etcdProbe(), flags);
     }
     try {
       return new Bootstrap(flags, new GrpcPeerDirectory(network.channels()), PeerUrls.Resolver.SYSTEM).run();
     } catch (BootstrapException refused) {
       if (flags.existing()) {
-        EtcdPeers.requireNone(network.etcdProbe(), flags);
+        EtcdPeerGuard.requireNone(network.etcdProbe(), flags);
       }
       throw refused;
     }

@@ -1,6 +1,6 @@
 package io.kvorum.server.process;
 
-import io.kvorum.server.base.HeapKeeper;
+import io.kvorum.server.base.HeapTrimmer;
 import io.kvorum.server.config.CurrentConfig;
 import io.kvorum.server.front.NotifySocket;
 import io.kvorum.server.logging.Log;
@@ -71,7 +71,7 @@ public class ServerProcess {
   private static void start(CurrentConfig config, CompletableFuture<Server> started, CompletableFuture<End> end) {
     try {
       Server server = Server.start(config, RootPasswordFile.read(System.getenv()));
-      HeapKeeper.start(HEAP_GROWTH_BYTES, server::pauseLimitMillis);
+      HeapTrimmer.start(HEAP_GROWTH_BYTES, server::pauseLimitMillis);
       started.complete(server);
       server.serving().thenRun(() -> Thread.ofPlatform().daemon().name("notify").start(() -> notifyServiceManager(System.getenv("NOTIFY_SOCKET"))));
       server.failure().thenAccept(cause -> end.complete(ended(server, cause)));

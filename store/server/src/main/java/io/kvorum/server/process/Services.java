@@ -26,7 +26,7 @@ import io.kvorum.server.cluster.Promotion;
 import io.kvorum.server.cluster.ReconfigRules;
 import io.kvorum.server.config.CurrentConfig;
 import io.kvorum.server.config.ServerConfig;
-import io.kvorum.server.front.Entrance;
+import io.kvorum.server.front.AcceptGate;
 import io.kvorum.server.front.HealthEndpoints;
 import io.kvorum.server.front.InboundBudget;
 import io.kvorum.server.front.LocalPort;
@@ -37,7 +37,7 @@ import io.kvorum.server.kv.CallRules;
 import io.kvorum.server.kv.HistoryHeader;
 import io.kvorum.server.kv.KvService;
 import io.kvorum.server.kv.LeaderlessStreams;
-import io.kvorum.server.kv.OpenCalls;
+import io.kvorum.server.kv.OpenCallLimiter;
 import io.kvorum.server.lease.LeaseKeeper;
 import io.kvorum.server.lease.LeaseService;
 import io.kvorum.server.lease.LeasesService;
@@ -161,7 +161,7 @@ final class Services {
             new ElectionService(local::channel, threads.programs()).bindService(),
             grpcHealth.bindService()));
     LeaderlessStreams streams = new LeaderlessStreams(node::status).start(threads.timer(), kernel.limits().electionMillis());
-    Entrance entrance = new Entrance();
+    AcceptGate entrance = new AcceptGate();
     HealthEndpoints health = new HealthEndpoints(new MemberHealth(kernel, replica.members(), replica.alarms(), entrance::isOpen, node::stall)).checkProgress();
     MemberMetrics member = new MemberMetrics(kernel, replica.members(), config.featureGates(), replica.calls()::leaderChanges);
     CallRules callRules = new CallRules(node::status, streams);
@@ -183,7 +183,7 @@ final class Services {
         new AccessInterceptor(access, () -> node.status().applied(), threads.timer(), kernel.limits().requestMillis(), config.auth().clientCertificates());
     HistoryHeader history = new HistoryHeader(() -> HistoryId.format(replica.members().history().id()));
     return new ClientPorts.Content(
-        services, List.of(history, permissions, callRules, new AnswerLimits(), new OpenCalls(MemoryShares.ofProcess().openCalls())), meter, outbound, inbound, local, new Gateway(local::channel, threads.programs(), kernel.limits().maxMessageBytes()), health, metrics,
+        services, List.of(history, permissions, callRules, new AnswerLimits(), new OpenCallLimiter(MemoryShares.ofProcess().openCalls())), meter, outbound, inbound, local, new Gateway(local::channel, threads.programs(), kernel.limits().maxMessageBytes()), health, metrics,
         () -> replica.members().view().clusterVersion(), entrance);
   }
 

@@ -1,6 +1,6 @@
 package io.kvorum.server.process;
 
-import io.kvorum.server.base.OwnersFiles;
+import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.GenesisFile;
 import io.kvorum.server.cluster.MemberIds;
@@ -104,7 +104,7 @@ final class StagedDirectory implements AutoCloseable {
 
   /** Writes a small file beside the store. */
   void note(String name, String text) throws IOException {
-    OwnersFiles.replace(directory.member().resolve(name), text.getBytes(StandardCharsets.UTF_8));
+    PrivateFiles.replace(directory.member().resolve(name), text.getBytes(StandardCharsets.UTF_8));
   }
 
   /** Says whose it is, makes it durable and puts it in its place. */

@@ -2,7 +2,7 @@ package io.kvorum.server.process;
 
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.logging.Log;
-import io.kvorum.server.logging.QuietThreads;
+import io.kvorum.server.logging.ThreadLogFilter;
 import io.kvorum.server.process.training.TrainingLoad;
 import java.io.IOException;
 import java.lang.management.CompilationMXBean;
@@ -92,7 +92,7 @@ final class WarmUp implements AutoCloseable {
   /** Returns how many writes the scratch members took. */
   private long load(BooleanSupplier goOn) throws IOException, StartException, InterruptedException {
     // Their lines would be taken for the member's, by people and by scripts.
-    try (var _ = QuietThreads.fromHere();
+    try (var _ = ThreadLogFilter.muteCurrentThread();
         ScratchCluster scratch = new ScratchCluster(config, directory);
         TrainingLoad one = new TrainingLoad(scratch.start(0), goOn);
         TrainingLoad other = new TrainingLoad(scratch.start(1), goOn)) {

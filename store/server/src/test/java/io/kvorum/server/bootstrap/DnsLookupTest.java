@@ -56,7 +56,7 @@ class DnsLookupTest {
               });
       DnsLookup lookup = new DnsLookup("127.0.0.1:" + server.getLocalPort());
       assertThat(lookup.targets("_etcd-server._tcp.example"))
-          .containsExactly(new ServiceRecords.Target("m1.example.", 2380));
+          .containsExactly(new SrvDiscovery.Target("m1.example.", 2380));
       assertThatThrownBy(() -> lookup.targets("_etcd-server-ssl._tcp.example"))
           .isInstanceOf(IOException.class)
           .hasMessageStartingWith("lookup _etcd-server-ssl._tcp.example: ");

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.server.base.FreePorts;
-import io.kvorum.server.tls.Issued;
+import io.kvorum.server.tls.TestCertificate;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -62,7 +62,7 @@ class AccessLimitsIT {
     assertThat(limited.toFile().setExecutable(true)).isTrue();
     certificate = temp.resolve("cert.pem");
     Path key = temp.resolve("key.pem");
-    new Issued.Recipe("CN=member").names("127.0.0.1").selfSigned().write(certificate, key);
+    new TestCertificate.Recipe("CN=member").names("127.0.0.1").selfSigned().write(certificate, key);
     members = new Processes(temp, 1);
     member =
         members.start(

@@ -18,7 +18,7 @@ import io.kvorum.server.config.CurrentConfig;
 import io.kvorum.server.config.FlagTable;
 import io.kvorum.server.config.Parsed;
 import io.kvorum.server.tls.Authority;
-import io.kvorum.server.tls.Issued;
+import io.kvorum.server.tls.TestCertificate;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -195,9 +195,9 @@ class ClientCommandsTest {
 
   @Test
   void everyCommandReadsAKeyAsKubeadmWritesIt() throws Exception {
-    Issued ca = new Issued.Recipe("CN=ca").authority(0).selfSigned();
-    Issued own =
-        new Issued.Recipe("CN=m").keys("RSA", 2048).names("127.0.0.1").purposes(Issued.BOTH).by(ca);
+    TestCertificate ca = new TestCertificate.Recipe("CN=ca").authority(0).selfSigned();
+    TestCertificate own =
+        new TestCertificate.Recipe("CN=m").keys("RSA", 2048).names("127.0.0.1").purposes(TestCertificate.BOTH).by(ca);
     ca.write(temp.resolve("ca"), temp.resolve("ca.key"));
     Path cert = temp.resolve("cert");
     Path key = temp.resolve("key");

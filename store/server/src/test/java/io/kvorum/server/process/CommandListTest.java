@@ -2,7 +2,7 @@ package io.kvorum.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.server.cli.Shell;
+import io.kvorum.server.cli.CommandContext;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,7 +48,7 @@ class CommandListTest {
 
   @Test
   void aMembersFlagsAreNeverTakenForACommand() {
-    Verbs verbs = new Verbs("kvorum", new Shell(null, null, null, Map.of(), null));
+    CommandDispatcher verbs = new CommandDispatcher("kvorum", new CommandContext(null, null, null, Map.of(), null));
     for (List<String> member :
         List.of(List.of("--name", "get"), List.of("--discovery-srv", "status", "--name=m"))) {
       assertThat(verbs.withCommandFirst(member)).isEqualTo(member);

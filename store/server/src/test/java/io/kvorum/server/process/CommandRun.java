@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.server.cli.Shell;
+import io.kvorum.server.cli.CommandContext;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -25,7 +25,7 @@ final class CommandRun implements AutoCloseable {
 
   /** The variable SRV stands for the name server: "NAME HOST:PORT". */
   CommandRun(Map<String, String> environment, byte[] input, String... arguments) {
-    Shell.SrvLookup srv =
+    CommandContext.SrvLookup srv =
         name -> {
           String[] entry = environment.getOrDefault("SRV", "").split(" ");
           if (!entry[0].equals(name)) {
@@ -33,10 +33,10 @@ final class CommandRun implements AutoCloseable {
           }
           return List.of(entry[1]);
         };
-    Verbs verbs =
-        new Verbs(
+    CommandDispatcher verbs =
+        new CommandDispatcher(
             "kvorum",
-            new Shell(
+            new CommandContext(
                 new ByteArrayInputStream(input),
                 new PrintStream(out, true, UTF_8),
                 new PrintStream(err, true, UTF_8),

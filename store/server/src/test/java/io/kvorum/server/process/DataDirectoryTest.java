@@ -127,9 +127,9 @@ class DataDirectoryTest {
 
   @Test
   void where_files_reserve_no_space_the_user_is_told_what_to_do() {
-    assertThat(UnreservedSpace.warning("zfs", "the log")).contains("the log is on zfs", "zfs set reservation");
-    assertThat(UnreservedSpace.warning("btrfs", "the log")).contains("btrfs qgroup limit");
-    assertThat(UnreservedSpace.warning("ext4", "the log")).isNull();
+    assertThat(PreallocationWarning.warning("zfs", "the log")).contains("the log is on zfs", "zfs set reservation");
+    assertThat(PreallocationWarning.warning("btrfs", "the log")).contains("btrfs qgroup limit");
+    assertThat(PreallocationWarning.warning("ext4", "the log")).isNull();
   }
 
   /** As the kernel says, which alone keeps other processes out. */

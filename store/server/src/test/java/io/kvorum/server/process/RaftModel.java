@@ -305,7 +305,7 @@ final class RaftModel {
    * What a member's directory would say, cut somewhere before the last entry that it noted. No
    * checkpoint is behind the last change: who decided about that, and more, can be told from it.
    */
-  MemberLog picture(long id) {
+  LogSummary picture(long id) {
     Member member = members.get(id);
     int change = member.noted;
     while (change > 0 && member.log.get(change - 1).change == null) {
@@ -325,6 +325,6 @@ final class RaftModel {
         memberships.put((long) at, membership(member, at));
       }
     }
-    return new MemberLog(id, member.term, member.noted, terms, member.log.size(), memberships);
+    return new LogSummary(id, member.term, member.noted, terms, member.log.size(), memberships);
   }
 }

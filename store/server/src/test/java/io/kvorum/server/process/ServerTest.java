@@ -356,7 +356,7 @@ class ServerTest {
     if (inspect) {
       assertThat(report.inspect()).isZero();
     } else {
-      report.dump(new EntryLines(print, false));
+      report.dump(new EntryPrinter(print, false));
     }
     return out.toString(StandardCharsets.UTF_8);
   }

@@ -75,7 +75,7 @@ public final class BackupCommand extends RepositoryCommand {
     }
     ObjectStore objects = destination.open(environment, failPoint);
     try (Repository repository = Repository.openOrCreate(objects, destination.key(), destination.settings(failPoint));
-        Scratch temporary = Scratch.create(scratch, "backup", err)) {
+        ScratchDirectory temporary = ScratchDirectory.create(scratch, "backup", err)) {
       boolean allowed = shared || Boolean.parseBoolean(environment.get(SHARED));
       BackupRun.Settings settings = new BackupRun.Settings(wanted, name, allowed, temporary.directory(), err, failPoint);
       PublishedBackup backup = new BackupRun(settings, repository, objects, new Sources(cluster, err)).run();

@@ -171,7 +171,7 @@ final class BackupRun {
       complete(running, place, source);
       return published;
     } catch (BackupException failed) {
-      IOException explained = DiskFull.explain(failed, objects.uri("backups"), "a full backup", member.getSizes().getHistory(), "--destination");
+      IOException explained = DiskFullErrors.explain(failed, objects.uri("backups"), "a full backup", member.getSizes().getHistory(), "--destination");
       throw explained == failed ? failed : new BackupException(failed.reason(), explained.getMessage(), failed);
     }
   }
@@ -333,7 +333,7 @@ final class BackupRun {
         revisions = ShippedSegment.revisions((offset, into) -> channel.read(into, offset));
       } catch (IOException failed) {
         long largest = running.begun.getFilesList().stream().mapToLong(BackupFile::getLength).max().orElse(0);
-        throw DiskFull.explain(failed, settings.scratch.getParent(), "the largest data file", largest, "--scratch");
+        throw DiskFullErrors.explain(failed, settings.scratch.getParent(), "the largest data file", largest, "--scratch");
       }
       Repository.Kept kept = repository.put(Kind.SEGMENT, Content.of(copy));
       sentBytes += kept.sentBytes();

@@ -1,7 +1,7 @@
 package io.kvorum.server.backup;
 
 import io.kvorum.raft.log.LogHolds;
-import io.kvorum.server.base.OwnersFiles;
+import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.logging.Log;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -103,7 +103,7 @@ public final class ChainMarks {
 
   private void write() {
     try {
-      OwnersFiles.replace(file, text().getBytes(StandardCharsets.UTF_8));
+      PrivateFiles.replace(file, text().getBytes(StandardCharsets.UTF_8));
     } catch (IOException e) {
       LOG.warn("cannot save the progress of backups; after a restart the next delta backup may fail with DeltaGap", "file", file, "error", String.valueOf(e.getMessage()));
     }

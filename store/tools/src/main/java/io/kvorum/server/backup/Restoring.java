@@ -19,7 +19,7 @@ import io.kvorum.server.backup.repository.Kind;
 import io.kvorum.server.backup.repository.PublishedBackup;
 import io.kvorum.server.backup.repository.Repository;
 import io.kvorum.server.backup.repository.Target;
-import io.kvorum.server.base.OwnersFiles;
+import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.Members;
 import io.kvorum.server.migrate.Progress;
@@ -96,7 +96,7 @@ public final class Restoring {
       try {
         new Restoring(repository, chain, new Target.Latest(), err).run(received.resolve("store"), received.resolve("received"));
       } finally {
-        Scratch.delete(received);
+        ScratchDirectory.delete(received);
       }
     }
     BackupState state = state();
@@ -107,7 +107,7 @@ public final class Restoring {
           fetch(state, received);
           opened.install(received);
         } finally {
-          Scratch.delete(received);
+          ScratchDirectory.delete(received);
         }
       }
       return replay(opened, io.kvorum.protocol.internal.Genesis.parseFrom(state.getGenesis()));
@@ -140,13 +140,13 @@ public final class Restoring {
   }
 
   private void fetch(BackupState state, Path received) throws IOException {
-    OwnersFiles.replace(received.resolve(state.getManifestName()), state.getManifest().toByteArray());
+    PrivateFiles.replace(received.resolve(state.getManifestName()), state.getManifest().toByteArray());
     List<BackupManifest.Segment> segments = chain.full().manifest().segments();
     Progress progress = Progress.unattended(err, "segments", segments.stream().mapToLong(BackupManifest.Segment::bytes).sum(), System::nanoTime);
     byte[] buffer = new byte[256 << 10];
     for (BackupManifest.Segment segment : segments) {
       try (InputStream in = open(repository, Kind.SEGMENT, segment.hex());
-          OutputStream out = Channels.newOutputStream(OwnersFiles.create(received.resolve(segment.name())))) {
+          OutputStream out = Channels.newOutputStream(PrivateFiles.create(received.resolve(segment.name())))) {
         for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {
           out.write(buffer, 0, length);
           progress.advance(length);

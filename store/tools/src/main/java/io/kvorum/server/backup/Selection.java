@@ -3,7 +3,7 @@ package io.kvorum.server.backup;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.Chain;
-import io.kvorum.server.backup.repository.ChainChoice;
+import io.kvorum.server.backup.repository.ChainSelector;
 import io.kvorum.server.backup.repository.HistoryBackups;
 import io.kvorum.server.backup.repository.PublishedBackup;
 import io.kvorum.server.backup.repository.Repository;
@@ -47,9 +47,9 @@ public record Selection(Chain chain, Target target, HistoryBackups history) {
       repository.backup(id);
     }
     List<PublishedBackup> backups = listing.backups();
-    Chain chain = id == null ? ChainChoice.choose(backups, Optional.ofNullable(cluster), target) : Chain.endingAt(backups, id);
+    Chain chain = id == null ? ChainSelector.choose(backups, Optional.ofNullable(cluster), target) : Chain.endingAt(backups, id);
     HistoryBackups history = HistoryBackups.containing(backups, chain.last());
-    if (cluster != null && !ChainChoice.isNamed(history, cluster)) {
+    if (cluster != null && !ChainSelector.isNamed(history, cluster)) {
       throw new BackupException(Reason.NOT_FOUND, "backup " + id + " is of " + history.name() + ", not of " + cluster);
     }
     if (!chain.covers(target)) {

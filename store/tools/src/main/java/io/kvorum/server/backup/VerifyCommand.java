@@ -71,7 +71,7 @@ public final class VerifyCommand extends RepositoryCommand {
 
   private void restore(Repository repository, Selection selection, JsonObject json) throws IOException {
     String verified = selection.chain().last().id();
-    try (Scratch temporary = Scratch.create(scratch, "verify", err)) {
+    try (ScratchDirectory temporary = ScratchDirectory.create(scratch, "verify", err)) {
       Path directory = temporary.directory();
       Restoring.Restored restored = new Restoring(repository, selection.chain(), selection.target(), err).run(directory.resolve("store"), directory.resolve("received"));
       BackupManifest.ContentHash expected = selection.chain().last().manifest().contentHash();
@@ -84,7 +84,7 @@ public final class VerifyCommand extends RepositoryCommand {
       json.addProperty("hashMatched", true);
       tell("backup %s was restored to revision %d; its content hash (HashKV) %d equals the member's", verified, restored.revision(), expected.hash());
     } catch (IOException failed) {
-      throw DiskFull.explain(failed, scratch, selection.chain(), "--scratch");
+      throw DiskFullErrors.explain(failed, scratch, selection.chain(), "--scratch");
     }
   }
 

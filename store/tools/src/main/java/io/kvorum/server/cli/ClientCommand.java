@@ -24,7 +24,7 @@ public abstract class ClientCommand implements Callable<Integer> {
   static final int FAILED = 1;
   private static final int USAGE = 2;
 
-  final Shell shell;
+  final CommandContext shell;
 
   @Spec private CommandSpec spec;
 
@@ -48,7 +48,7 @@ public abstract class ClientCommand implements Callable<Integer> {
 
   @Mixin ConnectionOptions connection;
 
-  ClientCommand(Shell shell) {
+  ClientCommand(CommandContext shell) {
     this.shell = shell;
   }
 

@@ -173,7 +173,7 @@ final class ConnectionOptions {
    *
    * @throws IllegalArgumentException if they contradict each other
    */
-  Cluster cluster(Shell shell) throws IOException {
+  Cluster cluster(CommandContext shell) throws IOException {
     if ((certificate == null) != (key == null)) {
       throw new IllegalArgumentException("--cert and --key must be given together");
     }
@@ -188,7 +188,7 @@ final class ConnectionOptions {
         credentials());
   }
 
-  private List<String> discover(Shell.SrvLookup lookup) throws IOException {
+  private List<String> discover(CommandContext.SrvLookup lookup) throws IOException {
     String suffix = (serviceName == null ? "" : "-" + serviceName) + "._tcp." + domain;
     List<String> urls = new ArrayList<>();
     List<String> failures = new ArrayList<>();

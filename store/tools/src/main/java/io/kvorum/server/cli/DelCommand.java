@@ -37,7 +37,7 @@ public final class DelCommand extends ClientCommand {
   @Option(names = "--prev-kv", description = "print the deleted keys and values")
   private boolean previous;
 
-  public DelCommand(Shell shell) {
+  public DelCommand(CommandContext shell) {
     super(shell);
   }
 

@@ -40,7 +40,7 @@ abstract class EachMemberCommand extends ClientCommand {
     }
   }
 
-  EachMemberCommand(Shell shell) {
+  EachMemberCommand(CommandContext shell) {
     super(shell);
   }
 

@@ -79,7 +79,7 @@ public final class GetCommand extends ClientCommand {
     VALUE
   }
 
-  public GetCommand(Shell shell) {
+  public GetCommand(CommandContext shell) {
     super(shell);
   }
 

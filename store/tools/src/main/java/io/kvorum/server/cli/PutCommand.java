@@ -39,7 +39,7 @@ public final class PutCommand extends ClientCommand {
   @Option(names = "--ignore-lease", description = "keep the current lease")
   private boolean ignoreLease;
 
-  public PutCommand(Shell shell) {
+  public PutCommand(CommandContext shell) {
     super(shell);
   }
 

@@ -15,7 +15,7 @@ import picocli.CommandLine.Command;
       "A member that finds a mistake keeps its configuration, and the exit code is 1."
     })
 public final class ReloadCommand extends EachMemberCommand {
-  public ReloadCommand(Shell shell) {
+  public ReloadCommand(CommandContext shell) {
     super(shell);
   }
 

@@ -27,7 +27,7 @@ public final class StatusCommand extends EachMemberCommand {
   private static final List<String> HEADINGS =
       List.of("ENDPOINT", "NAME", "ID", "ROLE", "TERM", "REVISION", "DB SIZE", "IN USE", "QUOTA");
 
-  public StatusCommand(Shell shell) {
+  public StatusCommand(CommandContext shell) {
     super(shell);
   }
 

@@ -67,7 +67,7 @@ public final class WatchCommand extends ClientCommand {
   private boolean created;
   private boolean interruptionReported;
 
-  public WatchCommand(Shell shell) {
+  public WatchCommand(CommandContext shell) {
     super(shell);
   }
 

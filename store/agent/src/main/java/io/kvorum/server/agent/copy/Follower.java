@@ -70,7 +70,7 @@ final class Follower implements Following.Listener {
   private final CopyCounters counters;
   private final Heartbeat heartbeat;
   private final Freshness fresh;
-  private final Absence absence = new Absence();
+  private final MissingCopyWarning absence = new MissingCopyWarning();
   private final Reaching reaching = new Reaching();
   private final Contents contents;
   private final Attempts attempts;
@@ -411,7 +411,7 @@ final class Follower implements Following.Listener {
       state = fresh.behind(now) ? new State.Loading() : new State.Live();
     }
     audience.state(state);
-    if (absence.toBeTold(state, now)) {
+    if (absence.isDue(state, now)) {
       LOG.warn("the local copy of the mirrored prefixes is missing or outdated; retrying", "reason", trouble);
     }
   }

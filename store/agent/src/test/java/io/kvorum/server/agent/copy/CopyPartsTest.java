@@ -107,12 +107,12 @@ class CopyPartsTest {
 
   @Test
   void a_copy_that_stays_away_is_told_of_now_and_then() {
-    Absence absence = new Absence();
+    MissingCopyWarning absence = new MissingCopyWarning();
     LocalCopy.State loading = new LocalCopy.State.Loading();
     List<Integer> told = new ArrayList<>();
     for (int second = 0; second < 200; second++) {
       LocalCopy.State state = second == 100 ? new LocalCopy.State.Live() : second > 150 ? new LocalCopy.State.TooLarge(1) : loading;
-      if (absence.toBeTold(state, Long.MAX_VALUE + second * SECOND)) {
+      if (absence.isDue(state, Long.MAX_VALUE + second * SECOND)) {
         told.add(second);
       }
     }

@@ -113,7 +113,7 @@ public record HistoryBackups(
   }
 
   /** Returns whether both are different histories that were running at the same time. */
-  boolean ranBeside(HistoryBackups other) {
+  boolean overlapsInTime(HistoryBackups other) {
     return !mayBeOf(other.clusterId, other.historyId())
         && from().isBefore(other.to())
         && other.from().isBefore(to());

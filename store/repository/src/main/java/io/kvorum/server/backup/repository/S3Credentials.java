@@ -16,7 +16,7 @@ import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.profiles.ProfileFile;
 
 /**
- * Credentials from a file, which is read for each request so that it can be exchanged, else from the environment, else for a role that the workload has ({@link S3Roles}). No message says any part of
+ * Credentials from a file, which is read for each request so that it can be exchanged, else from the environment, else for a role that the workload has ({@link S3RoleCredentials}). No message says any part of
  * them.
  */
 final class S3Credentials {
@@ -53,7 +53,7 @@ final class S3Credentials {
   }
 
   private static AwsCredentialsProvider role(S3Options options) throws BackupException {
-    Optional<S3Roles> role = S3Roles.of(options);
+    Optional<S3RoleCredentials> role = S3RoleCredentials.of(options);
     if (role.isEmpty()) {
       throw new BackupException(Reason.DESTINATION_UNAVAILABLE, NONE + "; no role is configured either");
     }

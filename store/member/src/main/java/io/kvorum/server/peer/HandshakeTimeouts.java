@@ -1,0 +1,193 @@
+package io.kvorum.server.peer;
+
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.grpc.netty.InternalProtocolNegotiator;
+import io.grpc.netty.InternalProtocolNegotiators;
+import io.kvorum.server.tls.HandshakeErrors;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import io.netty.handler.codec.http2.Http2Settings;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.AsciiString;
+import java.net.SocketAddress;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Bounds the steps of connections to one member behind TCP's: the TLS handshake, then the first
+ * answer of HTTP/2. Proxies and load balancers accept connections for those who do not listen yet,
+ * and keep quiet; gRPC would wait ten seconds for the first and, but for its pings, without end for
+ * the second. The bound doubles with each silence, so that a member that is merely slow is waited
+ * for, and starts anew with an answer. Belongs to one channel; used on its event loop alone.
+ */
+final class HandshakeTimeouts implements InternalProtocolNegotiator.ProtocolNegotiator {
+  static final long TIMEOUT_MILLIS_MIN = 1_000;
+  static final long TIMEOUT_MILLIS_MAX = 8_000;
+
+  /** The keepalive of a channel ends a silent connection after this time in any case. */
+  static final long SINGLE_CALL_MILLIS = 15_000;
+
+  private final InternalProtocolNegotiator.ProtocolNegotiator inner;
+  private final Consumer<String> failed;
+  private final boolean secure;
+  private long patienceMillis;
+
+  /**
+   * @param tls null for none
+   * @param failed hears why a connection did not come about, once for each
+   * @param patienceMillis the bound for each step of the first connection
+   */
+  HandshakeTimeouts(SslContext tls, Consumer<String> failed, long patienceMillis) {
+    this.patienceMillis = patienceMillis;
+    this.inner =
+        tls == null
+            ? InternalProtocolNegotiators.plaintext()
+            : InternalProtocolNegotiators.tls(tls, null, null);
+    this.failed = failed;
+    this.secure = tls != null;
+  }
+
+  @Override
+  public AsciiString scheme() {
+    return inner.scheme();
+  }
+
+  @Override
+  public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
+    Watch watch = new Watch(inner.newHandler(grpc));
+    grpc.decoder()
+        .frameListener(
+            new Http2FrameListenerDecorator(grpc.decoder().frameListener()) {
+              @Override
+              public void onSettingsRead(ChannelHandlerContext context, Http2Settings settings)
+                  throws Http2Exception {
+                watch.answered(context);
+                super.onSettingsRead(context, settings);
+              }
+            });
+    return watch;
+  }
+
+  @Override
+  public void close() {
+    inner.close();
+  }
+
+  /** Stands behind gRPC's own handlers until the other side has answered. */
+  private final class Watch extends ChannelDuplexHandler {
+    private final ChannelHandler first;
+    private Future<?> deadline;
+    private boolean ended;
+
+    Watch(ChannelHandler first) {
+      this.first = first;
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext context) {
+      context.pipeline().addBefore(context.name(), null, first);
+    }
+
+    @Override
+    public void connect(
+        ChannelHandlerContext context,
+        SocketAddress remote,
+        SocketAddress local,
+        ChannelPromise promise) {
+      SslHandler tls = context.pipeline().get(SslHandler.class);
+      if (tls != null) {
+        // Its own bound of ten seconds would undercut ours.
+        tls.setHandshakeTimeoutMillis(0);
+      }
+      promise.addListener(
+          connected -> {
+            if (!connected.isSuccess()) {
+              fail(connected.cause().getMessage());
+            }
+          });
+      context.connect(remote, local, promise);
+    }
+
+    @Override
+    public void channelActive(ChannelHandlerContext context) {
+      SslHandler tls = context.pipeline().get(SslHandler.class);
+      if (tls == null) {
+        expect(context, "the HTTP/2 handshake");
+      } else {
+        expect(context, "the TLS handshake");
+        tls.handshakeFuture()
+            .addListener(
+                shaken -> {
+                  if (shaken.isSuccess()) {
+                    expect(context, "the HTTP/2 handshake");
+                  }
+                });
+      }
+      context.fireChannelActive();
+    }
+
+    private void expect(ChannelHandlerContext context, String step) {
+      if (ended) {
+        return;
+      }
+      stopWaiting();
+      deadline =
+          context
+              .executor()
+              .schedule(() -> silent(context, step), patienceMillis, TimeUnit.MILLISECONDS);
+    }
+
+    private void silent(ChannelHandlerContext context, String step) {
+      fail(
+          "the connection was accepted, but "
+              + step
+              + " did not complete in time; a proxy may have answered for a member that is down");
+      patienceMillis = Math.min(TIMEOUT_MILLIS_MAX, 2 * patienceMillis);
+      context.close();
+    }
+
+    void answered(ChannelHandlerContext context) {
+      if (!ended) {
+        ended = true;
+        stopWaiting();
+        patienceMillis = TIMEOUT_MILLIS_MIN;
+        context.pipeline().remove(this);
+      }
+    }
+
+    private void stopWaiting() {
+      if (deadline != null) {
+        deadline.cancel(false);
+      }
+    }
+
+    private void fail(String why) {
+      if (!ended) {
+        ended = true;
+        stopWaiting();
+        failed.accept(why);
+      }
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+      fail(HandshakeErrors.ofOutgoing(cause));
+      context.fireExceptionCaught(cause);
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) {
+      fail(
+          "the other side closed the connection before answering; "
+              + (secure ? "" : "it may require https://, and ")
+              + "its log may say why");
+      context.fireChannelInactive();
+    }
+  }
+}

@@ -1,0 +1,71 @@
+package io.kvorum.server.kv;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.kvorum.protocol.etcdserverpb.KVGrpc;
+import io.kvorum.protocol.etcdserverpb.RangeRequest;
+import io.kvorum.protocol.etcdserverpb.RangeResponse;
+import io.kvorum.protocol.etcdserverpb.RangeStreamResponse;
+import io.kvorum.server.front.LocalPort;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class OpenCallLimiterTest {
+  private final List<Status> ended = new ArrayList<>();
+
+  private ClientCall<RangeRequest, RangeStreamResponse> openStream(LocalPort port) {
+    var call = port.channel().newCall(KVGrpc.getRangeStreamMethod(), CallOptions.DEFAULT);
+    call.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            ended.add(status);
+          }
+        },
+        new Metadata());
+    return call;
+  }
+
+  @Test
+  void streamsLeaveRoomForOtherRequestsAndGiveTheirPlacesBack() throws IOException {
+    KVGrpc.KVImplBase service =
+        new KVGrpc.KVImplBase() {
+          @Override
+          public void range(RangeRequest request, StreamObserver<RangeResponse> response) {
+            response.onNext(RangeResponse.newBuilder().setCount(1).build());
+            response.onCompleted();
+          }
+        };
+    try (LocalPort port = new LocalPort("open-calls")) {
+      port.start(List.of(service.bindService()), List.of(new OpenCallLimiter(4)), null);
+      KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(port.channel());
+      var first = openStream(port);
+      for (int i = 0; i < 3; i++) {
+        openStream(port);
+      }
+      assertThat(ended).extracting(Status::getCode).containsExactly(Status.Code.RESOURCE_EXHAUSTED);
+      for (int i = 0; i < 10; i++) {
+        assertThat(kv.range(RangeRequest.getDefaultInstance()).getCount()).isEqualTo(1);
+      }
+
+      first.cancel("done", null);
+      ended.clear();
+      openStream(port);
+      assertThat(ended).isEmpty();
+
+      port.channel()
+          .newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT)
+          .start(new ClientCall.Listener<>() {}, new Metadata());
+      assertThatThrownBy(() -> kv.range(RangeRequest.getDefaultInstance()))
+          .hasMessageContaining("too many open calls");
+    }
+  }
+}

@@ -1,0 +1,132 @@
+package io.kvorum.graal;
+
+import com.google.protobuf.MessageOrBuilder;
+import com.google.protobuf.ProtocolMessageEnum;
+import io.kvorum.graal.recorder.Accesses;
+import io.netty.channel.ChannelHandler;
+import java.io.File;
+import java.io.IOException;
+import java.lang.reflect.AnnotatedElement;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** The accesses that the executable must be able to make, each with who needs it. */
+final class RequiredMetadata {
+  /** Netty's jar has the metadata of what its library looks up through JNI. */
+  private static final String EPOLL = "library netty_transport_native_epoll";
+
+  /** That jar's metadata lists the library of each architecture too. */
+  private static final String EPOLL_FILE =
+      "resource META-INF/native/libnetty_transport_native_epoll";
+
+  private RequiredMetadata() {}
+
+  /** What processes with the recorder have written into a directory. */
+  static SortedMap<String, String> recorded(Path directory) throws IOException {
+    SortedMap<String, String> needs = new TreeMap<>();
+    try (Stream<Path> files = Files.list(directory)) {
+      for (Path file : files.toList()) {
+        for (String line : Files.readAllLines(file)) {
+          needs.put(line.split("\t")[0], line.split("\t")[1]);
+        }
+      }
+    }
+    return needs;
+  }
+
+  /**
+   * What follows from the classes of Kvorum and of gRPC's transport, whether or not a test reaches
+   * them.
+   */
+  static SortedMap<String, String> declared() throws IOException, ClassNotFoundException {
+    SortedMap<String, String> needs = new TreeMap<>();
+    for (String name : classNames()) {
+      Class<?> type = Class.forName(name, false, RequiredMetadata.class.getClassLoader());
+      if (!type.isInterface()
+          && (MessageOrBuilder.class.isAssignableFrom(type)
+              || ProtocolMessageEnum.class.isAssignableFrom(type))) {
+        needs.put(Accesses.type(type), "protobuf");
+        needs.put("public " + name, "protobuf");
+      }
+      if (ChannelHandler.class.isAssignableFrom(type)) {
+        needs.put(Accesses.type(type), "Netty");
+      }
+      List<String> options =
+          Stream.concat(
+                  Arrays.stream(type.getDeclaredFields()), Arrays.stream(type.getDeclaredMethods()))
+              .filter(member -> isForPicocli(member))
+              .map(member -> Accesses.member(member))
+              .toList();
+      if (!options.isEmpty()
+          || isForPicocli(type)
+          || Arrays.stream(type.getInterfaces()).anyMatch(RequiredMetadata::isOfPicocli)) {
+        needs.put(Accesses.type(type), "picocli");
+        options.forEach(option -> needs.put(option, "picocli"));
+        Arrays.stream(type.getDeclaredConstructors())
+            .filter(constructor -> constructor.getParameterCount() == 0)
+            .forEach(constructor -> needs.put(Accesses.member(constructor), "picocli"));
+      }
+    }
+    return needs;
+  }
+
+  static SortedMap<String, String> unmet(Map<String, String> needs, Set<String> allowed) {
+    SortedMap<String, String> unmet = new TreeMap<>(needs);
+    unmet.keySet().removeIf(need -> isMet(need, allowed));
+    return unmet;
+  }
+
+  private static boolean isMet(String need, Set<String> allowed) {
+    return allowed.contains(need)
+        || need.equals(EPOLL)
+        || need.startsWith(EPOLL_FILE)
+        || (need.startsWith("method ") && allowed.contains("public " + need.split(" ")[1]));
+  }
+
+  private static boolean isForPicocli(AnnotatedElement element) {
+    return Arrays.stream(element.getAnnotations()).anyMatch(a -> isOfPicocli(a.annotationType()));
+  }
+
+  private static boolean isOfPicocli(Class<?> type) {
+    return type.getPackageName().equals("picocli");
+  }
+
+  private static List<String> classNames() throws IOException {
+    List<String> names = new ArrayList<>();
+    for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
+      if (entry.endsWith(".jar")) {
+        try (FileSystem jar = FileSystems.newFileSystem(Path.of(entry))) {
+          names.addAll(classNames(jar.getPath("/")));
+        }
+      } else {
+        names.addAll(classNames(Path.of(entry)));
+      }
+    }
+    return names;
+  }
+
+  private static List<String> classNames(Path root) throws IOException {
+    Path folder =
+        root.resolve(Files.exists(root.resolve("io/kvorum")) ? "io/kvorum" : "io/grpc/netty");
+    if (!Files.exists(folder)) {
+      return List.of();
+    }
+    try (Stream<Path> files = Files.walk(folder)) {
+      return files
+          .map(file -> root.relativize(file).toString().replace('/', '.'))
+          .filter(name -> name.endsWith(".class") && !name.startsWith("io.kvorum.graal."))
+          .map(name -> name.substring(0, name.length() - ".class".length()))
+          .toList();
+    }
+  }
+}

@@ -1,0 +1,30 @@
+package io.kvorum.server.base;
+
+import io.grpc.Status;
+
+/** The errors for responses that do not fit into memory. */
+public final class MemoryErrors {
+  private MemoryErrors() {}
+
+  /** The response is above a limit that follows from the heap size. Nothing was changed. */
+  public static Status tooLarge(long limitBytes) {
+    return Status.RESOURCE_EXHAUSTED.withDescription(
+        "kvorum: response is too large: it needs more than the "
+            + MemoryShares.mebibytes(limitBytes)
+            + " of memory that this server allows for it; ask for less with a limit or a smaller"
+            + " range, leave out prev_kv or a lease's keys, or raise the server's heap size");
+  }
+
+  /**
+   * A write was applied, and its response was dropped.
+   *
+   * @param revision of the write; 0 if it is not known
+   */
+  public static Status afterWrite(long revision) {
+    return Status.RESOURCE_EXHAUSTED.withDescription(
+        "kvorum: the request was applied"
+            + (revision > 0 ? " at revision " + revision : "")
+            + ", but the server has too little memory for its response; do not repeat it, read the"
+            + " keys instead");
+  }
+}

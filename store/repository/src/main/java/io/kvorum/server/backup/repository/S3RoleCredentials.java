@@ -1,0 +1,121 @@
+package io.kvorum.server.backup.repository;
+
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.AwsCredentials;
+import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.ContainerCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.InstanceProfileCredentialsProvider;
+import software.amazon.awssdk.core.exception.SdkClientException;
+import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.services.sts.StsClient;
+import software.amazon.awssdk.services.sts.StsClientBuilder;
+import software.amazon.awssdk.services.sts.auth.StsWebIdentityTokenFileCredentialsProvider;
+
+/**
+ * Credentials for a role of Amazon's that the workload has, by the SDK's own providers and in their
+ * order: web identity (IAM roles for service accounts), the container's endpoint (EKS Pod Identity,
+ * ECS), the instance's role. The first that the environment names counts. They live for hours at
+ * most, and are got again before they end.
+ *
+ * @param whose for messages
+ */
+record S3RoleCredentials(String whose, AwsCredentialsProvider provider) implements AwsCredentialsProvider {
+  private static final String SESSION = "kvorum-backup";
+
+  /** Empty when the environment names none and forbids asking the instance. */
+  static Optional<S3RoleCredentials> of(S3Options options) {
+    Map<String, String> environment = options.environment();
+    if (!get(environment, "AWS_WEB_IDENTITY_TOKEN_FILE").isEmpty()
+        && !get(environment, "AWS_ROLE_ARN").isEmpty()) {
+      return Optional.of(
+          new S3RoleCredentials(
+              "the web identity for role " + environment.get("AWS_ROLE_ARN"),
+              webIdentity(options)));
+    }
+    if (!get(environment, "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI").isEmpty()
+        || !get(environment, "AWS_CONTAINER_CREDENTIALS_FULL_URI").isEmpty()) {
+      // It reads the process's environment itself.
+      return Optional.of(
+          new S3RoleCredentials(
+              "the container's credentials endpoint",
+              ContainerCredentialsProvider.builder().build()));
+    }
+    if (get(environment, "AWS_EC2_METADATA_DISABLED").equalsIgnoreCase("true")) {
+      return Optional.empty();
+    }
+    InstanceProfileCredentialsProvider.Builder instance =
+        InstanceProfileCredentialsProvider.builder()
+            .profileFile(S3Clients.noProfiles())
+            .profileName("default");
+    String endpoint = get(environment, "AWS_EC2_METADATA_SERVICE_ENDPOINT");
+    return Optional.of(
+        new S3RoleCredentials(
+            "the instance's role",
+            (endpoint.isEmpty() ? instance : instance.endpoint(endpoint)).build()));
+  }
+
+  private static String get(Map<String, String> environment, String name) {
+    return environment.getOrDefault(name, "").strip();
+  }
+
+  private static AwsCredentialsProvider webIdentity(S3Options options) {
+    Map<String, String> environment = options.environment();
+    // The bucket's region may be the name that another maker's server goes by.
+    String region =
+        Stream.of("AWS_REGION", "AWS_DEFAULT_REGION")
+            .map(name -> get(environment, name))
+            .filter(name -> !name.isEmpty())
+            .findFirst()
+            .or(options::region)
+            .orElse("us-east-1");
+    StsClientBuilder client =
+        StsClient.builder()
+            .httpClient(
+                UrlConnectionHttpClient.builder()
+                    .connectionTimeout(S3Clients.CONNECT_TIMEOUT)
+                    .socketTimeout(S3Clients.READ_TIMEOUT)
+                    .build())
+            // The token is the proof.
+            .credentialsProvider(AnonymousCredentialsProvider.create())
+            .region(Region.of(region))
+            .overrideConfiguration(
+                configuration ->
+                    configuration
+                        .defaultProfileFile(S3Clients.noProfiles())
+                        .defaultProfileName("default"));
+    String endpoint = get(environment, "AWS_ENDPOINT_URL_STS");
+    if (!endpoint.isEmpty()) {
+      client.endpointOverride(URI.create(endpoint));
+    }
+    String session = get(environment, "AWS_ROLE_SESSION_NAME");
+    return StsWebIdentityTokenFileCredentialsProvider.builder()
+        .stsClient(client.build())
+        .roleArn(get(environment, "AWS_ROLE_ARN"))
+        .roleSessionName(session.isEmpty() ? SESSION : session)
+        .webIdentityTokenFile(Path.of(get(environment, "AWS_WEB_IDENTITY_TOKEN_FILE")))
+        .build();
+  }
+
+  @Override
+  public AwsCredentials resolveCredentials() {
+    try {
+      return provider.resolveCredentials();
+    } catch (SdkException e) {
+      // Its message may repeat what was sent.
+      throw SdkClientException.create("no credentials from " + whose + ": " + S3Failures.why(e));
+    }
+  }
+
+  /** Without what the provider tells of itself. */
+  @Override
+  public String toString() {
+    return whose;
+  }
+}

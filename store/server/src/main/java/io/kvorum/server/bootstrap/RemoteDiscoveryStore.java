@@ -1,0 +1,225 @@
+package io.kvorum.server.bootstrap;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Channel;
+import io.grpc.ChannelCredentials;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannelBuilder;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettySslContextChannelCredentials;
+import io.grpc.stub.BlockingClientCall;
+import io.kvorum.client.Address;
+import io.kvorum.client.Calls;
+import io.kvorum.client.Connection;
+import io.kvorum.client.Credentials;
+import io.kvorum.client.EtcdError;
+import io.kvorum.client.Headers;
+import io.kvorum.client.WatchEnd;
+import io.kvorum.protocol.etcdserverpb.KVGrpc;
+import io.kvorum.protocol.etcdserverpb.PutRequest;
+import io.kvorum.protocol.etcdserverpb.RangeRequest;
+import io.kvorum.protocol.etcdserverpb.RangeResponse;
+import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
+import io.kvorum.protocol.etcdserverpb.WatchGrpc;
+import io.kvorum.protocol.etcdserverpb.WatchRequest;
+import io.kvorum.protocol.etcdserverpb.WatchResponse;
+import io.kvorum.server.cluster.BootstrapException;
+import io.kvorum.server.config.Discovery;
+import io.kvorum.server.tls.OutgoingTls;
+import io.kvorum.server.tls.TlsException;
+import io.kvorum.server.tls.TlsFiles;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * A running cluster: each call is made to the next endpoint when one does not answer. One thread.
+ */
+final class RemoteDiscoveryStore implements DiscoveryStore {
+  private final Discovery.Registry settings;
+  private final List<Address> endpoints;
+  private final ChannelCredentials tls;
+  private final Duration timeout;
+  private int turn;
+  private Connection connection;
+
+  private RemoteDiscoveryStore(
+      Discovery.Registry settings, List<Address> endpoints, ChannelCredentials tls) {
+    this.settings = settings;
+    this.endpoints = endpoints;
+    this.tls = tls;
+    this.timeout = settings.timeouts().dial().plus(settings.timeouts().request());
+  }
+
+  /**
+   * Prepares calls; none is made yet.
+   *
+   * @throws BootstrapException when an endpoint is none, or a file with certificates is wrong
+   */
+  static RemoteDiscoveryStore open(Discovery.Registry settings) throws BootstrapException {
+    Discovery.Security security = settings.security();
+    try {
+      List<Address> endpoints =
+          settings.endpoints().stream()
+              .map(endpoint -> Address.parse(endpoint, security.always()))
+              .toList();
+      OutgoingTls tls = new OutgoingTls(security.files(), TlsFiles.open(security.files()));
+      ChannelCredentials credentials =
+          endpoints.stream().anyMatch(Address::secure)
+              ? NettySslContextChannelCredentials.create(tls.prepared())
+              : InsecureChannelCredentials.create();
+      return new RemoteDiscoveryStore(settings, endpoints, credentials);
+    } catch (IllegalArgumentException | TlsException unusable) {
+      throw new BootstrapException("--discovery-endpoints: " + unusable.getMessage());
+    }
+  }
+
+  private Connection connection() {
+    if (connection == null) {
+      ManagedChannelBuilder<?> builder = endpoints.get(turn % endpoints.size()).connect(tls);
+      Discovery.Timeouts times = settings.timeouts();
+      if (times.keepAliveTime().isPositive() && times.keepAlive().isPositive()) {
+        builder.keepAliveTime(times.keepAliveTime().toNanos(), TimeUnit.NANOSECONDS);
+        builder.keepAliveTimeout(times.keepAlive().toNanos(), TimeUnit.NANOSECONDS);
+      }
+      String name = settings.security().serverName();
+      if (!name.isEmpty()) {
+        builder.overrideAuthority(name);
+      }
+      connection = new Connection(builder.build(), credentials(), timeout);
+    }
+    return connection;
+  }
+
+  private Credentials credentials() {
+    Discovery.Login login = settings.login();
+    if (!login.token().isEmpty()) {
+      return new Credentials.Bearer(login.token());
+    }
+    // As etcd: a user without a password is nobody.
+    return login.user().isEmpty() || login.password().isEmpty()
+        ? new Credentials.Nobody()
+        : new Credentials.User(login.user(), login::password);
+  }
+
+  private <T> T answer(Function<Channel, T> call) throws IOException, BootstrapException {
+    String reason = "";
+    for (int tried = 0; tried < endpoints.size(); tried++) {
+      try {
+        return connection().call(call);
+      } catch (StatusRuntimeException failed) {
+        Status status = failed.getStatus();
+        if (EtcdError.AUTHENTICATION_FAILED.is(status)) {
+          throw new BootstrapException(
+              "failed to join discovery cluster ("
+                  + status.getDescription()
+                  + "); check --discovery-user and --discovery-password");
+        }
+        reason = endpoints.get(turn % endpoints.size()) + ": " + reason(status);
+        next();
+      }
+    }
+    throw new IOException(reason);
+  }
+
+  private static String reason(Status status) {
+    Throwable cause = status.getCause();
+    return Calls.reason(status) + (cause == null ? "" : " (" + cause.getMessage() + ")");
+  }
+
+  private void next() {
+    close();
+    turn++;
+  }
+
+  private RangeResponse range(RangeRequest request) throws IOException, BootstrapException {
+    return answer(
+        channel ->
+            KVGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)
+                .range(request));
+  }
+
+  @Override
+  public List<String> read(String key) throws IOException, BootstrapException {
+    RangeRequest request = RangeRequest.newBuilder().setKey(utf8(key)).build();
+    return range(request).getKvsList().stream().map(kv -> kv.getValue().toStringUtf8()).toList();
+  }
+
+  @Override
+  public Listing list(String prefix) throws IOException, BootstrapException {
+    RangeResponse found =
+        range(RangeRequest.newBuilder().setKey(utf8(prefix)).setRangeEnd(behind(prefix)).build());
+    return new Listing(
+        found.getKvsList().stream()
+            .map(
+                kv ->
+                    new Entry(
+                        kv.getKey().toStringUtf8(),
+                        kv.getValue().toStringUtf8(),
+                        kv.getCreateRevision()))
+            .toList(),
+        found.getHeader().getRevision());
+  }
+
+  @Override
+  public void put(String key, String value) throws IOException, BootstrapException {
+    PutRequest request = PutRequest.newBuilder().setKey(utf8(key)).setValue(utf8(value)).build();
+    answer(
+        channel ->
+            KVGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)
+                .put(request));
+  }
+
+  @Override
+  public void awaitChange(String prefix, long revision)
+      throws IOException, BootstrapException, InterruptedException {
+    WatchCreateRequest create =
+        WatchCreateRequest.newBuilder()
+            .setKey(utf8(prefix))
+            .setRangeEnd(behind(prefix))
+            .setStartRevision(revision)
+            .build();
+    BlockingClientCall<WatchRequest, WatchResponse> watch =
+        answer(channel -> WatchGrpc.newBlockingV2Stub(Headers.withLeader(channel)).watch());
+    try {
+      watch.write(WatchRequest.newBuilder().setCreateRequest(create).build());
+      WatchResponse answer;
+      do {
+        answer = watch.read();
+        if (answer == null || answer.getCanceled()) {
+          String reason = answer == null ? "the watch ended" : Calls.reason(WatchEnd.of(answer));
+          throw new IOException(reason);
+        }
+      } while (answer.getEventsCount() == 0);
+    } catch (StatusException broken) {
+      next();
+      throw new IOException(reason(broken.getStatus()), broken);
+    } finally {
+      watch.cancel("no longer needed", null);
+    }
+  }
+
+  private static ByteString utf8(String text) {
+    return ByteString.copyFromUtf8(text);
+  }
+
+  /** The first key behind all that begin with a text whose last character is a letter. */
+  private static ByteString behind(String prefix) {
+    int last = prefix.length() - 1;
+    return utf8(prefix.substring(0, last) + (char) (prefix.charAt(last) + 1));
+  }
+
+  @Override
+  public void close() {
+    if (connection != null) {
+      connection.close();
+      connection = null;
+    }
+  }
+}

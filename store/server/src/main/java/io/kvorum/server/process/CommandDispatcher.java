@@ -1,0 +1,236 @@
+package io.kvorum.server.process;
+
+import io.kvorum.server.agent.AgentCommand;
+import io.kvorum.server.agent.registration.Deregister;
+import io.kvorum.server.backup.BackupCommand;
+import io.kvorum.server.backup.BackupDeleteCommand;
+import io.kvorum.server.backup.BackupListCommand;
+import io.kvorum.server.backup.VerifyCommand;
+import io.kvorum.server.cli.DelCommand;
+import io.kvorum.server.cli.GetCommand;
+import io.kvorum.server.cli.PutCommand;
+import io.kvorum.server.cli.ReloadCommand;
+import io.kvorum.server.cli.CommandContext;
+import io.kvorum.server.cli.StatusCommand;
+import io.kvorum.server.cli.WatchCommand;
+import io.kvorum.server.config.Flag;
+import io.kvorum.server.config.FlagTable;
+import io.kvorum.server.config.VersionText;
+import io.kvorum.server.mirror.MirrorCommand;
+import java.io.PrintStream;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import picocli.AutoComplete;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.UnmatchedArgumentException;
+
+/** Runs the program's commands. Without one, the program is a member. */
+final class CommandDispatcher {
+  private static final int USAGE = 2;
+  private static final Set<String> CLIENT_COMMANDS =
+      Set.of("put", "get", "del", "watch", "status", "reload");
+
+  private final String name;
+  private final CommandContext shell;
+
+  CommandDispatcher(String name, CommandContext shell) {
+    this.name = name;
+    this.shell = shell;
+  }
+
+  static boolean startsWithCommand(List<String> arguments) {
+    return !arguments.isEmpty()
+        && !arguments.getFirst().startsWith("-")
+        && !arguments.getFirst().isEmpty();
+  }
+
+  /**
+   * Moves a command to the front if connection flags come before it, as users of etcdctl write
+   * them: {@code --endpoints=URL get KEY}. Any other command line stays as it is.
+   */
+  List<String> withCommandFirst(List<String> arguments) {
+    if (startsWithCommand(arguments) || arguments.stream().noneMatch(CLIENT_COMMANDS::contains)) {
+      return arguments;
+    }
+    CommandSpec flags = new StatusCommand(shell).commandLine().getCommandSpec();
+    int index = 0;
+    while (index < arguments.size() && arguments.get(index).startsWith("-")) {
+      String[] flag = arguments.get(index).split("=", 2);
+      OptionSpec option = flags.optionsMap().get(flag[0]);
+      if (option == null) {
+        return arguments;
+      }
+      index += flag.length == 1 && option.arity().min() > 0 ? 2 : 1;
+    }
+    if (index >= arguments.size() || !CLIENT_COMMANDS.contains(arguments.get(index))) {
+      return arguments;
+    }
+    List<String> reordered = new ArrayList<>(arguments);
+    reordered.addFirst(reordered.remove(index));
+    return reordered;
+  }
+
+  /** Returns the exit code. */
+  int run(List<String> arguments) {
+    String verb = arguments.getFirst();
+    List<String> rest = arguments.subList(1, arguments.size());
+    String second = rest.isEmpty() ? "" : rest.getFirst();
+    return switch (verb) {
+      case "help" ->
+          startsWithCommand(rest) && !second.equals("help") ? helpOf(rest) : print(CommandList.help(name));
+      case "version" -> print(VersionText.text());
+      case "completion" -> completion(rest);
+      case "agent" -> agent(rest);
+      // The launcher runs these two where the operator's libraries are installed.
+      case "up", "console" ->
+          fail(
+              name
+                  + " "
+                  + verb
+                  + ": this installation has only the store. The command is part of the release"
+                  + " archive, and of ./kvorum in the source tree.");
+      case "gateway", "grpc-proxy" ->
+          fail(
+              name
+                  + " "
+                  + verb
+                  + ": not supported. For a local proxy that follows the members and can cache"
+                  + " keys, see "
+                  + name
+                  + " agent --help. etcd's own "
+                  + verb
+                  + " also works in front of Kvorum.");
+      default -> {
+        int words = verb.equals("backup") && Set.of("list", "delete").contains(second) ? 2 : 1;
+        String command = String.join(" ", arguments.subList(0, words));
+        yield parser(command)
+            .map(line -> execute(line, command, arguments.subList(words, arguments.size())))
+            .orElseGet(() -> fail(CommandList.unknown(name, verb)));
+      }
+    };
+  }
+
+  private int helpOf(List<String> command) {
+    List<String> arguments = new ArrayList<>(command);
+    arguments.add("--help");
+    return run(arguments);
+  }
+
+  private Optional<CommandLine> parser(String command) {
+    PrintStream out = shell.out();
+    PrintStream err = shell.err();
+    Map<String, String> environment = shell.environment();
+    return Optional.ofNullable(
+        switch (command) {
+          case "put" -> new PutCommand(shell).commandLine();
+          case "get" -> new GetCommand(shell).commandLine();
+          case "del" -> new DelCommand(shell).commandLine();
+          case "watch" -> new WatchCommand(shell).commandLine();
+          case "status" -> new StatusCommand(shell).commandLine();
+          case "reload" -> new ReloadCommand(shell).commandLine();
+          case "dump-log" -> new CommandLine(new DumpLogCommand(out, err));
+          case "inspect" -> new CommandLine(new InspectCommand(out));
+          case "import" -> new CommandLine(new ImportCommand(out, err));
+          case "export" -> new CommandLine(new ExportCommand(out, err));
+          case "mirror" -> new CommandLine(new MirrorCommand(out, err));
+          case "backup" -> new CommandLine(new BackupCommand(out, err, environment, failPoint()));
+          case "backup list" -> new CommandLine(new BackupListCommand(out, err, environment));
+          case "backup delete" ->
+              new CommandLine(new BackupDeleteCommand(out, err, environment, failPoint()));
+          case "restore" -> new CommandLine(new RestoreCommand(out, err, environment));
+          case "verify" -> new CommandLine(new VerifyCommand(out, err, environment));
+          // Only for completion: agent() runs it with the process's signals.
+          case "agent" -> AgentCommand.line(environment, new CompletableFuture<>());
+          default -> null;
+        });
+  }
+
+  private HaltingFailPoint failPoint() {
+    return HaltingFailPoint.of(shell.environment().get(HaltingFailPoint.VARIABLE));
+  }
+
+  /** Serves until a signal, by which the process then ends as a member does. */
+  private int agent(List<String> arguments) {
+    if (!arguments.isEmpty() && arguments.getFirst().equals("deregister")) {
+      return Deregister.run(
+          arguments.subList(1, arguments.size()), shell.environment(), shell.out(), shell.err());
+    }
+    CompletableFuture<Signals.Stop> signal = new CompletableFuture<>();
+    Signals.watch(signal::complete);
+    CommandLine line = AgentCommand.line(shell.environment(), signal.thenApply(stop -> stop.text));
+    int code = execute(line, "agent", arguments);
+    if (code == 0 && signal.isDone()) {
+      Signals.die(signal.join());
+    }
+    return code;
+  }
+
+  private int completion(List<String> arguments) {
+    String usage =
+        "Usage: %1$s completion bash|zsh\nAdd this line to ~/.bashrc or ~/.zshrc:\n".formatted(name)
+            + "  source <(%1$s completion bash)\n".formatted(name);
+    if (arguments.equals(List.of("--help")) || arguments.equals(List.of("-h"))) {
+      return print(usage);
+    }
+    if (!arguments.equals(List.of("bash")) && !arguments.equals(List.of("zsh"))) {
+      shell.err().print(usage);
+      return USAGE;
+    }
+    CommandSpec program = CommandSpec.create().name(name);
+    for (Flag flag : FlagTable.etcd36().all().values()) {
+      if (flag.effect() == Flag.Effect.ACTIVE && flag.section() != Flag.Section.HIDDEN) {
+        program.addOption(OptionSpec.builder("--" + flag.name()).build());
+      }
+    }
+    for (CommandList.Entry entry : CommandList.all()) {
+      program.addSubcommand(
+          entry.name(),
+          parser(entry.name()).orElseGet(() -> new CommandLine(CommandSpec.create())));
+    }
+    for (String word : List.of("list", "delete")) {
+      program.subcommands().get("backup").addSubcommand(word, parser("backup " + word).get());
+    }
+    // The script works in both shells.
+    return print(AutoComplete.bash(name, new CommandLine(program)));
+  }
+
+  /** A mistake or a failure is reported in a line or two, without a stack trace or all the help. */
+  private int execute(CommandLine line, String command, List<String> arguments) {
+    String called = name + " " + command;
+    line.getCommandSpec().name(called);
+    line.setOut(new PrintWriter(shell.out(), true, StandardCharsets.UTF_8));
+    line.setErr(new PrintWriter(shell.err(), true, StandardCharsets.UTF_8));
+    line.setExecutionExceptionHandler(
+        (failure, ignored, parsed) -> fail(called + ": " + failure.getMessage()));
+    if (CLIENT_COMMANDS.contains(command)) {
+      line.setParameterExceptionHandler(
+          (mistake, ignored) -> {
+            shell.err().println(called + ": " + mistake.getMessage());
+            if (!UnmatchedArgumentException.printSuggestions(mistake, shell.err())) {
+              shell.err().println("See " + called + " --help.");
+            }
+            return USAGE;
+          });
+    }
+    return line.execute(arguments.toArray(String[]::new));
+  }
+
+  private int print(String text) {
+    shell.out().print(text);
+    shell.out().flush();
+    return 0;
+  }
+
+  private int fail(String message) {
+    shell.err().println(message);
+    return 1;
+  }
+}
