@@ -28,6 +28,13 @@
     <module>store/server</module>
     <module>store/native</module>
     <module>discovery</module>
+    <module>operator/api</module>
+    <module>operator/core</module>
+    <module>operator/engine</module>
+    <module>operator/console</module>
+    <module>operator/kubernetes</module>
+    <module>operator/local</module>
+    <module>operator/plugin</module>
     <module>operator</module>
   </modules>
   <properties>
@@ -51,6 +58,9 @@
     <!-- True in a module that has tests of that lane, so that the lane fails in a tree that is not built. -->
     <kvorum.exhaustive.required>false</kvorum.exhaustive.required>
     <kvorum.integration.required>false</kvorum.integration.required>
+    <!-- Whether the operator's modules fail when they find none of their *IT classes: those that start members, and those that need an API server. -->
+    <kvorum.its.required>true</kvorum.its.required>
+    <kvorum.apiserver.required>false</kvorum.apiserver.required>
     <!-- True switches off every step that writes classes or resources. -->
     <kvorum.prebuilt>false</kvorum.prebuilt>
     <protoc.skip>${kvorum.prebuilt}</protoc.skip>
@@ -174,6 +184,59 @@
         <type>test-jar</type>
       </dependency>
       <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-operator-api</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-operator-core</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-operator-engine</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-operator-console</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-operator-kubernetes</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-operator-local</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-operator-plugin</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-operator-core</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-operator-engine</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-operator-kubernetes</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
         <groupId>net.openhft</groupId>
         <artifactId>chronicle-map</artifactId>
         <version>${chronicle-map.version}</version>
@@ -248,6 +311,8 @@
         <kvorum.integration.skip>true</kvorum.integration.skip>
         <kvorum.its>**/kubernetes/*IT.java</kvorum.its>
         <kvorum.its.reports>apiserver-reports</kvorum.its.reports>
+        <kvorum.its.required>false</kvorum.its.required>
+        <kvorum.apiserver.required>true</kvorum.apiserver.required>
       </properties>
     </profile>
     <profile>
@@ -262,6 +327,8 @@
         <kvorum.quick>false</kvorum.quick>
         <kvorum.quick.excludedTags/>
         <kvorum.quick.timeout>7d</kvorum.quick.timeout>
+        <kvorum.its.required>false</kvorum.its.required>
+        <kvorum.apiserver.required>false</kvorum.apiserver.required>
         <kvorum.exhaustive.skip>true</kvorum.exhaustive.skip>
         <kvorum.integration.skip>true</kvorum.integration.skip>
       </properties>

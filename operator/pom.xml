@@ -8,75 +8,26 @@
   </parent>
   <artifactId>kvorum-operator</artifactId>
   <name>Kvorum operator</name>
+  <description>The operator's process, and the distribution that holds it with `kvorum up`, the console and the kubectl plugin.</description>
   <properties>
     <log.manager>org.jboss.logmanager.LogManager</log.manager>
     <kvorum.exhaustive.required>true</kvorum.exhaustive.required>
-    <record-builder.version>52</record-builder.version>
     <kvorum.operator.dist>${project.build.directory}/kvorum-operator</kvorum.operator.dist>
   </properties>
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-protocol</artifactId>
+      <artifactId>kvorum-operator-kubernetes</artifactId>
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-client</artifactId>
+      <artifactId>kvorum-operator-local</artifactId>
+      <scope>runtime</scope>
     </dependency>
     <dependency>
-      <groupId>io.grpc</groupId>
-      <artifactId>grpc-netty</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.javaoperatorsdk</groupId>
-      <artifactId>operator-framework-core</artifactId>
-      <version>${josdk.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.fabric8</groupId>
-      <artifactId>kubernetes-httpclient-vertx</artifactId>
-    </dependency>
-    <dependency>
-      <!-- Schedules of maintenance. -->
-      <groupId>com.cronutils</groupId>
-      <artifactId>cron-utils</artifactId>
-      <version>9.2.1</version>
-    </dependency>
-    <dependency>
-      <!-- The console's pages import it; unpacked below. -->
-      <groupId>org.mvnpm</groupId>
-      <artifactId>lit-html</artifactId>
-      <version>3.3.3</version>
-      <scope>provided</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <!-- Read by the generator alone. -->
-      <groupId>io.fabric8</groupId>
-      <artifactId>generator-annotations</artifactId>
-      <scope>provided</scope>
-    </dependency>
-    <dependency>
-      <!-- Builders of records, made by the compiler. -->
-      <groupId>io.soabase.record-builder</groupId>
-      <artifactId>record-builder-core</artifactId>
-      <version>${record-builder.version}</version>
-      <scope>provided</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.fabric8</groupId>
-      <artifactId>crd-generator-api-v2</artifactId>
-      <version>${fabric8.version}</version>
-      <scope>test</scope>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-operator-plugin</artifactId>
+      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>io.javaoperatorsdk</groupId>
@@ -96,28 +47,25 @@
       <artifactId>quarkus-micrometer-registry-prometheus</artifactId>
     </dependency>
     <dependency>
-      <!-- The console's server; Quarkus brings it anyway. -->
-      <groupId>io.vertx</groupId>
-      <artifactId>vertx-web</artifactId>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-operator-core</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- What those who look at the console share for a moment. -->
-      <groupId>com.github.ben-manes.caffeine</groupId>
-      <artifactId>caffeine</artifactId>
-    </dependency>
-    <dependency>
-      <!-- Issues certificates; never a security provider. -->
-      <groupId>org.bouncycastle</groupId>
-      <artifactId>bcpkix-jdk18on</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.junit.jupiter</groupId>
-      <artifactId>junit-jupiter</artifactId>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-operator-kubernetes</artifactId>
+      <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>com.tngtech.archunit</groupId>
       <artifactId>archunit</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -127,51 +75,22 @@
     </dependency>
   </dependencies>
   <build>
-    <resources>
-      <resource>
-        <directory>src/main/resources</directory>
-      </resource>
-      <resource>
-        <!-- The operator brings the API server's definitions of its kinds up to its own version. -->
-        <directory>../crds</directory>
-        <targetPath>crds</targetPath>
-      </resource>
-    </resources>
     <plugins>
       <plugin>
         <groupId>io.quarkus</groupId>
         <artifactId>quarkus-maven-plugin</artifactId>
       </plugin>
       <plugin>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <configuration>
-          <annotationProcessorPaths>
-            <path>
-              <groupId>io.soabase.record-builder</groupId>
-              <artifactId>record-builder-processor</artifactId>
-              <version>${record-builder.version}</version>
-            </path>
-          </annotationProcessorPaths>
-          <compilerArgs combine.children="append">
-            <arg>-AprefixEnclosingClassNames=false</arg>
-            <arg>-AinheritComponentAnnotations=false</arg>
-            <arg>-AenableWither=false</arg>
-            <arg>-AaddStaticBuilder=false</arg>
-          </compilerArgs>
-        </configuration>
-      </plugin>
-      <plugin>
-        <!-- *IT: processes of the store's laid out distribution; with the profile apiserver those that need an API server. -->
+        <!-- The *IT classes start the packaged operator against an API server, so they run only with the profile apiserver. -->
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <failIfNoTests>true</failIfNoTests>
+          <failIfNoTests>${kvorum.apiserver.required}</failIfNoTests>
           <environmentVariables>
-            <!-- For the members and operators that the tests start. -->
+            <!-- For the operators that the tests start. -->
             <JAVA_TOOL_OPTIONS>${test.compiler}</JAVA_TOOL_OPTIONS>
           </environmentVariables>
           <systemPropertyVariables>
             <kubernetes.certs.client.key.algo>EC</kubernetes.certs.client.key.algo>
-            <kvorum.store>${project.basedir}/../store/server/target/kvorum/bin/kvorum</kvorum.store>
           </systemPropertyVariables>
         </configuration>
       </plugin>
@@ -179,29 +98,6 @@
         <artifactId>maven-antrun-plugin</artifactId>
         <version>3.1.0</version>
         <executions>
-          <execution>
-            <!-- Beside the console's pages, where the browser finds it. -->
-            <id>lit-html</id>
-            <phase>process-resources</phase>
-            <goals>
-              <goal>run</goal>
-            </goals>
-            <configuration>
-              <target>
-                <unzip src="${org.mvnpm:lit-html:jar}" dest="${project.build.outputDirectory}/META-INF/console/lit-html">
-                  <patternset>
-                    <include name="META-INF/resources/_static/lit-html/*/LICENSE"/>
-                    <include name="META-INF/resources/_static/lit-html/*/lit-html.js"/>
-                    <include name="META-INF/resources/_static/lit-html/*/directive.js"/>
-                    <include name="META-INF/resources/_static/lit-html/*/directive-helpers.js"/>
-                    <include name="META-INF/resources/_static/lit-html/*/directives/live.js"/>
-                    <include name="META-INF/resources/_static/lit-html/*/directives/repeat.js"/>
-                  </patternset>
-                  <regexpmapper from="^META-INF/resources/_static/lit-html/[^/]+/(.*)$" to="\1"/>
-                </unzip>
-              </target>
-            </configuration>
-          </execution>
           <execution>
             <!-- After quarkus:build: lays out target/kvorum-operator/{bin,lib}. -->
             <id>dist</id>

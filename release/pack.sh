@@ -31,7 +31,7 @@ fill() { # template NAME=VALUE...: @NAME@ in it are replaced
 sum() { sha256sum "$1" | cut -d' ' -f1; }
 
 if [ -e "$tree/target/bom.json" ]; then
-	"$here/sbom.py" "$tree/target/bom.json" "$here/inputs/packages.txt" "$tree/operator/pom.xml" "$version" "${runtimes[@]}" >"$out/kvorum-$version.cdx.json"
+	"$here/sbom.py" "$tree/target/bom.json" "$here/inputs/packages.txt" "$tree/operator/console/pom.xml" "$version" "${runtimes[@]}" >"$out/kvorum-$version.cdx.json"
 	"$here/licences.py" "$out/kvorum-$version.cdx.json" "$t/licences" "$staged/store" "$staged/operator"
 	cp "$tree/LICENSE" "$tree/NOTICE" "$t/licences/"
 	mv "$t/licences" "$t/kvorum-$version-licences"
@@ -132,7 +132,7 @@ if [ -e "$staged/both/kvorum-store.tar" ]; then
 fi
 
 # What Java programs depend on, as a Maven repository.
-for module in .=kvorum-parent store/protocol=kvorum-protocol store/client=kvorum-client discovery=kvorum-discovery; do
+for module in .=kvorum-parent store/protocol=kvorum-protocol store/client=kvorum-client discovery=kvorum-discovery operator/api=kvorum-operator-api; do
 	name=${module#*=} from=$tree/${module%%=*}
 	to=$out/maven/io/kvorum/$name/$version
 	mkdir -p "$to"

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Adds what the SBOM of the Maven modules lacks: the Java runtimes, the images' C library and the console's libraries.
 
-sbom.py SBOM.json PACKAGES.txt OPERATOR-POM VERSION ARCHITECTURE=RUNTIME...      prints the whole SBOM; PACKAGES.txt may be missing
+sbom.py SBOM.json PACKAGES.txt CONSOLE-POM VERSION ARCHITECTURE=RUNTIME...      prints the whole SBOM; PACKAGES.txt may be missing
 """
 
 from __future__ import annotations
@@ -47,7 +47,7 @@ def packages(listed: str) -> list[dict[str, Any]]:
 
 
 def console(pom: Path) -> list[dict[str, Any]]:
-    """Their files are copied into the operator's jar, so Maven knows them only as provided, like tools of the build."""
+    """Their files are copied into the console's jar, so Maven knows them only as provided, like tools of the build."""
     found = []
     for dependency in ElementTree.parse(pom).iterfind("{*}dependencies/{*}dependency"):
         group, name, version = (dependency.findtext("{*}" + field, "") for field in ("groupId", "artifactId", "version"))

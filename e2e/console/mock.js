@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { Store } from './store.js';
 import { asleep, broken, fill, healthy, rolling } from './scenes.js';
 
-const operator = fileURLToPath(new URL('../../operator/', import.meta.url));
+const operator = fileURLToPath(new URL('../../operator/console/', import.meta.url));
 const PAGES = `${operator}src/main/resources/META-INF/console`;
 const BUILT = `${operator}target/classes/META-INF/console`; // the library is laid out there
 const TYPES = { '.html': 'text/html; charset=utf-8', '.js': 'text/javascript; charset=utf-8', '.css': 'text/css; charset=utf-8', '.svg': 'image/svg+xml' };

@@ -78,7 +78,7 @@ class Scripts(unittest.TestCase):
         with zipfile.ZipFile(self.folder / "operator.jar", "w") as jar:
             jar.writestr("META-INF/LICENSE", "ours")
             jar.writestr("META-INF/console/lit-html/LICENSE", "theirs")
-        sbom.write_text(call(SCRIPTS / "sbom.py", sbom, "none", ROOT / "operator/pom.xml", "1.2.3", "amd64=.", cwd=self.folder))
+        sbom.write_text(call(SCRIPTS / "sbom.py", sbom, "none", ROOT / "operator/console/pom.xml", "1.2.3", "amd64=.", cwd=self.folder))
         call(SCRIPTS / "licences.py", sbom, out, self.folder)
         self.assertRegex((out / "THIRD-PARTY.md").read_text(), r"\| lit-html \| [0-9.]+ \| BSD-3-Clause \|")
         self.assertEqual((out / "texts/lit-html/LICENSE").read_text(), "theirs")

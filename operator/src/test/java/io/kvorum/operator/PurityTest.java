@@ -24,7 +24,8 @@ class PurityTest {
     "io.kvorum.operator.schedule..", "io.kvorum.operator.workload..", "io.kvorum.operator.inject..", "io.kvorum.operator.users.."
   };
   private static final JavaClasses CLASSES =
-      new ClassFileImporter().withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS).importPackages("io.kvorum.operator");
+      new ClassFileImporter().withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+          .withImportOption(location -> !location.contains("-tests.jar")).importPackages("io.kvorum.operator");
 
   @Test
   void whatDecidesTouchesNothingOutside() {

@@ -2,7 +2,13 @@ package io.kvorum.operator.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.fabric8.kubernetes.api.model.Pod;
+import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.desired.Defaults;
+import io.kvorum.operator.inject.Injection;
+import io.kvorum.operator.inject.Pods;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -12,5 +18,46 @@ class SettingsTest {
   void autoLeavesUserIdsToThePlatformOnOpenShift(String value, boolean openShift, boolean left) {
     Settings settings = Settings.of(Map.of("KVORUM_ASSIGNED_USERS", value), () -> openShift);
     assertThat(settings.defaults().assignedUsers()).isEqualTo(left);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "kvorum, '', '', kvorum:1.2.3, /opt/java/bin/java",
+    "kvorum, small, '', small:1.2.3@sha256:a, /opt/kvorum/bin/kvorum",
+    "kvorum, small, own, own:1.2.3, /opt/java/bin/java",
+    "kvorum, '', own-native, own-native:1.2.3, /opt/kvorum/bin/kvorum",
+    "kvorum-native, '', '', kvorum-native:1.2.3, /opt/kvorum/bin/kvorum"
+  })
+  void agentsPreferTheNativeImageAndTheirPreStopHookRunsAProgramOfThatImage(
+      String members, String agents, String own, String image, String program) {
+    Defaults defaults =
+        Settings.of(
+                Map.of(
+                    "KVORUM_IMAGE_REPOSITORY",
+                    members,
+                    "KVORUM_AGENT_REPOSITORY",
+                    agents,
+                    "KVORUM_AGENT_DIGESTS",
+                    "1.2.3@sha256:a,"),
+                () -> false)
+            .defaults();
+    KvorumCluster cluster = Pods.cluster("  image: {repository: '" + own + "'}\n");
+    Pod pod =
+        Pods.web(
+            "    kvorum.io/register: web\n",
+            "  containers: [{name: web, image: web:1, ports: [{containerPort: 8080}]}]\n");
+
+    var containers =
+        Pods.patched(pod, Injection.decide(pod, "shop", asked -> Optional.of(cluster), defaults))
+            .getSpec()
+            .getInitContainers();
+
+    var agent =
+        containers.stream()
+            .filter(one -> one.getName().equals("kvorum-agent"))
+            .findFirst()
+            .orElseThrow();
+    assertThat(agent.getImage()).isEqualTo(image);
+    assertThat(agent.getLifecycle().getPreStop().getExec().getCommand()).startsWith(program);
   }
 }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
  */
 class OperatorOptionsTest {
   private static final Path LIST =
-      Path.of("../../operator/src/main/resources/io/kvorum/operator/desired/server-options.txt");
+      Path.of("../../operator/core/src/main/resources/io/kvorum/operator/desired/server-options.txt");
 
   @Test
   void theOperatorKnowsEachFlag() throws IOException {

@@ -1,0 +1,67 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.kvorum</groupId>
+    <artifactId>kvorum-parent</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+  <artifactId>kvorum-operator-engine</artifactId>
+  <name>Kvorum operator engine</name>
+  <description>The reconcile loop, the interface of a runtime, and the gRPC calls to members.</description>
+  <properties>
+    <kvorum.exhaustive.required>true</kvorum.exhaustive.required>
+    <kvorum.integration.required>true</kvorum.integration.required>
+  </properties>
+  <dependencies>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-operator-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-protocol</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-netty</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-operator-core</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.assertj</groupId>
+      <artifactId>assertj-core</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>fixtures</id>
+            <phase>${kvorum.jar.phase}</phase>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+</project>
