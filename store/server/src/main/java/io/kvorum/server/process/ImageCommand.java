@@ -19,7 +19,23 @@ final class ImageCommand {
   /** Set in the image alone: the data directory of a member that is given none. */
   static final String DATA_DIR = "KVORUM_IMAGE_DATA_DIR";
 
+  private static final String JAVA = "/opt/java/bin/java";
+  private static final String DEREGISTER = "io.kvorum.server.agent.registration.Deregister";
+
   private ImageCommand() {}
+
+  /**
+   * Turns the operator's preStop hook for the JVM image into the command that does the same. The
+   * operator cannot see which build a tag holds, so the native image has a file at the path of the
+   * JVM, which the kernel runs as this program with that path as its first argument.
+   */
+  static List<String> withoutJava(List<String> arguments) {
+    boolean hook =
+        !arguments.isEmpty()
+            && arguments.getFirst().equals(JAVA)
+            && arguments.getLast().equals(DEREGISTER);
+    return hook ? List.of("agent", "deregister") : arguments;
+  }
 
   /**
    * Returns "etcd" or "kvorum" if the first argument names the program. etcd's image has no entry

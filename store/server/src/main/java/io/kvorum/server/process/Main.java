@@ -40,7 +40,7 @@ public final class Main {
     Security.setProperty("networkaddress.cache.negative.ttl", ADDRESS_SECONDS);
     Security.setProperty("networkaddress.cache.ttl", ADDRESS_SECONDS);
     System.setProperty("networkaddress.cache.ttl", ADDRESS_SECONDS);
-    List<String> arguments = List.of(args);
+    List<String> arguments = ImageCommand.withoutJava(List.of(args));
     Optional<String> lost = ArgumentEncodingCheck.check(arguments, System.getenv(), Charset.forName(System.getProperty("sun.jnu.encoding")));
     if (lost.isPresent()) {
       write(FileDescriptor.err, lost.get() + "\n");

@@ -25,6 +25,17 @@ class ImageCommandTest {
   }
 
   @Test
+  void theOperatorsHookForTheJvmImageDeregistersInTheNativeImageToo() {
+    String main = "io.kvorum.server.agent.registration.Deregister";
+    assertThat(ImageCommand.withoutJava(List.of("/opt/java/bin/java", "-Xmx16m", "-cp", "x", main)))
+        .containsExactly("agent", "deregister");
+    assertThat(ImageCommand.withoutJava(List.of("/opt/java/bin/java", "-version")))
+        .containsExactly("/opt/java/bin/java", "-version");
+    assertThat(ImageCommand.withoutJava(List.of("get", main))).containsExactly("get", main);
+    assertThat(ImageCommand.withoutJava(List.of())).isEmpty();
+  }
+
+  @Test
   void onlyAnUnconfiguredMemberListensOnAllAddresses() {
     // Kubernetes sets this variable if there is a Service named etcd.
     assertThat(inImage("ETCD_SERVICE_HOST"))
