@@ -30,7 +30,9 @@
     <store>${project.build.directory}/store/opt/kvorum</store>
     <!-- What makes the store's image work as etcd's does: commands on the PATH, and directories that volumes take their mode from. -->
     <commands>${project.build.directory}/commands</commands>
+    <native.commands>${project.build.directory}/native-commands</native.commands>
     <volumes>${project.build.directory}/volumes</volumes>
+    <image.path>/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin</image.path>
     <image.data>/var/lib/kvorum/default</image.data>
     <operator>${project.build.directory}/operator/opt/kvorum</operator>
     <!-- NeverActAsServerClassMachine selects the serial collector unless the user chooses another, which UseSerialGC would forbid; TieredCompilation keeps the optimizing compiler. -->
@@ -62,6 +64,7 @@
             <environment>
               <JAVA_HOME>/opt/java</JAVA_HOME>
               <LANG>C.UTF-8</LANG>
+              <PATH>${image.path}</PATH>
             </environment>
             <labels>
               <org.opencontainers.image.version>${kvorum.version}</org.opencontainers.image.version>
@@ -75,6 +78,10 @@
               </permission>
               <permission>
                 <file>/opt/java/lib/jspawnhelper</file>
+                <mode>755</mode>
+              </permission>
+              <permission>
+                <file>/opt/kvorum/bin/kvorum</file>
                 <mode>755</mode>
               </permission>
               <permission>
@@ -199,6 +206,7 @@
                 <delete dir="${project.build.directory}/store"/>
                 <delete dir="${project.build.directory}/operator"/>
                 <delete dir="${project.build.directory}/both"/>
+                <delete dir="${project.build.directory}/native"/>
                 <exec executable="${java.home}/bin/jlink" failonerror="true">
                   <arg line="--add-modules ${runtime.modules} --strip-debug --no-header-files --no-man-pages --output '${runtime}'"/>
                 </exec>
@@ -218,6 +226,10 @@
                 </concat>
                 <echo file="${commands}/usr/local/bin/kvorum" message="#!/opt/java/bin/java @/opt/kvorum/lib/command.options&#10;"/>
                 <copy file="${commands}/usr/local/bin/kvorum" tofile="${commands}/usr/local/bin/etcd" overwrite="true"/>
+                <!-- Likewise in the native image, because Jib stores no links. The operator's preStop hook for agents calls /opt/java/bin/java: see ImageCommand. -->
+                <echo file="${native.commands}/usr/local/bin/kvorum" message="#!/opt/kvorum/bin/kvorum&#10;"/>
+                <copy file="${native.commands}/usr/local/bin/kvorum" tofile="${native.commands}/usr/local/bin/etcd" overwrite="true"/>
+                <copy file="${native.commands}/usr/local/bin/kvorum" tofile="${native.commands}/opt/java/bin/java" overwrite="true"/>
                 <mkdir dir="${volumes}/var/lib/kvorum"/>
                 <mkdir dir="${volumes}/var/lib/etcd"/>
                 <mkdir dir="${volumes}/etcd-data"/>
@@ -325,6 +337,7 @@
                     <entrypoint>/opt/kvorum/bin/kvorum</entrypoint>
                     <environment combine.self="override">
                       <LANG>C.UTF-8</LANG>
+                      <PATH>${image.path}</PATH>
                       <KVORUM_IMAGE_DATA_DIR>${image.data}</KVORUM_IMAGE_DATA_DIR>
                     </environment>
                     <ports>2379,2380</ports>
@@ -332,7 +345,7 @@
                       <org.opencontainers.image.title>Kvorum</org.opencontainers.image.title>
                     </labels>
                   </container>
-                  <extraDirectories combine.self="override">
+                  <extraDirectories>
                     <paths>
                       <path>
                         <from>${kvorum.native.dist}</from>
@@ -340,27 +353,12 @@
                         <excludes>bin/etcd</excludes>
                       </path>
                       <path>
+                        <from>${native.commands}</from>
+                      </path>
+                      <path>
                         <from>${volumes}</from>
                       </path>
                     </paths>
-                    <permissions>
-                      <permission>
-                        <file>/opt/kvorum/bin/kvorum</file>
-                        <mode>755</mode>
-                      </permission>
-                      <permission>
-                        <file>/var/lib/kvorum</file>
-                        <mode>777</mode>
-                      </permission>
-                      <permission>
-                        <file>/var/lib/etcd</file>
-                        <mode>777</mode>
-                      </permission>
-                      <permission>
-                        <file>/etcd-data</file>
-                        <mode>777</mode>
-                      </permission>
-                    </permissions>
                   </extraDirectories>
                   <outputPaths>
                     <tar>${project.build.directory}/kvorum-native.tar</tar>

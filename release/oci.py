@@ -3,6 +3,8 @@
 
 oci.py base ROOT ARCHITECTURE OUT         an image of the folder ROOT, in the format that Jib takes as a base
 oci.py sorted IN OUT                      the image archive IN with its files in order and without their times
+oci.py replaced IN OUT ARCH=IMAGE...      like sorted, with the image of each ARCH replaced by that of the archive IMAGE
+oci.py renamed IN OUT SUFFIX              like sorted, with SUFFIX appended to the name of its repository
 oci.py chart CHART.tgz OUT                a packed Helm chart, as `helm push` puts it into a registry
 oci.py bundle FOLDER NAME OUT             an OLM bundle (manifests/ and metadata/) as an image
 """
@@ -21,6 +23,7 @@ from pathlib import Path
 
 MANIFEST = "application/vnd.oci.image.manifest.v1+json"
 INDEX = "application/vnd.oci.image.index.v1+json"
+NAME = "org.opencontainers.image.ref.name"
 Json = dict[str, object]
 
 
@@ -74,7 +77,7 @@ def layout(manifest: Json, blobs: list[bytes], name: str) -> bytes:
         "mediaType": MANIFEST,
         "digest": f"sha256:{digest(body)}",
         "size": len(body),
-        "annotations": {"org.opencontainers.image.ref.name": name},
+        "annotations": {NAME: name},
     }
     files: dict[str, bytes | Path] = {f"blobs/sha256/{digest(blob)}": blob for blob in [body, *blobs]}
     files["oci-layout"] = text({"imageLayoutVersion": "1.0.0"})
@@ -99,14 +102,45 @@ def base(root: Path, architecture: str) -> bytes:
     return tar_of({"config.json": text(config), "layer.tar": layer, "manifest.json": text(manifest)})
 
 
-def in_order(archive: Path) -> bytes:
+def files_of(archive: Path) -> dict[str, bytes]:
     with tarfile.open(archive) as tar:
-        files: dict[str, bytes | Path] = {}
-        for entry in tar:
-            content = tar.extractfile(entry) if entry.isfile() else None
-            if content:
-                files[entry.name.removeprefix("./")] = content.read()
-    return tar_of(files)
+        contents = {entry.name.removeprefix("./"): tar.extractfile(entry) for entry in tar if entry.isfile()}
+        return {name: content.read() for name, content in contents.items() if content}
+
+
+def blob_name(entry: Json) -> str:
+    return "blobs/" + str(entry["digest"]).replace(":", "/")
+
+
+def replaced(archive: Path, images: Mapping[str, Path]) -> bytes:
+    """The archive holds one index of several architectures, and each of `images` one image. Blobs that nothing needs are left out."""
+    files = files_of(archive)
+    top = json.loads(files["index.json"])
+    index = json.loads(files[blob_name(top["manifests"][0])])
+    entries = {entry["platform"]["architecture"]: entry for entry in index["manifests"]}
+    for architecture, image in images.items():
+        new = files_of(image)
+        manifest = new[blob_name(json.loads(new["index.json"])["manifests"][0])]
+        found = json.loads(new[blob_name(json.loads(manifest)["config"])])["architecture"]
+        if found != architecture:
+            raise SystemExit(f"oci.py: {image} is an image for {found}, not for {architecture}")
+        entries[architecture].update(descriptor(MANIFEST, manifest))
+        files |= new
+    top["manifests"][0].update(descriptor(INDEX, text(index)))
+    kept = {"oci-layout": files["oci-layout"], "index.json": text(top), blob_name(top["manifests"][0]): text(index)}
+    for entry in entries.values():
+        parts = json.loads(files[blob_name(entry)])
+        kept |= {name: files[name] for name in map(blob_name, [entry, parts["config"], *parts["layers"]])}
+    return tar_of(kept)
+
+
+def renamed(archive: Path, suffix: str) -> bytes:
+    files = files_of(archive)
+    top = json.loads(files["index.json"])
+    annotations = top["manifests"][0]["annotations"]
+    repository, _, tag = annotations[NAME].rpartition(":")
+    annotations[NAME] = f"{repository}{suffix}:{tag}"
+    return tar_of(files | {"index.json": text(top)})
 
 
 def flat(yaml: str) -> dict[str, object]:
@@ -167,7 +201,11 @@ def main(arguments: list[str]) -> None:
         case ["base", root, architecture, out]:
             made = base(Path(root), architecture)
         case ["sorted", archive, out]:
-            made = in_order(Path(archive))
+            made = tar_of(files_of(Path(archive)))
+        case ["replaced", archive, out, *images]:
+            made = replaced(Path(archive), {name: Path(image) for name, _, image in (one.partition("=") for one in images)})
+        case ["renamed", archive, out, suffix]:
+            made = renamed(Path(archive), suffix)
         case ["chart", packed, out]:
             made = chart(Path(packed))
         case ["bundle", folder, name, out]:

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # pack.sh TREE VERSION OUT   the files of a release in the folder OUT, from what TREE has built and staged; release/build calls it
-# Every file has the same bytes each time. What is not built (images, another architecture, the SBOM) is left out.
+# Every file has the same bytes each time. What is not built (images, another architecture, native executables, the SBOM) is left out.
 # Environment: HELM, KVORUM_URL, KVORUM_REGISTRY, DEBFULLNAME and DEBEMAIL as release/build has them; PACK_LEVEL: 1 packs fast, 9 small (default: 6)
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -12,6 +12,11 @@ export SOURCE_DATE_EPOCH
 [ "$(uname -m)" = aarch64 ] && own=arm64 other=amd64 || own=amd64 other=arm64
 runtimes=("$own=$staged/runtime/opt/java")
 [ ! -e "$staged/other/runtime" ] || runtimes+=("$other=$staged/other/runtime/opt/java")
+natives=() native_images=()
+for arch in amd64 arm64; do
+	[ ! -e "$staged/native/$arch" ] || natives+=("$arch=$staged/native/$arch")
+	[ ! -e "$staged/native/$arch.tar" ] || native_images+=("$arch=$staged/native/$arch.tar")
+done
 t=$(mktemp -d "$staged/pack.XXXXXX") # on the same file system, for links in place of copies
 trap 'rm -rf "$t"' EXIT
 umask 022
@@ -31,8 +36,8 @@ fill() { # template NAME=VALUE...: @NAME@ in it are replaced
 sum() { sha256sum "$1" | cut -d' ' -f1; }
 
 if [ -e "$tree/target/bom.json" ]; then
-	"$here/sbom.py" "$tree/target/bom.json" "$here/inputs/packages.txt" "$tree/operator/console/pom.xml" "$version" "${runtimes[@]}" >"$out/kvorum-$version.cdx.json"
-	"$here/licences.py" "$out/kvorum-$version.cdx.json" "$t/licences" "$staged/store" "$staged/operator"
+	"$here/sbom.py" "$tree/target/bom.json" "$here/inputs/packages.txt" "$tree/operator/console/pom.xml" "$version" "${runtimes[@]}" "${natives[@]}" >"$out/kvorum-$version.cdx.json"
+	"$here/licences.py" "$out/kvorum-$version.cdx.json" "$t/licences" "$staged/store" "$staged/operator" "$tree/store/native/target/native-sources"
 	cp "$tree/LICENSE" "$tree/NOTICE" "$t/licences/"
 	mv "$t/licences" "$t/kvorum-$version-licences"
 	archive "$out/kvorum-$version-licences.tar.gz" "$t/kvorum-$version-licences"
@@ -113,6 +118,16 @@ for runtime in "${runtimes[@]}"; do
 done
 cp "$t/krew" "$out/kvorum.yaml"
 
+for native in "${natives[@]}"; do
+	arch=${native%%=*}
+	to=$t/$arch/kvorum-native-$version
+	mkdir -p "$to"
+	cp -al "${native#*=}/." "$to/"
+	ln -s kvorum "$to/bin/etcd"
+	licences "$to"
+	archive "$out/kvorum-native-$version-linux-$arch.tar.gz" "$to"
+done
+
 # The chart, by itself and as registries keep it, and the bundle that is made of it.
 cp -r "$tree/charts/kvorum" "$t/kvorum"
 sed -i "s/^version: .*/version: $version/; s/^appVersion: .*/appVersion: $version/" "$t/kvorum/Chart.yaml"
@@ -127,7 +142,9 @@ fi
 
 # Images for both architectures, each under one name.
 if [ -e "$staged/both/kvorum-store.tar" ]; then
-	"$here/oci.py" sorted "$staged/both/kvorum-store.tar" "$out/kvorum-image-$version.oci.tar"
+	# The native build takes the store's usual name and tag. So the chart names the same image for every release, and no running cluster's image changes.
+	"$here/oci.py" replaced "$staged/both/kvorum-store.tar" "$out/kvorum-image-$version.oci.tar" "${native_images[@]}"
+	"$here/oci.py" renamed "$staged/both/kvorum-store.tar" "$out/kvorum-jvm-image-$version.oci.tar" -jvm
 	"$here/oci.py" sorted "$staged/both/kvorum-operator.tar" "$out/kvorum-operator-image-$version.oci.tar"
 fi
 

@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
-"""Adds what the SBOM of the Maven modules lacks: the Java runtimes, the images' C library and the console's libraries.
+"""Adds what the SBOM of the Maven modules lacks: the Java runtimes, the runtime in the native executables, the images' C library and the console's libraries.
 
 sbom.py SBOM.json PACKAGES.txt CONSOLE-POM VERSION ARCHITECTURE=RUNTIME...      prints the whole SBOM; PACKAGES.txt may be missing
+
+RUNTIME is the directory of a Java runtime or of a native executable.
 """
 
 from __future__ import annotations
@@ -13,6 +15,8 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 from xml.etree import ElementTree
+
+import native
 
 JAVA = "GPL-2.0-only WITH Classpath-exception-2.0"
 DEBIAN = {
@@ -33,6 +37,17 @@ def runtime(architecture: str, home: Path) -> dict[str, Any]:
     release = dict(re.findall(r'^(\w+)="(.*)"$', (home / "release").read_text(), re.MULTILINE))
     version = release["JAVA_VERSION"]
     return component("openjdk", version, JAVA, f"pkg:generic/openjdk@{version}?arch={architecture}", description=f"Java runtime for {architecture}")
+
+
+def compiled(architecture: str, home: Path) -> list[dict[str, Any]]:
+    """The executable contains the compiler's runtime and the classes of the compiler's JDK."""
+    built = native.inspect(architecture, home)
+    licence = "LicenseRef-GraalVM-Free-Terms-and-Conditions" if built.compiler.startswith("Oracle") else JAVA
+    where = f"In the native executable for {architecture}, compiled by {built.compiler}"
+    return [
+        component(name, built.java, licence, f"pkg:generic/{name}@{quote(built.java)}?arch={architecture}#native", description=where)
+        for name in ("substratevm", "openjdk")
+    ]
 
 
 def packages(listed: str) -> list[dict[str, Any]]:
@@ -63,7 +78,8 @@ def main(sbom: Path, listed: Path, pom: Path, version: str, runtimes: list[str])
     whole["metadata"]["component"]["version"] = version
     for named in runtimes:
         architecture, _, home = named.partition("=")
-        whole["components"].append(runtime(architecture, Path(home)))
+        is_native = Path(home, "bin/kvorum").exists()
+        whole["components"] += compiled(architecture, Path(home)) if is_native else [runtime(architecture, Path(home))]
     whole["components"] += console(pom)
     if listed.exists():
         whole["components"] += packages(listed.read_text())

@@ -4,6 +4,7 @@
     check.py [--quick] [--etcdctl PROGRAM] [--helm PROGRAM] [--clone URL] [--install-into KUBECONFIG] RELEASE
 
 Programs find no Java but the release's own. --quick leaves out the images, for this architecture and the other, and a Debian of its own.
+It uses the native archives and images for the architectures that MADE-OF lists them for.
 With --install-into it installs and uninstalls the chart in that Kubernetes, which must be one for tests; it touches no other.
 With --clone it also builds the store from a fresh clone. The last line is "N passed, N failed".
 """
@@ -19,10 +20,12 @@ import re
 import shlex
 import shutil
 import socket
+import socketserver
 import subprocess
 import sys
 import tarfile
 import tempfile
+import threading
 import time
 import urllib.request
 from collections.abc import Callable, Iterator, Sequence
@@ -34,6 +37,8 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[2]
 CLUSTER = ROOT / "e2e/cluster"
 ARCHITECTURE = {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()]
+STORE_IMAGE, JVM_IMAGE = "kvorum-image-*.oci.tar", "kvorum-jvm-image-*.oci.tar"
+NATIVE_PROGRAM = "/opt/kvorum/bin/kvorum"
 READY_SECONDS = 180
 CALL_SECONDS = 600
 RESOLVE = """
@@ -81,6 +86,10 @@ class Place:
         if not path.exists():
             raise Wrong(f"{path.name} is not in the release")
         return path
+
+    def natives(self) -> dict[str, str]:
+        """The SHA-256 of the native executable, for each architecture that has one."""
+        return dict(re.findall(r"^native (\w+) (\w+) ", self.file("MADE-OF").read_text(), re.MULTILINE))
 
     def folder(self, name: str) -> Path:
         made = self.work / name
@@ -198,6 +207,32 @@ def archive(place: Place) -> str:
     return f"first put {done - begin:.1f} s after the archive was opened, {unpacked - begin:.1f} s of them for unpacking"
 
 
+def native_archive(place: Place) -> str:
+    """Each holds the executable that MADE-OF names. The one for this machine serves, and the JVM build takes over its data."""
+    natives = place.natives()
+    if len(list(place.release.glob("kvorum-native-*.tar.gz"))) != len(natives):
+        raise Wrong(f"the native archives are not those of MADE-OF, which lists {sorted(natives)}")
+    for architecture, digest in natives.items():
+        folder = place.folder(f"native-{architecture}")
+        call("tar", "-xzf", place.file(f"kvorum-native-*-linux-{architecture}.tar.gz"), "--strip-components=1", cwd=folder)
+        expect(call("sha256sum", folder / "bin/kvorum"), digest, f"the executable for {architecture}")
+        call("ls", "LICENSE", "NOTICE", "legal/java.base", cwd=folder)
+    if ARCHITECTURE not in natives:
+        return f"left out: the release has none for {ARCHITECTURE}"
+    home, folder = place.work / f"native-{ARCHITECTURE}", place.folder("native")
+    expect(call(home / "bin/kvorum", "version", env=place.environment()), place.version, "its version")
+    port, options = flags(place, folder / "data")
+    first, second = folder / "notify-1", folder / "notify-2"
+    with ready([home / "bin/etcd", *options], place.environment(), folder / "native.log", (first, str(first))) as process:
+        put_and_get(place, port)
+        expect(Path(f"/proc/{process.pid}/maps").read_text(), f"{home}/lib/", "the libraries that it has loaded")
+    jvm = place.work / f"archive/kvorum-{place.version}/bin/kvorum"
+    with ready([jvm, *options], place.environment(), folder / "jvm.log", (second, str(second))):
+        get = [home / "bin/kvorum", "get", "greeting", f"--endpoints=127.0.0.1:{port}", "--dial-timeout=60s", "--command-timeout=60s"]
+        expect(call(*get, env=place.environment()), "hello", "get from the JVM build")
+    return "serves, and the JVM build opens its data"
+
+
 def first_minute(place: Place) -> str:
     """With the unpacked archive alone: a cluster, a put, a watch and both consoles."""
     folder = place.folder("first-minute")
@@ -292,7 +327,7 @@ def installed(place: Place) -> str:
     if os.geteuid() != 0 or not shutil.which("debootstrap"):
         return "left out: it needs root and debootstrap"
     root = place.folder("debian")
-    call("debootstrap", "--variant=minbase", "--include=adduser,init-system-helpers,libstdc++6,zlib1g", "bookworm", root)
+    call("debootstrap", "--variant=minbase", "--include=adduser,init-system-helpers,libstdc++6,zlib1g", {"amd64": "bookworm", "arm64": "trixie"}[ARCHITECTURE], root)
     shutil.copy(place.file(f"kvorum_{place.version.replace('-', '~')}_{ARCHITECTURE}.deb"), root / "kvorum.deb")
     inside = ["chroot", root]
     call(*inside, "dpkg", "-i", "/kvorum.deb", env=place.environment())
@@ -410,13 +445,19 @@ def layout(place: Place, packed: Path) -> list[str]:
 
 
 def images(place: Place) -> str:
-    """What is in the archives of images, and that it is whole."""
-    for name in ("kvorum-image-*.oci.tar", "kvorum-operator-image-*.oci.tar"):
+    """The archives of images are whole and for both architectures. The image that the chart names is native wherever the release is."""
+    for name in (STORE_IMAGE, JVM_IMAGE, "kvorum-operator-image-*.oci.tar"):
         layout(place, place.file(name))
         found = set(of_architectures(place, name))
         if found != {"amd64", "arm64"}:
             raise Wrong(f"{name} is for {sorted(found)}")
-    return "both are for amd64 and arm64"
+    values = call(place.helm, "show", "values", place.file("kvorum-chart-*.tgz"), "--jsonpath={.store.repository}").strip()
+    for name, repository, wanted in ((STORE_IMAGE, values, set(place.natives())), (JVM_IMAGE, f"{values}-jvm", set())):
+        expect((place.work / place.file(name).name / "index.json").read_text(), f'"{repository}:{place.version}"', f"the name of {name}")
+        found = {one for one in ("amd64", "arm64") if image_parts(place, name, one)[1]["Entrypoint"] == [NATIVE_PROGRAM]}
+        if found != wanted:
+            raise Wrong(f"{name} is native for {sorted(found)}, and should be for {sorted(wanted)}")
+    return f"all are for amd64 and arm64; the store's is native for {' and '.join(sorted(place.natives())) or 'neither'}"
 
 
 def blob(place: Place, name: str, digest: str) -> Path:
@@ -430,15 +471,26 @@ def of_architectures(place: Place, name: str) -> dict[str, str]:
     return {entry["platform"]["architecture"]: entry["digest"] for entry in json.loads(blob(place, name, top["digest"]).read_bytes())["manifests"]}
 
 
+def image_parts(place: Place, name: str, architecture: str) -> tuple[list[dict[str, Any]], dict[str, Any]]:
+    """The layers and the configuration of one architecture's image."""
+    manifest = json.loads(blob(place, name, of_architectures(place, name)[architecture]).read_bytes())
+    return manifest["layers"], json.loads(blob(place, name, manifest["config"]["digest"]).read_bytes())["config"]
+
+
 def image(place: Place, architecture: str = ARCHITECTURE, emulator: Path | None = None) -> str:
-    """The store's image as a root file system: its entry point serves, for its own user."""
+    """The store's image, and the JVM image where that is another one."""
     if os.geteuid() != 0:
         return "left out: it needs root"
-    name = "kvorum-image-*.oci.tar"
-    manifest = json.loads(blob(place, name, of_architectures(place, name)[architecture]).read_bytes())
-    config = json.loads(blob(place, name, manifest["config"]["digest"]).read_bytes())["config"]
-    root = place.folder(f"image-{architecture}")
-    for layer in manifest["layers"]:
+    builds = {"native": STORE_IMAGE, "JVM": JVM_IMAGE} if architecture in place.natives() else {"JVM": STORE_IMAGE}
+    times = [f"{build} after {run_image(place, name, architecture, emulator):.1f} s" for build, name in builds.items()]
+    return f"{architecture} serves: {', '.join(times)}"
+
+
+def run_image(place: Place, name: str, architecture: str, emulator: Path | None) -> float:
+    """An image as a root file system: its entry point serves, for its own user. Returns the seconds until it is ready."""
+    layers, config = image_parts(place, name, architecture)
+    root = place.folder(f"{place.file(name).stem}-{architecture}")
+    for layer in layers:
         with tarfile.open(blob(place, name, layer["digest"])) as tar:
             tar.extractall(root, filter="fully_trusted")
     (root / "data").mkdir()
@@ -448,7 +500,7 @@ def image(place: Place, architecture: str = ARCHITECTURE, emulator: Path | None 
         shutil.copy(emulator, root / "emulator")
         runner = ["/emulator"]
     port, options = flags(place, Path("/data/default"))
-    variables = dict(entry.split("=", 1) for entry in config["Env"]) | {"PATH": place.environment()["PATH"]}
+    variables = dict(entry.split("=", 1) for entry in config["Env"])
     command = [*in_root(root, config["User"]), *runner, *config["Entrypoint"], *options]
     begin = time.monotonic()
     with ready(command, variables, place.work / f"image-{architecture}.log", (root / "tmp/notify", "/tmp/notify")):
@@ -456,13 +508,32 @@ def image(place: Place, architecture: str = ARCHITECTURE, emulator: Path | None 
         put_and_get(place, port)
     if not emulator:
         like_etcd(place, root, config, variables)
-    return f"{architecture} serves after {seconds:.1f} s"
+        pre_stop_hook(root, config, variables)
+    return seconds
+
+
+def pre_stop_hook(root: Path, config: dict[str, Any], variables: dict[str, str]) -> None:
+    """The operator's hook for an agent's container reaches the agent, here a stand-in, whichever build the image has."""
+    pod = (ROOT / "operator/core/src/test/resources/golden/injected-registered.yaml").read_text()
+    hook = re.findall(r'- "(.*)"', pod.partition("preStop:")[2].partition("livenessProbe:")[0])
+
+    class Agent(socketserver.StreamRequestHandler):
+        def handle(self) -> None:
+            self.wfile.write(b"ok\n" if self.rfile.readline() == b"deregister\n" else b"unknown request\n")
+
+    path = root / "tmp/kvorum-agent.sock"
+    with socketserver.UnixStreamServer(str(path), Agent) as agent:
+        path.chmod(0o777)
+        threading.Thread(target=agent.serve_forever, daemon=True).start()
+        try:
+            expect(call(*in_root(root, config["User"]), *hook, env=variables), "deregistered", "the preStop hook")
+        finally:
+            agent.shutdown()
 
 
 def like_etcd(place: Place, root: Path, config: dict[str, Any], variables: dict[str, str]) -> None:
     """The image without arguments and with commands for etcd's image, each in a network of its own."""
     inside = in_root(root, config["User"])
-    variables = variables | {"PATH": f"/usr/local/bin:{variables['PATH']}"}
     network = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
     # 127.0.0.2 is served only by a member that listens on all addresses.
     for number, (command, host) in enumerate(
@@ -517,6 +588,8 @@ def notes(place: Place) -> str:
     names = {part["name"] for part in parts}
     if not {"netty-buffer", "openjdk", "libc6", "lit-html"} <= names:
         raise Wrong("the SBOM does not name Netty, the Java runtime, the C library and lit-html")
+    if place.natives() and not {"substratevm", "quarkus-netty"} <= names:
+        raise Wrong("the SBOM does not name what only the native executable contains")
     with tarfile.open(place.file("kvorum-*-licences.tar.gz")) as tar:
         listed = tar.extractfile(f"kvorum-{place.version}-licences/THIRD-PARTY.md")
         table = listed.read().decode() if listed else ""
@@ -572,7 +645,7 @@ def main() -> int:
         if not version:
             parser.error(f"{given.release} has no release notes that say its version")
         place = Place(release, version[1], work, given.etcdctl.resolve(), given.helm, given.install_into)
-        steps = [checksums, archive, first_minute, package, plugin, chart, bundle, discovery]
+        steps = [checksums, archive, native_archive, first_minute, package, plugin, chart, bundle, discovery]
         if not given.quick:
             steps += [notes, images, image, emulated, installed]
         results = [run(step.__name__, lambda step=step: step(place)) for step in steps]  # type: ignore[misc]

@@ -1,9 +1,12 @@
 """The scripts of a release on small inputs, without a build. Needs Helm (HELM, else helm on PATH)."""
 
+import hashlib
+import io
 import json
 import os
 import re
 import shutil
+import tarfile
 import tempfile
 import unittest
 import zipfile
@@ -83,6 +86,84 @@ class Scripts(unittest.TestCase):
         self.assertRegex((out / "THIRD-PARTY.md").read_text(), r"\| lit-html \| [0-9.]+ \| BSD-3-Clause \|")
         self.assertEqual((out / "texts/lit-html/LICENSE").read_text(), "theirs")
         self.assertEqual((out / "texts/operator/LICENSE").read_text(), "ours")
+
+    def native(self, name: str, machine: int, compiler: str = "Mandrel-25.0.2.0-Final") -> Path:
+        """A directory with as much of a native executable as the scripts read."""
+        directory = self.folder / name
+        for part in ("bin", "lib"):
+            (directory / part).mkdir(parents=True)
+        recorded = f"\0com.oracle.svm.core.VM={compiler}\0com.oracle.svm.core.VM.Java.Version=25.0.2\0"
+        (directory / "bin/kvorum").write_bytes(b"\x7fELF".ljust(18, b"\0") + machine.to_bytes(2, "little") + recorded.encode())
+        return directory
+
+    def test_a_native_executable_of_another_architecture_commit_or_version_is_refused(self) -> None:
+        tree, arm64 = self.folder / "tree", self.native("arm64", 183)
+        (tree / "release").mkdir(parents=True)
+        for script in ("build", "native.py"):  # copies, which have nothing to build
+            shutil.copy(SCRIPTS / script, tree / "release")
+        call("git", "init", "-q", tree)
+        call("git", "-c", "user.name=test", "-c", "user.email=test@kvorum.invalid", "commit", "-q", "--allow-empty", "-m", "Empty", cwd=tree)
+        commit = call("git", "rev-parse", "HEAD", cwd=tree).strip()
+        for made_of, options, error in (
+            ("", ["--native", "s390x=."], "takes amd64=DIR or arm64=DIR"),
+            ("", ["--native", f"arm64={arm64}"] * 2, "names arm64 twice"),
+            ("", ["--native", f"arm64={tree}"], "lacks bin/kvorum"),
+            ("", ["--native", f"amd64={arm64}"], "not a Linux executable for amd64, but for arm64"),
+            ("", ["--native-only"], "needs GRAALVM_HOME"),
+            (f"commit {commit}, version 1.2.2", ["--native", f"arm64={arm64}"], "MADE-OF does not say"),
+            (f"commit {'0' * 40}, version 1.2.3", ["--native", f"arm64={arm64}"], "MADE-OF does not say"),
+            (f"commit {commit}, version 1.2.3", ["--native", f"arm64={arm64}"], "no-helm is missing"),  # the next step
+        ):
+            (arm64 / "MADE-OF").write_text(made_of + "\n")
+            with self.assertRaisesRegex(Wrong, error):
+                call(tree / "release/build", *options, "1.2.3", env=dict(os.environ, GRAALVM_HOME="", HELM="no-helm"))
+
+    def test_the_sbom_names_the_compiler_of_a_native_executable_and_its_licence(self) -> None:
+        sbom = self.folder / "bom.json"
+        sbom.write_text(json.dumps({"metadata": {"component": {}}, "components": []}))
+        natives = [f"amd64={self.native('amd64', 62)}", f"arm64={self.native('arm64', 183, 'Oracle GraalVM 25.0.2+10.1')}"]
+        parts = json.loads(call(SCRIPTS / "sbom.py", sbom, "none", ROOT / "operator/console/pom.xml", "1.2.3", *natives))["components"]
+        free, oracle = (part for part in parts if part["name"] == "substratevm")
+        self.assertIn("amd64, compiled by Mandrel-25.0.2.0-Final", free["description"])
+        self.assertIn("Classpath", str(free["licenses"]))
+        self.assertIn("GraalVM-Free-Terms", str(oracle["licenses"]))
+
+    def test_an_architecture_without_a_native_image_keeps_the_jvm_image(self) -> None:
+        files: dict[str, bytes] = {"oci-layout": b"{}"}
+
+        def stored(value: object) -> dict[str, object]:
+            data = json.dumps(value).encode()
+            digest = hashlib.sha256(data).hexdigest()
+            files[f"blobs/sha256/{digest}"] = data
+            return {"digest": f"sha256:{digest}", "size": len(data)}
+
+        def image(architecture: str, program: str) -> dict[str, object]:
+            config = stored({"architecture": architecture, "config": {"Entrypoint": [program]}})
+            return stored({"config": config, "layers": [stored([architecture, program])]}) | {"platform": {"architecture": architecture}}
+
+        def archive(name: str, entry: dict[str, object]) -> Path:
+            with tarfile.open(self.folder / name, "w") as tar:
+                for path, data in (files | {"index.json": json.dumps({"manifests": [entry]}).encode()}).items():
+                    member = tarfile.TarInfo(path)
+                    member.size = len(data)
+                    tar.addfile(member, io.BytesIO(data))
+            return self.folder / name
+
+        place = replace(self.release_of_the_chart(), helm=os.environ.get("HELM", "helm"))
+        index = stored({"manifests": [image("amd64", "java"), image("arm64", "java")]})
+        both = archive("both.tar", index | {"annotations": {"org.opencontainers.image.ref.name": "kvorum/kvorum:1.2.3"}})
+        native = archive("native.tar", image("amd64", check.NATIVE_PROGRAM))
+        call(SCRIPTS / "oci.py", "replaced", both, self.folder / "kvorum-image-1.2.3.oci.tar", f"amd64={native}")
+        call(SCRIPTS / "oci.py", "renamed", both, self.folder / "kvorum-jvm-image-1.2.3.oci.tar", "-jvm")
+        call(SCRIPTS / "oci.py", "sorted", both, self.folder / "kvorum-operator-image-1.2.3.oci.tar")
+        (self.folder / "MADE-OF").write_text("native amd64 0 Mandrel\n")
+        self.assertIn("native for amd64", check.images(place))
+        self.assertEqual(len(list((place.work / "kvorum-image-1.2.3.oci.tar/blobs/sha256").iterdir())), 1 + 2 * 3)
+        (self.folder / "MADE-OF").write_text("native amd64 0 Mandrel\nnative arm64 0 Mandrel\n")
+        with self.assertRaisesRegex(Wrong, "should be for"):
+            check.images(replace(place, work=self.folder / "again"))
+        with self.assertRaisesRegex(Wrong, "is an image for amd64, not for arm64"):
+            call(SCRIPTS / "oci.py", "replaced", both, self.folder / "wrong.tar", f"arm64={native}")
 
     def test_the_chart_is_installed_only_where_the_option_says(self) -> None:
         helm, calls = self.folder / "helm", self.folder / "helm.calls"
