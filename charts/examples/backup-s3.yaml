@@ -1,5 +1,6 @@
-# A full backup every night, kept for a month, one a week restored and compared; between them a delta every five minutes. Keep a copy of the key outside of this
-# Kubernetes cluster: without it no backup can be read.
+# A full backup every night, kept for a month, with an incremental backup every five minutes in between.
+# One backup a week is verified by restoring it.
+# Keep a copy of the encryption key outside this Kubernetes cluster. You cannot read any backup without it.
 apiVersion: v1
 kind: Secret
 metadata:

@@ -1,4 +1,5 @@
-# Certificates by cert-manager, from an authority of this namespace. Clients have to show one, too: order it from the same issuer; its common name is the user.
+# mTLS with certificates that cert-manager issues from a CA in this namespace.
+# Request each client's certificate from the same issuer. Its common name is the user name.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:

@@ -1,4 +1,5 @@
-# The operator and its clusters by Argo CD: one Application for the chart, one for a folder of KvorumClusters. The ConfigMap teaches Argo CD when a cluster is well.
+# Argo CD deploys the operator and its clusters: one Application for the chart, and one for a directory of KvorumClusters.
+# The ConfigMap adds a health check for KvorumClusters to Argo CD.
 apiVersion: argoproj.io/v1alpha1
 kind: Application
 metadata:

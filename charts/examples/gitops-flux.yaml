@@ -1,4 +1,4 @@
-# The operator by Flux, from a Git repository, and a cluster that waits for it.
+# Flux deploys the operator from a Git repository, and then a cluster that depends on it.
 apiVersion: source.toolkit.fluxcd.io/v1
 kind: GitRepository
 metadata:

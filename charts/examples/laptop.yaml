@@ -1,4 +1,4 @@
-# One small member: kind, k3s, minikube. Without encryption between clients and members, so that any client connects at once:
+# One small member for kind, k3s or minikube. Client TLS is disabled, so any client can connect without setup:
 #   kubectl port-forward service/demo-client 2379 &
 #   etcdctl put hello world
 apiVersion: kvorum.io/v1alpha1

@@ -1,5 +1,5 @@
-# Three members in three zones: it serves on without any one of them. Needs nodes labelled topology.kubernetes.io/zone and a storage class that binds a volume
-# where its pod is (volumeBindingMode: WaitForFirstConsumer).
+# Three members in three zones. The cluster keeps serving if any one zone fails.
+# It needs nodes with the label topology.kubernetes.io/zone, and a StorageClass with volumeBindingMode: WaitForFirstConsumer.
 apiVersion: kvorum.io/v1alpha1
 kind: KvorumCluster
 metadata:

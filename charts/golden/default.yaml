@@ -54,7 +54,8 @@ rules:
   verbs: [get, list, watch]
 ---
 # Source: kvorum/templates/rbac.yaml
-# What has no namespace: nodes, to see where members are; PVs, to see whether the node of a local volume is gone; storage classes, to know whether they exist and whether volumes can be copied; the operator's own kinds.
+# Cluster-scoped permissions. Nodes show where members run, and PVs whether the node of a local volume is gone.
+# StorageClasses show whether a class exists and can clone volumes. The operator also manages its own CRDs.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -163,7 +164,7 @@ rules:
   verbs: [get, create, patch, delete]
 ---
 # Source: kvorum/templates/webhook.yaml
-# The authority's bundle of this very configuration.
+# Lets the operator write the caBundle of this webhook configuration only.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -241,7 +242,7 @@ subjects:
   namespace: "kvorum-system"
 ---
 # Source: kvorum/templates/rbac.yaml
-# The lease that says which instance works.
+# The Lease for leader election.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -373,7 +374,7 @@ spec:
         app.kubernetes.io/managed-by: Helm
         helm.sh/chart: "kvorum-0.1.0"
       annotations:
-        # Nothing in the volume is missed: the autoscaler may take the node away.
+        # The volume holds only temporary files, so the autoscaler may remove the node.
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
     spec:
       serviceAccountName: "kvorum-operator"
@@ -460,7 +461,8 @@ spec:
         - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
 ---
 # Source: kvorum/templates/webhook.yaml
-# Pods with the label kvorum.io/inject get an agent. The operator puts its own authority into caBundle; until then, and whenever it does not answer, pods are made as they are.
+# Injects an agent into pods with the label kvorum.io/inject. The operator writes its CA into caBundle.
+# Until then, and whenever the operator does not respond, pods are created without an agent.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
 metadata:
@@ -597,7 +599,7 @@ spec:
     parameterNotFoundAction: Allow
 ---
 # Source: kvorum/templates/tests/ready.yaml
-# helm test: the operator answers under its Service's name that it is ready.
+# helm test checks through the operator's Service that the operator is ready.
 apiVersion: v1
 kind: Pod
 metadata:

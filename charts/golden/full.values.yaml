@@ -2,7 +2,7 @@ image: {repository: mirror/kvorum-operator, tag: 9.9.9, pullPolicy: Always, dige
 store: {repository: mirror/kvorum, digests: {0.1.0: "sha256:bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"}, pullSecrets: [pull, other]}
 agent: {repository: mirror/kvorum-native, digests: {0.1.0: "sha256:cccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccc"}}
 assignedUsers: true
-updateKinds: false
+crds: {update: false}
 injection: {port: 10250}
 watchNamespaces: [shop, bank]
 clusterDomain: example.local

@@ -17,7 +17,7 @@ metadata:
     a: b
 ---
 # Source: kvorum/templates/console.yaml
-# The operator asks who a caller of the console is, and what it may do.
+# The operator authenticates the console's users and checks their permissions.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -39,7 +39,7 @@ rules:
   verbs: [create]
 ---
 # Source: kvorum/templates/console.yaml
-# For people: clusters, their backups and Events. Bind it in a namespace, or for all.
+# Lets a console user see clusters, backups and Events. Bind it in one namespace or in all.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -61,7 +61,7 @@ rules:
   verbs: [get, list, watch]
 ---
 # Source: kvorum/templates/console.yaml
-# For people who may read the keys and values in a cluster, too.
+# Lets a console user also read a cluster's keys and values.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -80,7 +80,8 @@ rules:
   verbs: [get]
 ---
 # Source: kvorum/templates/rbac.yaml
-# What has no namespace: nodes, to see where members are; PVs, to see whether the node of a local volume is gone; storage classes, to know whether they exist and whether volumes can be copied; the operator's own kinds.
+# Cluster-scoped permissions. Nodes show where members run, and PVs whether the node of a local volume is gone.
+# StorageClasses show whether a class exists and can clone volumes. The operator also manages its own CRDs.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -105,7 +106,7 @@ rules:
   verbs: [get]
 ---
 # Source: kvorum/templates/webhook.yaml
-# The authority's bundle of this very configuration.
+# Lets the operator write the caBundle of this webhook configuration only.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -361,7 +362,7 @@ rules:
   verbs: [get, create, patch, delete]
 ---
 # Source: kvorum/templates/rbac.yaml
-# The lease that says which instance works.
+# The Lease for leader election.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -556,7 +557,7 @@ spec:
         app.kubernetes.io/managed-by: Helm
         helm.sh/chart: "kvorum-0.1.0"
       annotations:
-        # Nothing in the volume is missed: the autoscaler may take the node away.
+        # The volume holds only temporary files, so the autoscaler may remove the node.
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
         note: hello
     spec:
@@ -696,7 +697,8 @@ spec:
         nodeAffinity: {}
 ---
 # Source: kvorum/templates/webhook.yaml
-# Pods with the label kvorum.io/inject get an agent. The operator puts its own authority into caBundle; until then, and whenever it does not answer, pods are made as they are.
+# Injects an agent into pods with the label kvorum.io/inject. The operator writes its CA into caBundle.
+# Until then, and whenever the operator does not respond, pods are created without an agent.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
 metadata:
@@ -769,41 +771,41 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: "{{ $labels.namespace }}/{{ $labels.cluster }} waits for somebody: see the condition OperatorAttention."
+        summary: "Cluster {{ $labels.namespace }}/{{ $labels.cluster }} needs manual intervention. See its OperatorAttention condition."
     - alert: KvorumClusterQuorumLost
       expr: kvorum_operator_cluster_condition{condition="QuorumAvailable"} == 0 and on (namespace, cluster) kvorum_operator_cluster_phase{phase="QuorumLost"} == 1
       for: 1m
       labels:
         severity: critical
       annotations:
-        summary: "{{ $labels.namespace }}/{{ $labels.cluster }} has no quorum: nothing can be written."
+        summary: "Cluster {{ $labels.namespace }}/{{ $labels.cluster }} has lost its quorum and cannot accept writes. See its QuorumAvailable condition."
     - alert: KvorumClusterDataInconsistent
       expr: kvorum_operator_cluster_condition{condition="DataConsistent"} == 0
       labels:
         severity: critical
       annotations:
-        summary: "Members of {{ $labels.namespace }}/{{ $labels.cluster }} hold different data."
+        summary: "The members of cluster {{ $labels.namespace }}/{{ $labels.cluster }} have different data. See its DataConsistent condition."
     - alert: KvorumClusterDegraded
       expr: kvorum_operator_cluster_condition{condition="Degraded"} == 1
       for: 15m
       labels:
         severity: warning
       annotations:
-        summary: "{{ $labels.namespace }}/{{ $labels.cluster }} is degraded."
+        summary: "Cluster {{ $labels.namespace }}/{{ $labels.cluster }} is degraded. See its Degraded condition."
     - alert: KvorumOperatorPassesFail
       expr: sum by (namespace, cluster) (increase(kvorum_operator_passes_total{result="error"}[15m])) > 10
       for: 5m
       labels:
         severity: warning
       annotations:
-        summary: "The operator fails again and again at {{ $labels.namespace }}/{{ $labels.cluster }}: see its log."
+        summary: "The operator repeatedly fails to reconcile cluster {{ $labels.namespace }}/{{ $labels.cluster }}. See the operator's log."
     - alert: KvorumOperatorBlocked
       expr: sum by (namespace, cluster) (increase(kvorum_operator_blocked_total[1h])) > 600
       for: 1h
       labels:
         severity: warning
       annotations:
-        summary: "A guard holds back a change of {{ $labels.namespace }}/{{ $labels.cluster }} for an hour: see the condition Progressing."
+        summary: "A safety check has blocked a change to cluster {{ $labels.namespace }}/{{ $labels.cluster }} for an hour. See its Progressing condition."
 ---
 # Source: kvorum/templates/service.yaml
 apiVersion: monitoring.coreos.com/v1
@@ -828,7 +830,7 @@ spec:
   endpoints:
   - port: http
     path: /q/metrics
-    # The labels namespace and cluster say whose the numbers are, and not where the operator runs.
+    # The labels namespace and cluster identify the Kvorum cluster, not the operator's pod.
     honorLabels: true
 ---
 # Source: kvorum/templates/deletion-protection.yaml
@@ -939,7 +941,7 @@ spec:
           - bank
 ---
 # Source: kvorum/templates/tests/ready.yaml
-# helm test: the operator answers under its Service's name that it is ready.
+# helm test checks through the operator's Service that the operator is ready.
 apiVersion: v1
 kind: Pod
 metadata:

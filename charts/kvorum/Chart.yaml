@@ -1,6 +1,6 @@
 apiVersion: v2
 name: kvorum
-description: The operator of Kvorum, a strongly consistent key-value store that speaks etcd's API
+description: The Kubernetes operator for Kvorum, a strongly consistent key-value store that implements the etcd v3 API
 type: application
 version: 0.1.0
 appVersion: 0.1.0

@@ -1,45 +1,53 @@
-# Image of the operator.
+# The operator's image.
 image:
   repository: kvorum/kvorum-operator
-  tag: ""            # the chart's appVersion when empty
-  digest: ""         # sha256:..., for policies that demand one
+  tag: ""            # Default: the chart's appVersion.
+  digest: ""         # sha256:..., for policies that require a digest.
   pullPolicy: IfNotPresent
-  pullSecrets: []    # names of Secrets in the operator's namespace
+  pullSecrets: []    # Names of image pull Secrets in the operator's namespace.
 
-# Image of the store, for clusters that name none; the tag is each cluster's version.
+# The members' image, for clusters that do not set their own. The tag is each cluster's spec.version.
 store:
   repository: kvorum/kvorum
-  digests: {}        # of each version, for policies that demand one: {0.1.0: "sha256:..."}
-  pullSecrets: []    # names of Secrets that are in each cluster's namespace
+  digests: {}        # The digest of each version, for policies that require one: {0.1.0: "sha256:..."}
+  pullSecrets: []    # Names of image pull Secrets that exist in each cluster's namespace.
 
-# Native image for the agents of those clusters, such as kvorum/kvorum-native; the tag is each cluster's version. Without it they run the store's image.
+# The native image for the injected agents of those clusters, such as kvorum/kvorum-native.
+# The tag is each cluster's spec.version. Default: the members' image.
 agent:
   repository: ""
   digests: {}
 
-# Architecture of the nodes that both images are for, as their label kubernetes.io/arch has it; empty for images of several.
+# The architecture of both images, as in the node label kubernetes.io/arch. Pods run only on such nodes.
+# Set it to "" for multi-architecture images.
 architecture: amd64
 
-# Whether the platform gives pods their users and groups, as OpenShift does: true, false, or auto for "on OpenShift". Elsewhere members run as user 1001.
+# Whether the platform assigns user and group IDs to pods, as OpenShift does: true, false, or auto to detect OpenShift.
+# If it does not, members run as user 1001.
 assignedUsers: auto
 
-# Namespaces to look after; empty for all. With names, rights are given in these alone.
+# The namespaces to manage. The operator gets RBAC permissions only in these. Default: all namespaces.
 watchNamespaces: []
 
-# The operator brings the definitions of its kinds (crds/) up to its own version when it starts, for Helm installs them once and never changes them.
-# With false somebody else has to before each upgrade: kubectl apply --server-side --force-conflicts -f crds/
-updateKinds: true
+crds:
+  # Whether the operator updates its CRDs when it starts. Helm installs CRDs once and never updates them.
+  # With false, apply them yourself before each upgrade: kubectl apply --server-side --force-conflicts -f crds/
+  # Default: true, or the value of the alias updateKinds if you set that.
+  update: null
 
-# DNS domain of the Kubernetes cluster.
+# The DNS domain of the Kubernetes cluster.
 clusterDomain: cluster.local
 
-# More than one is for a faster take-over, and so that the webhook is always there: one works, the others wait for its lease.
+# The number of operator pods. One is the leader, and the others are standbys.
+# More than one makes the failover faster and keeps the webhook available.
 replicas: 1
 
+# The operator's ServiceAccount. Default name: the operator's name.
 serviceAccount:
   name: ""
   annotations: {}
 
+# CPU and memory of the operator's container.
 resources:
   requests:
     cpu: 200m
@@ -47,54 +55,56 @@ resources:
   limits:
     memory: 512Mi
 
-# Options of the operator's Java runtime.
+# JVM options for the operator.
 jvmOptions: ""
 
-# More environment variables of the operator's container, for example [{name: TZ, value: UTC}].
+# Additional environment variables for the operator's container, such as [{name: TZ, value: UTC}].
 extraEnv: []
 
-# Labels of every object of the chart, and of the operator's pods.
+# Labels for all resources of the chart and for the operator's pods.
 commonLabels: {}
 
+# Metadata and scheduling of the operator's pods.
 podLabels: {}
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []
 affinity: {}
-topologySpreadConstraints: []  # one without a labelSelector selects the operator's pods
+topologySpreadConstraints: []  # A constraint without a labelSelector selects the operator's pods.
 priorityClassName: ""
 
-# The webhook that gives pods with the label kvorum.io/inject an agent.
+# The webhook that injects an agent as a sidecar into pods with the label kvorum.io/inject.
 injection:
   enabled: true
-  port: 8443         # of the operator's pod; 10250 or 443 where a firewall lets the API server reach no other, as on private GKE clusters
+  port: 8443         # Use 10250 or 443 if the API server cannot reach other ports, as on private GKE clusters.
 
-# The ValidatingAdmissionPolicy that refuses to delete clusters with spec.deletion.protect. It affects no other cluster.
+# The ValidatingAdmissionPolicy that rejects the deletion of clusters with spec.deletion.protect.
+# It does not affect other clusters.
 deletionProtection:
   admissionPolicy: true
 
-# The console: clusters, members, backups and keys in a browser, for each caller as far as its own rights go.
+# The web console. It shows each user the clusters, members, backups and keys that RBAC allows them to read.
 console:
   enabled: false
   port: 8082
-  actions: false     # callers who may create KvorumOperations and KvorumBackups can do so in the console
-  tlsSecret: ""      # name of a kubernetes.io/tls Secret in the operator's namespace; without it only kubectl port-forward reaches the console
+  actions: false     # Shows buttons to users who may create KvorumOperations and KvorumBackups.
+  tlsSecret: ""      # A kubernetes.io/tls Secret in the operator's namespace. If empty, only kubectl port-forward reaches the console.
 
-# A ServiceMonitor for the operator's own metrics; needs the Prometheus operator's kinds.
+# A ServiceMonitor for the operator's metrics. It needs the Prometheus Operator's CRDs.
 serviceMonitor:
   enabled: false
-  labels: {}         # kube-prometheus-stack looks at objects with {release: ITS_RELEASE} alone
+  labels: {}         # kube-prometheus-stack selects only resources with {release: ITS_RELEASE_NAME}.
 
-# A PrometheusRule with alerts on the operator's own metrics; needs the Prometheus operator's kinds.
+# A PrometheusRule with alerts on the operator's metrics. It needs the Prometheus Operator's CRDs.
 prometheusRule:
   enabled: false
   labels: {}
 
-# Grafana dashboards as ConfigMaps with the label that Grafana's sidecar looks for.
+# ConfigMaps with the Grafana dashboards, labeled for Grafana's dashboard sidecar.
 dashboards:
   enabled: false
   labels: {grafana_dashboard: "1"}
-  annotations: {}    # for example {grafana_folder: Kvorum}
+  annotations: {}    # For example, {grafana_folder: Kvorum}.
 
-# Roles that a cluster's own admin, edit and view roles take in.
+# Adds Kvorum's resources to the built-in ClusterRoles admin, edit and view.
 aggregatedRoles: true

@@ -7,12 +7,23 @@
 each template that reads one of these includes it first. Such an installation was bound to no architecture, and stays so.
 */}}
 {{- define "kvorum.defaults" -}}
-{{- include "kvorum.fill" (list .Values (dict "architecture" "" "assignedUsers" "auto" "updateKinds" true "injection" (dict) "console" (dict) "dashboards" (dict))) -}}
+{{- include "kvorum.fill" (list .Values (dict "architecture" "" "assignedUsers" "auto" "crds" (dict) "injection" (dict) "console" (dict) "dashboards" (dict))) -}}
 {{- include "kvorum.fill" (list .Values (dict "deletionProtection" (dict))) -}}
 {{- include "kvorum.fill" (list .Values.deletionProtection (dict "admissionPolicy" true)) -}}
 {{- include "kvorum.fill" (list .Values.injection (dict "port" 8443)) -}}
 {{- include "kvorum.fill" (list .Values.console (dict "port" 8082 "actions" false)) -}}
 {{- include "kvorum.fill" (list .Values.dashboards (dict "labels" (dict "grafana_dashboard" "1"))) -}}
+{{- end }}
+
+{{/*
+"true" if the operator updates its CRDs. crds.update has no default in values.yaml, because a default would hide the
+alias updateKinds. It wins over the alias, because --reuse-values brings the alias's default from an older chart.
+*/}}
+{{- define "kvorum.updatesCrds" -}}
+{{- include "kvorum.defaults" . -}}
+{{- if kindIs "bool" .Values.crds.update }}{{ .Values.crds.update }}
+{{- else if kindIs "bool" .Values.updateKinds }}{{ .Values.updateKinds }}
+{{- else }}true{{ end -}}
 {{- end }}
 
 {{/* Not merge, which takes false for absent. */}}
@@ -84,7 +95,7 @@ seccompProfile:
 {{- if eq (toString .Values.assignedUsers) "auto" }}{{ .Capabilities.APIVersions.Has "security.openshift.io/v1" | ternary "true" "auto" }}{{ else }}{{ .Values.assignedUsers }}{{ end -}}
 {{- end }}
 
-{{/* What the operator may do in the namespaces that it looks after. */}}
+{{/* The operator's RBAC rules in the namespaces that it manages. */}}
 {{- define "kvorum.rules" -}}
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters]

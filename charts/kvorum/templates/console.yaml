@@ -1,7 +1,7 @@
 {{- include "kvorum.defaults" . -}}
 {{- if .Values.console.enabled }}
 {{- $name := printf "%s-%s-console" (include "kvorum.name" .) .Release.Namespace }}
-# The operator asks who a caller of the console is, and what it may do.
+# The operator authenticates the console's users and checks their permissions.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -31,7 +31,7 @@ subjects:
   name: {{ include "kvorum.serviceAccount" . | quote }}
   namespace: {{ .Release.Namespace | quote }}
 ---
-# For people: clusters, their backups and Events. Bind it in a namespace, or for all.
+# Lets a console user see clusters, backups and Events. Bind it in one namespace or in all.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -46,7 +46,7 @@ rules:
   resources: [events]
   verbs: [get, list, watch]
 ---
-# For people who may read the keys and values in a cluster, too.
+# Lets a console user also read a cluster's keys and values.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

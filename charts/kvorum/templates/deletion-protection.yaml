@@ -1,6 +1,6 @@
 {{- include "kvorum.defaults" . -}}
 {{- $kinds := .Capabilities.APIVersions }}
-{{- /* Without a connection to a cluster Helm knows no kinds at all. Every supported Kubernetes version has this one by default. */}}
+{{- /* Without a connection to a cluster Helm knows no API resources at all. Every supported Kubernetes version has this one by default. */}}
 {{- $served := or ($kinds.Has "admissionregistration.k8s.io/v1/ValidatingAdmissionPolicy") (not ($kinds.Has "v1/Namespace")) }}
 {{- if and .Values.deletionProtection.admissionPolicy $served }}
 {{- $name := printf "%s-%s-deletion-protection" (include "kvorum.name" .) .Release.Namespace }}

@@ -16,7 +16,7 @@ spec:
       labels:
         {{- include "kvorum.labelsWith" (list . .Values.podLabels) | nindent 8 }}
       annotations:
-        # Nothing in the volume is missed: the autoscaler may take the node away.
+        # The volume holds only temporary files, so the autoscaler may remove the node.
         {{- toYaml (merge (deepCopy .Values.podAnnotations) (dict "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" "tmp")) | nindent 8 }}
     spec:
       serviceAccountName: {{ include "kvorum.serviceAccount" . | quote }}
@@ -72,7 +72,7 @@ spec:
           value: {{ include "kvorum.assignedUsers" . | quote }}
         {{- end }}
         - name: KVORUM_UPDATE_KINDS
-          value: {{ .Values.updateKinds | quote }}
+          value: {{ include "kvorum.updatesCrds" . | quote }}
         - name: KVORUM_CLUSTER_DOMAIN
           value: {{ .Values.clusterDomain | quote }}
         {{- if .Values.injection.enabled }}

@@ -16,39 +16,39 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: {{ `{{ $labels.namespace }}/{{ $labels.cluster }} waits for somebody: see the condition OperatorAttention.` | quote }}
+        summary: {{ `Cluster {{ $labels.namespace }}/{{ $labels.cluster }} needs manual intervention. See its OperatorAttention condition.` | quote }}
     - alert: KvorumClusterQuorumLost
       expr: kvorum_operator_cluster_condition{condition="QuorumAvailable"} == 0 and on (namespace, cluster) kvorum_operator_cluster_phase{phase="QuorumLost"} == 1
       for: 1m
       labels:
         severity: critical
       annotations:
-        summary: {{ `{{ $labels.namespace }}/{{ $labels.cluster }} has no quorum: nothing can be written.` | quote }}
+        summary: {{ `Cluster {{ $labels.namespace }}/{{ $labels.cluster }} has lost its quorum and cannot accept writes. See its QuorumAvailable condition.` | quote }}
     - alert: KvorumClusterDataInconsistent
       expr: kvorum_operator_cluster_condition{condition="DataConsistent"} == 0
       labels:
         severity: critical
       annotations:
-        summary: {{ `Members of {{ $labels.namespace }}/{{ $labels.cluster }} hold different data.` | quote }}
+        summary: {{ `The members of cluster {{ $labels.namespace }}/{{ $labels.cluster }} have different data. See its DataConsistent condition.` | quote }}
     - alert: KvorumClusterDegraded
       expr: kvorum_operator_cluster_condition{condition="Degraded"} == 1
       for: 15m
       labels:
         severity: warning
       annotations:
-        summary: {{ `{{ $labels.namespace }}/{{ $labels.cluster }} is degraded.` | quote }}
+        summary: {{ `Cluster {{ $labels.namespace }}/{{ $labels.cluster }} is degraded. See its Degraded condition.` | quote }}
     - alert: KvorumOperatorPassesFail
       expr: sum by (namespace, cluster) (increase(kvorum_operator_passes_total{result="error"}[15m])) > 10
       for: 5m
       labels:
         severity: warning
       annotations:
-        summary: {{ `The operator fails again and again at {{ $labels.namespace }}/{{ $labels.cluster }}: see its log.` | quote }}
+        summary: {{ `The operator repeatedly fails to reconcile cluster {{ $labels.namespace }}/{{ $labels.cluster }}. See the operator's log.` | quote }}
     - alert: KvorumOperatorBlocked
       expr: sum by (namespace, cluster) (increase(kvorum_operator_blocked_total[1h])) > 600
       for: 1h
       labels:
         severity: warning
       annotations:
-        summary: {{ `A guard holds back a change of {{ $labels.namespace }}/{{ $labels.cluster }} for an hour: see the condition Progressing.` | quote }}
+        summary: {{ `A safety check has blocked a change to cluster {{ $labels.namespace }}/{{ $labels.cluster }} for an hour. See its Progressing condition.` | quote }}
 {{- end }}

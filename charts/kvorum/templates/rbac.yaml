@@ -1,5 +1,6 @@
 {{- include "kvorum.defaults" . -}}
-# What has no namespace: nodes, to see where members are; PVs, to see whether the node of a local volume is gone; storage classes, to know whether they exist and whether volumes can be copied; the operator's own kinds.
+# Cluster-scoped permissions. Nodes show where members run, and PVs whether the node of a local volume is gone.
+# StorageClasses show whether a class exists and can clone volumes. The operator also manages its own CRDs.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -16,7 +17,7 @@ rules:
 - apiGroups: [storage.k8s.io]
   resources: [storageclasses, csidrivers]
   verbs: [get]
-{{- if .Values.updateKinds }}
+{{- if eq (include "kvorum.updatesCrds" .) "true" }}
 - apiGroups: [apiextensions.k8s.io]
   resources: [customresourcedefinitions]
   resourceNames: [kvorumclusters.kvorum.io, kvorummembers.kvorum.io, kvorumoperations.kvorum.io, kvorumbackups.kvorum.io, kvorumbackupschedules.kvorum.io, kvorumusers.kvorum.io]
@@ -93,7 +94,7 @@ subjects:
   namespace: {{ .Release.Namespace | quote }}
 {{- end }}
 ---
-# The lease that says which instance works.
+# The Lease for leader election.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

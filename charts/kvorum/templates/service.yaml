@@ -39,6 +39,6 @@ spec:
   endpoints:
   - port: http
     path: /q/metrics
-    # The labels namespace and cluster say whose the numbers are, and not where the operator runs.
+    # The labels namespace and cluster identify the Kvorum cluster, not the operator's pod.
     honorLabels: true
 {{- end }}

@@ -1,5 +1,6 @@
 {{- if .Values.injection.enabled }}
-# Pods with the label kvorum.io/inject get an agent. The operator puts its own authority into caBundle; until then, and whenever it does not answer, pods are made as they are.
+# Injects an agent into pods with the label kvorum.io/inject. The operator writes its CA into caBundle.
+# Until then, and whenever the operator does not respond, pods are created without an agent.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
 metadata:
@@ -42,7 +43,7 @@ webhooks:
         {{- toYaml . | nindent 8 }}
     {{- end }}
 ---
-# The authority's bundle of this very configuration.
+# Lets the operator write the caBundle of this webhook configuration only.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

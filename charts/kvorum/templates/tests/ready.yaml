@@ -1,5 +1,5 @@
 {{- include "kvorum.defaults" . -}}
-# helm test: the operator answers under its Service's name that it is ready.
+# helm test checks through the operator's Service that the operator is ready.
 apiVersion: v1
 kind: Pod
 metadata:

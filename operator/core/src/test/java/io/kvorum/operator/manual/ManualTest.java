@@ -161,7 +161,7 @@ class ManualTest {
               }
             });
     String table =
-        Manual.page("README.md").split("\n## Values of the chart\n\n")[1].split("\n\n")[0];
+        Manual.page("README.md").split("\n## Helm chart values\n\n")[1].split("\n\n")[0];
     Set<String> explained = new TreeSet<>();
     table.lines().skip(2).forEach(row -> explained.addAll(Manual.code(row.split("\\|")[1])));
 
