@@ -7,7 +7,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.plan.Particulars;
+import io.kvorum.operator.plan.ActionParameters;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.LocalDateTime;
@@ -61,7 +61,7 @@ class PurityTest {
 
   @Test
   void fieldsWhoseMeaningDependsOnTheProcedureAreReadThroughParticulars() {
-    noClasses().that().resideOutsideOfPackage("io.kvorum.operator.api").and().doNotBelongToAnyOf(Particulars.class)
+    noClasses().that().resideOutsideOfPackage("io.kvorum.operator.api").and().doNotBelongToAnyOf(ActionParameters.class)
         .should().callMethod(CurrentAction.class, "target")
         .orShould().callMethod(CurrentAction.class, "term")
         .orShould().callMethod(CurrentAction.class, "revision")

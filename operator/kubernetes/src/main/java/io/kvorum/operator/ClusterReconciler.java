@@ -83,7 +83,7 @@ public final class ClusterReconciler implements Reconciler<KvorumCluster>, Clean
     } catch (KubernetesRuntime.GoneException e) {
       forget(id);
       return AFTER_CONFLICT;
-    } catch (KubernetesRuntime.LateException e) {
+    } catch (KubernetesRuntime.RolloutLimitException e) {
       LOG.log(Level.FINE, "{0}", e.getMessage());
       return AFTER_CONFLICT;
     } catch (KubernetesClientException e) {

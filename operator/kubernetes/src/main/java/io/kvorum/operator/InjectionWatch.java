@@ -10,8 +10,8 @@ import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
-import io.kvorum.operator.inject.Facts;
 import io.kvorum.operator.inject.Injection;
+import io.kvorum.operator.inject.InjectionContext;
 import io.kvorum.operator.inject.Outcome;
 import io.kvorum.operator.workload.Declaration;
 import java.time.Clock;
@@ -34,7 +34,7 @@ public final class InjectionWatch implements Reconciler<Pod> {
   private static final int REMEMBERED = 4096;
 
   private final Clock clock;
-  private final Facts facts;
+  private final InjectionContext facts;
   private final Defaults defaults;
   private final BiConsumer<PlannedEvent, HasMetadata> events;
   private final Set<String> told =
@@ -48,7 +48,7 @@ public final class InjectionWatch implements Reconciler<Pod> {
               }));
 
   public InjectionWatch(
-      Clock clock, Facts facts, Defaults defaults, BiConsumer<PlannedEvent, HasMetadata> events) {
+      Clock clock, InjectionContext facts, Defaults defaults, BiConsumer<PlannedEvent, HasMetadata> events) {
     this.clock = clock;
     this.facts = facts;
     this.defaults = defaults;

@@ -29,7 +29,7 @@ import io.kvorum.operator.metrics.ClusterMetrics;
 import io.kvorum.operator.metrics.CoreGroup;
 import io.kvorum.operator.plan.rung.Planner;
 import io.kvorum.operator.runtime.kubernetes.BackupRuntime;
-import io.kvorum.operator.runtime.kubernetes.Kinds;
+import io.kvorum.operator.runtime.kubernetes.CrdInstaller;
 import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime;
 import io.kvorum.operator.runtime.kubernetes.OrphanedSecrets;
 import io.kvorum.operator.runtime.kubernetes.UserObjects;
@@ -87,7 +87,7 @@ public final class OperatorProcess {
 
   private volatile KubernetesClient client;
   private volatile Operator operator;
-  private volatile Optional<Leadership> leadership = Optional.empty();
+  private volatile Optional<LeaseMonitor> leadership = Optional.empty();
   private volatile Optional<WebhookProcess> webhook = Optional.empty();
   private volatile Optional<KubernetesConsole> console = Optional.empty();
 
@@ -102,13 +102,13 @@ public final class OperatorProcess {
     client = new KubernetesClientBuilder().build();
     Settings settings = Settings.of(System.getenv(), () -> client.getApiGroup("security.openshift.io") != null);
     if (settings.updatesKinds()) {
-      Kinds.update(client);
+      CrdInstaller.update(client);
     }
     Informers informers = new Informers();
     // The pod's name alone would be that of the container before a restart, too.
     String identity = settings.instance() + "_" + UUID.randomUUID();
     leadership = settings.leaseNamespace().isEmpty() ? Optional.empty() : Optional.of(leadership(settings, client, clock, identity));
-    BooleanSupplier leads = () -> leadership.map(Leadership::holds).orElse(true);
+    BooleanSupplier leads = () -> leadership.map(LeaseMonitor::holds).orElse(true);
     KubernetesRuntime.Installation installation =
         new KubernetesRuntime.Installation(client, informers, settings.defaults(), clock, new SecureRandom(), settings.instance(), leads, settings.leaseNamespace());
     Operator made = operator(settings, client, identity);
@@ -137,7 +137,7 @@ public final class OperatorProcess {
       process.start();
       webhook = Optional.of(process);
     }
-    leadership.ifPresent(Leadership::start);
+    leadership.ifPresent(LeaseMonitor::start);
     made.start();
     operator = made;
     // Behind the caches that it shows.
@@ -148,10 +148,10 @@ public final class OperatorProcess {
     return ConfigProvider.getConfig().getOptionalValue("quarkus.application.version", String.class).orElse("");
   }
 
-  private static Leadership leadership(Settings settings, KubernetesClient client, Clock clock, String identity) {
+  private static LeaseMonitor leadership(Settings settings, KubernetesClient client, Clock clock, String identity) {
     KubernetesClient impatient =
         client.newClient(new RequestConfigBuilder().withRequestTimeout(LEASE_MILLIS).withRequestRetryBackoffLimit(0).build()).adapt(KubernetesClient.class);
-    return new Leadership(
+    return new LeaseMonitor(
         identity, clock, () -> impatient.leases().inNamespace(settings.leaseNamespace()).withName(Names.FIELD_MANAGER).get(),
         changed -> impatient.resource(changed).update(),
         // Not an orderly exit: that would wait for what is under way, which is just what must end.
@@ -179,9 +179,9 @@ public final class OperatorProcess {
             boolean exits = false; // Leadership ends a process that has lost its lease; the elector would also cut off one that is stopped in order
             override.withLeaderElectionConfiguration(
                 new LeaderElectionConfiguration(
-                    Names.FIELD_MANAGER, settings.leaseNamespace(), Leadership.LEASE, LeaderElectionConfiguration.RENEW_DEADLINE_DEFAULT_VALUE,
+                    Names.FIELD_MANAGER, settings.leaseNamespace(), LeaseMonitor.LEASE, LeaderElectionConfiguration.RENEW_DEADLINE_DEFAULT_VALUE,
                     LeaderElectionConfiguration.RETRY_PERIOD_DEFAULT_VALUE, identity,
-                    new LeaderCallbacks(() -> leadership.ifPresent(Leadership::began), () -> leadership.ifPresent(Leadership::lost), leader -> {}), exits));
+                    new LeaderCallbacks(() -> leadership.ifPresent(LeaseMonitor::began), () -> leadership.ifPresent(LeaseMonitor::lost), leader -> {}), exits));
           }
         });
   }
@@ -194,7 +194,7 @@ public final class OperatorProcess {
   }
 
   void stop(@Observes ShutdownEvent event) {
-    leadership.ifPresent(Leadership::closing);
+    leadership.ifPresent(LeaseMonitor::closing);
     console.ifPresent(KubernetesConsole::close);
     webhook.ifPresent(WebhookProcess::close);
     boolean idle = ended() && webhook.map(WebhookProcess::idle).orElse(true);
@@ -202,9 +202,9 @@ public final class OperatorProcess {
       operator.stop();
     }
     if (idle) {
-      leadership.ifPresent(Leadership::release);
+      leadership.ifPresent(LeaseMonitor::release);
     }
-    leadership.ifPresent(Leadership::close);
+    leadership.ifPresent(LeaseMonitor::close);
     if (client != null) {
       client.close();
     }

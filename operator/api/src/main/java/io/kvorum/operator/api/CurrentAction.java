@@ -76,7 +76,7 @@ public record CurrentAction(
     outcome = Api.orEmpty(outcome);
     reason = Api.orEmpty(reason);
     if (cause == null && type != null) {
-      FormerTexts former = FormerTexts.of(type, operation, reason, term);
+      LegacyStatus former = LegacyStatus.of(type, operation, reason, term);
       cause = former.cause();
       keepVolume = former.keepVolume();
       successor = former.successor();

@@ -36,7 +36,7 @@ public record KvorumOperationStatus(
     startedAt = Api.orEmpty(startedAt);
     finishedAt = Api.orEmpty(finishedAt);
     message = Api.orEmpty(message);
-    reached = reached == null && phase == Phase.RUNNING ? FormerTexts.reached(message) : Api.orEmpty(reached);
+    reached = reached == null && phase == Phase.RUNNING ? LegacyStatus.reached(message) : Api.orEmpty(reached);
   }
 
   /** Of an operation after which no cluster grows again. */

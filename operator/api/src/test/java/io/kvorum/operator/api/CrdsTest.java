@@ -23,14 +23,14 @@ import org.junit.jupiter.params.provider.FieldSource;
 class CrdsTest {
   private static final List<Path> FOLDERS = List.of(Path.of("../../crds"), Path.of("../../charts/kvorum/crds"));
   private static final Path REFERENCE = Path.of("../../docs/operator/reference.md");
-  private static final List<Class<? extends CustomResource<?, ?>>> KINDS = Definitions.KINDS;
+  private static final List<Class<? extends CustomResource<?, ?>>> KINDS = CrdGeneration.KINDS;
 
   @TempDir Path folder;
 
   @ParameterizedTest
   @FieldSource("KINDS")
   void theCheckedInDefinitionIsWhatTheClassSays(Class<? extends CustomResource<?, ?>> kind) throws IOException {
-    String made = Definitions.yaml(Definitions.of(kind, folder));
+    String made = CrdGeneration.yaml(CrdGeneration.of(kind, folder));
 
     for (Path place : FOLDERS) {
       written(place.resolve(CustomResource.getCRDName(kind) + ".yaml"), made);
@@ -42,7 +42,7 @@ class CrdsTest {
   @FieldSource("KINDS")
   void everyFieldExplainsItself(Class<? extends CustomResource<?, ?>> kind) throws IOException {
     List<String> silent = new ArrayList<>();
-    fields("", schema(Definitions.of(kind, folder)), (path, field) -> {
+    fields("", schema(CrdGeneration.of(kind, folder)), (path, field) -> {
       if (field.getDescription() == null || field.getDescription().isBlank()) {
         silent.add(path);
       }
@@ -56,7 +56,7 @@ class CrdsTest {
   @FieldSource("KINDS")
   void noEntryOfAListGetsADefault(Class<? extends CustomResource<?, ?>> kind) throws IOException {
     List<String> added = new ArrayList<>();
-    fields("", schema(Definitions.of(kind, folder)).getProperties().get("spec"), (path, field) -> {
+    fields("", schema(CrdGeneration.of(kind, folder)).getProperties().get("spec"), (path, field) -> {
       if (path.contains("[]") && field.getDefault() != null) {
         added.add(path);
       }
@@ -69,10 +69,10 @@ class CrdsTest {
   void theReferenceHasEveryField() throws IOException {
     List<CustomResourceDefinition> definitions = new ArrayList<>();
     for (Class<? extends CustomResource<?, ?>> kind : KINDS) {
-      definitions.add(Definitions.of(kind, folder));
+      definitions.add(CrdGeneration.of(kind, folder));
     }
 
-    written(REFERENCE, Reference.of(definitions));
+    written(REFERENCE, ReferencePage.of(definitions));
   }
 
   private static void written(Path file, String made) throws IOException {

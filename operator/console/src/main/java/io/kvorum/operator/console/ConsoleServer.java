@@ -40,7 +40,7 @@ public final class ConsoleServer implements AutoCloseable {
   private static final String CLUSTER = "clusters/:namespace/:name";
 
   /** Files of the pages in the class path. */
-  private static final String FILES = "META-INF/console";
+  private static final String RESOURCE_ROOT = "META-INF/console";
 
   /** Nothing but our own files, and in nobody's frame. */
   private static final Map<String, String> HEADERS =
@@ -61,7 +61,7 @@ public final class ConsoleServer implements AutoCloseable {
    */
   private static final Set<String> LOOPBACK = Set.of("localhost", "127.0.0.1", "[::1]", "::1");
 
-  private static final Map<Integer, String> PROBLEMS =
+  private static final Map<Integer, String> ERROR_MESSAGES =
       Map.of(
           HttpURLConnection.HTTP_BAD_REQUEST, "the request cannot be read",
           HttpURLConnection.HTTP_NOT_FOUND, "there is nothing at this address",
@@ -73,26 +73,27 @@ public final class ConsoleServer implements AutoCloseable {
   private static final int BODY_BYTES = 16 << 10;
 
   /** Keys go by the address. */
-  private static final int ADDRESS_BYTES = 16 << 10;
+  private static final int REQUEST_LINE_BYTES = 16 << 10;
 
   /** Tokens with many groups are long. */
   private static final int HEADER_BYTES = 32 << 10;
 
   private static final int IDLE_SECONDS = 60;
-  private static final int CHANGE_SECONDS = 10;
-  private static final int KEYS = 100;
-  private static final int HISTORY = 50;
-  private static final int HISTORY_MOST = 100;
+  private static final int LISTEN_TIMEOUT_SECONDS = 10;
+  private static final int KEYS_DEFAULT = 100;
+  private static final int HISTORY_DEFAULT = 50;
+  private static final int HISTORY_MAX = 100;
 
   private final Vertx vertx;
-  private final Terms terms;
-  private final Gate gate;
-  private final Estate estate;
-  private final StoreLinks links;
-  private final Overview overview;
+  private final Options settings;
+  private final Authorizer authorizer;
+  private final ClusterSource source;
+  private final StoreConnections connections;
+  private final ClusterQueries queries;
   private final KeyReader keys;
-  private final Actions actions = new Actions(() -> UUID.randomUUID().toString().substring(0, 8));
-  private final Exchanges exchanges;
+  private final ActionFactory actions =
+      new ActionFactory(() -> UUID.randomUUID().toString().substring(0, 8));
+  private final RequestDispatcher dispatcher;
   private HttpServer server;
 
   /**
@@ -103,18 +104,19 @@ public final class ConsoleServer implements AutoCloseable {
    * @param actions callers may ask for operations and backups
    * @param loopback only who calls this machine by a loopback name is answered
    */
-  public record Terms(String mode, String version, boolean actions, boolean loopback) {}
+  public record Options(String mode, String version, boolean actions, boolean loopback) {}
 
   /** Prepares a console; it listens once it is told where. */
-  public ConsoleServer(Vertx vertx, Terms terms, Gate gate, Estate estate, Clock clock) {
+  public ConsoleServer(
+      Vertx vertx, Options settings, Authorizer authorizer, ClusterSource source, Clock clock) {
     this.vertx = vertx;
-    this.terms = terms;
-    this.gate = gate;
-    this.estate = estate;
-    this.links = new StoreLinks(estate, clock);
-    this.overview = new Overview(gate, estate, links, terms.actions(), clock);
-    this.keys = new KeyReader(links);
-    this.exchanges = new Exchanges(gate);
+    this.settings = settings;
+    this.authorizer = authorizer;
+    this.source = source;
+    this.connections = new StoreConnections(source, clock);
+    this.queries = new ClusterQueries(authorizer, source, connections, settings.actions(), clock);
+    this.keys = new KeyReader(connections);
+    this.dispatcher = new RequestDispatcher(authorizer);
   }
 
   /**
@@ -127,7 +129,7 @@ public final class ConsoleServer implements AutoCloseable {
   public int listen(HttpServerOptions options) {
     options
         .setIdleTimeout(IDLE_SECONDS)
-        .setMaxInitialLineLength(ADDRESS_BYTES)
+        .setMaxInitialLineLength(REQUEST_LINE_BYTES)
         .setMaxHeaderSize(HEADER_BYTES)
         .setHttp2ClearTextEnabled(false);
     server = await(vertx.createHttpServer(options).requestHandler(router()).listen());
@@ -149,12 +151,13 @@ public final class ConsoleServer implements AutoCloseable {
 
   private Router router() {
     Router router = Router.router(vertx);
-    router.route().handler(this::guard);
-    PROBLEMS.forEach(
+    router.route().handler(this::addHeadersAndCheckHost);
+    ERROR_MESSAGES.forEach(
         (status, text) ->
-            router.errorHandler(status, context -> Exchanges.refuse(context, status, text)));
-    for (String elsewhere : Set.of("/", "/console")) {
-      router.get(elsewhere).handler(context -> lead(context, elsewhere));
+            router.errorHandler(
+                status, context -> RequestDispatcher.refuse(context, status, text)));
+    for (String path : Set.of("/", "/console")) {
+      router.get(path).handler(context -> redirectToPages(context, path));
     }
     api(router);
     // Whatever is not there is no page's either.
@@ -162,14 +165,14 @@ public final class ConsoleServer implements AutoCloseable {
     router
         .get(PAGES + "*")
         .handler(
-            StaticHandler.create(FILES)
+            StaticHandler.create(RESOURCE_ROOT)
                 .setCachingEnabled(false)
                 .setIncludeHidden(false)
                 .setDirectoryListing(false));
     return router;
   }
 
-  private static void lead(RoutingContext context, String path) {
+  private static void redirectToPages(RoutingContext context, String path) {
     if (context.request().path().equals(path)) {
       context.redirect(PAGES);
     } else {
@@ -177,151 +180,165 @@ public final class ConsoleServer implements AutoCloseable {
     }
   }
 
-  private void guard(RoutingContext context) {
+  private void addHeadersAndCheckHost(RoutingContext context) {
     HEADERS.forEach(context.response()::putHeader);
     context.response().putHeader("Cache-Control", "no-cache");
-    HostAndPort called = context.request().authority();
-    if (terms.loopback() && (called == null || !LOOPBACK.contains(called.host()))) {
-      Exchanges.refuse(context, MISDIRECTED, "open the console by the address that was printed");
+    HostAndPort authority = context.request().authority();
+    if (settings.loopback() && (authority == null || !LOOPBACK.contains(authority.host()))) {
+      RequestDispatcher.refuse(
+          context, MISDIRECTED, "open the console by the address that was printed");
       return;
     }
     context.next();
   }
 
   private void api(Router router) {
-    get(router, "me", (caller, ask) -> Json.text(me(caller)));
-    get(router, "clusters", (caller, ask) -> overview.clusters(caller));
+    get(router, "me", (caller, request) -> Json.text(me(caller)));
+    get(router, "clusters", (caller, request) -> queries.clusters(caller));
     stream(
         router,
         "clusters/stream",
-        (caller, ask) -> out -> Streams.changes(out, "clusters", () -> clusters(ask)));
-    get(router, CLUSTER, (caller, ask) -> overview.cluster(caller, ask.cluster()));
+        (caller, request) -> out -> LiveUpdates.changes(out, "clusters", () -> clusters(request)));
+    get(router, CLUSTER, (caller, request) -> queries.cluster(caller, request.cluster()));
     stream(
         router,
         CLUSTER + "/stream",
-        (caller, ask) -> {
-          overview.find(caller, Right.SEE, ask.cluster());
-          return out -> Streams.changes(out, "cluster", () -> cluster(ask));
+        (caller, request) -> {
+          queries.find(caller, ConsolePermission.VIEW, request.cluster());
+          return out -> LiveUpdates.changes(out, "cluster", () -> cluster(request));
         });
-    get(router, CLUSTER + "/keys", (caller, ask) -> Json.text(page(readable(caller, ask), ask)));
-    get(router, CLUSTER + "/key", (caller, ask) -> Json.text(pair(readable(caller, ask), ask)));
+    get(
+        router,
+        CLUSTER + "/keys",
+        (caller, request) -> Json.text(page(readable(caller, request), request)));
+    get(
+        router,
+        CLUSTER + "/key",
+        (caller, request) -> Json.text(pair(readable(caller, request), request)));
     get(
         router,
         CLUSTER + "/history",
-        (caller, ask) -> Json.text(history(readable(caller, ask), ask)));
+        (caller, request) -> Json.text(history(readable(caller, request), request)));
     stream(
         router,
         CLUSTER + "/watch",
-        (caller, ask) -> {
-          KvorumCluster cluster = readable(caller, ask);
-          WatchCreateRequest wanted = watch(ask);
+        (caller, request) -> {
+          KvorumCluster cluster = readable(caller, request);
+          WatchCreateRequest wanted = watch(request);
           return out ->
-              Streams.keys(out, keys, cluster, wanted, () -> readable(exchanges.caller(ask), ask));
+              LiveUpdates.keys(
+                  out, keys, cluster, wanted, () -> readable(dispatcher.caller(request), request));
         });
     post(router, CLUSTER + "/operations", this::operate);
     post(router, CLUSTER + "/backups", this::backUp);
   }
 
-  private void get(Router router, String path, Exchanges.Answer answer) {
+  private void get(Router router, String path, RequestDispatcher.Handler handler) {
     router
         .get(API + path)
-        .handler(context -> exchanges.answer(context, HttpURLConnection.HTTP_OK, answer));
+        .handler(context -> dispatcher.respond(context, HttpURLConnection.HTTP_OK, handler));
   }
 
-  private void stream(Router router, String path, Exchanges.Opening opening) {
-    router.get(API + path).handler(context -> exchanges.stream(context, opening));
+  private void stream(Router router, String path, RequestDispatcher.StreamHandler handler) {
+    router.get(API + path).handler(context -> dispatcher.stream(context, handler));
   }
 
-  private void post(Router router, String path, Exchanges.Answer answer) {
+  private void post(Router router, String path, RequestDispatcher.Handler handler) {
     router
         .route(HttpMethod.POST, API + path)
         .handler(BodyHandler.create(false).setBodyLimit(BODY_BYTES))
-        .handler(context -> exchanges.answer(context, HttpURLConnection.HTTP_CREATED, answer));
+        .handler(context -> dispatcher.respond(context, HttpURLConnection.HTTP_CREATED, handler));
   }
 
-  private Shown.Me me(Caller caller) {
-    return new Shown.Me(caller.name(), terms.mode(), terms.actions(), terms.version());
+  private Responses.Session me(Caller caller) {
+    return new Responses.Session(
+        caller.name(), settings.mode(), settings.actions(), settings.version());
   }
 
   /** For a stream: its token may have ended since it began. */
-  private String clusters(Ask ask) {
-    return overview.clusters(exchanges.caller(ask));
+  private String clusters(ApiRequest request) {
+    return queries.clusters(dispatcher.caller(request));
   }
 
-  private String cluster(Ask ask) {
-    return overview.cluster(exchanges.caller(ask), ask.cluster());
+  private String cluster(ApiRequest request) {
+    return queries.cluster(dispatcher.caller(request), request.cluster());
   }
 
-  private KvorumCluster readable(Caller caller, Ask ask) {
-    return overview.find(caller, Right.KEYS, ask.cluster());
+  private KvorumCluster readable(Caller caller, ApiRequest request) {
+    return queries.find(caller, ConsolePermission.KEYS, request.cluster());
   }
 
-  private Shown.Keys page(KvorumCluster cluster, Ask ask) {
-    int limit = (int) Math.max(1, ask.number("limit", KEYS, KeyReader.PAGE));
-    return keys.page(cluster, ask.bytes("prefix"), ask.bytes("after"), limit);
+  private Responses.Keys page(KvorumCluster cluster, ApiRequest request) {
+    int limit = (int) Math.max(1, request.number("limit", KEYS_DEFAULT, KeyReader.PAGE));
+    return keys.page(cluster, request.bytes("prefix"), request.bytes("after"), limit);
   }
 
-  private Shown.Pair pair(KvorumCluster cluster, Ask ask) {
-    return keys.pair(cluster, ask.needed("key"), ask.number("revision", 0, Long.MAX_VALUE));
+  private Responses.Pair pair(KvorumCluster cluster, ApiRequest request) {
+    return keys.pair(
+        cluster, request.requiredBytes("key"), request.number("revision", 0, Long.MAX_VALUE));
   }
 
-  private Shown.History history(KvorumCluster cluster, Ask ask) {
-    int limit = (int) Math.max(1, ask.number("limit", HISTORY, HISTORY_MOST));
-    return keys.history(cluster, ask.needed("key"), limit);
+  private Responses.History history(KvorumCluster cluster, ApiRequest request) {
+    int limit = (int) Math.max(1, request.number("limit", HISTORY_DEFAULT, HISTORY_MAX));
+    return keys.history(cluster, request.requiredBytes("key"), limit);
   }
 
-  private static WatchCreateRequest watch(Ask ask) {
-    long after = ask.number("after", -1, Long.MAX_VALUE - 1);
+  private static WatchCreateRequest watch(ApiRequest request) {
+    long after = request.number("after", -1, Long.MAX_VALUE - 1);
     WatchCreateRequest.Builder wanted =
         WatchCreateRequest.newBuilder().setFragment(true).setStartRevision(after + 1);
-    ByteString key = ask.bytes("key");
+    ByteString key = request.bytes("key");
     if (!key.isEmpty()) {
       return wanted.setKey(key).build();
     }
-    ByteString prefix = ask.bytes("prefix");
+    ByteString prefix = request.bytes("prefix");
     return wanted
-        .setKey(prefix.isEmpty() ? Contents.ALL : prefix)
-        .setRangeEnd(Contents.behind(prefix))
+        .setKey(prefix.isEmpty() ? KeyValues.ALL : prefix)
+        .setRangeEnd(KeyValues.prefixEnd(prefix))
         .build();
   }
 
-  private String operate(Caller caller, Ask ask) {
-    KvorumCluster cluster = changeable(caller, Right.OPERATE, ask.cluster());
-    KvorumOperation operation = actions.operation(cluster, Json.object(ask.body()));
-    estate.create(ask.cluster(), operation, caller);
-    return Json.text(new Shown.Made(operation.getMetadata().getName()));
+  private String operate(Caller caller, ApiRequest request) {
+    KvorumCluster cluster = changeable(caller, ConsolePermission.OPERATE, request.cluster());
+    KvorumOperation operation = actions.operation(cluster, Json.object(request.body()));
+    source.create(request.cluster(), operation, caller);
+    return Json.text(new Responses.Created(operation.getMetadata().getName()));
   }
 
-  private String backUp(Caller caller, Ask ask) {
-    KvorumCluster cluster = changeable(caller, Right.BACK_UP, ask.cluster());
-    KvorumBackup backup = actions.backup(cluster, Json.object(ask.body()));
-    estate.create(ask.cluster(), backup, caller);
-    return Json.text(new Shown.Made(backup.getMetadata().getName()));
+  private String backUp(Caller caller, ApiRequest request) {
+    KvorumCluster cluster = changeable(caller, ConsolePermission.BACK_UP, request.cluster());
+    KvorumBackup backup = actions.backup(cluster, Json.object(request.body()));
+    source.create(request.cluster(), backup, caller);
+    return Json.text(new Responses.Created(backup.getMetadata().getName()));
   }
 
   /** Who changes a cluster must see it, too. */
-  private KvorumCluster changeable(Caller caller, Right right, ClusterRef cluster) {
-    if (!terms.actions()) {
+  private KvorumCluster changeable(
+      Caller caller, ConsolePermission permission, ClusterRef cluster) {
+    if (!settings.actions()) {
       throw new ConsoleException(
           HttpURLConnection.HTTP_FORBIDDEN, "this console only shows; nothing can be changed here");
     }
-    overview.find(caller, Right.SEE, cluster);
-    return overview.find(caller, right, cluster);
+    queries.find(caller, ConsolePermission.VIEW, cluster);
+    return queries.find(caller, permission, cluster);
   }
 
   /** Ends all streams, and then listens no more. */
   @Override
   public void close() {
-    exchanges.close();
+    dispatcher.close();
     if (server != null) {
       await(server.close());
     }
-    links.close();
+    connections.close();
   }
 
   private static <T> T await(Future<T> future) {
     try {
-      return future.toCompletionStage().toCompletableFuture().get(CHANGE_SECONDS, TimeUnit.SECONDS);
+      return future
+          .toCompletionStage()
+          .toCompletableFuture()
+          .get(LISTEN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
       throw new IllegalStateException(e.getCause().getMessage(), e.getCause());
     } catch (TimeoutException e) {

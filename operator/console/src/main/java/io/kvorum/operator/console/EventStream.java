@@ -12,12 +12,12 @@ import java.util.concurrent.TimeoutException;
  */
 final class EventStream {
   /** For a page that reads nothing any more. */
-  private static final Duration LIMIT = Duration.ofSeconds(10);
+  private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(10);
 
   private final HttpServerResponse response;
   private final Thread writer = Thread.currentThread();
   private volatile boolean open = true;
-  private volatile String why = "";
+  private volatile String stopReason = "";
 
   /** Begins the answer, on the thread that goes on with it. */
   EventStream(HttpServerResponse response) {
@@ -43,7 +43,7 @@ final class EventStream {
    */
   void stop(String reason) {
     if (open) {
-      why = reason;
+      stopReason = reason;
       open = false;
       writer.interrupt();
     }
@@ -76,7 +76,7 @@ final class EventStream {
           .write(text)
           .toCompletionStage()
           .toCompletableFuture()
-          .get(LIMIT.toSeconds(), TimeUnit.SECONDS);
+          .get(WRITE_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     } catch (ExecutionException | TimeoutException e) {
       open = false;
       response.reset();
@@ -90,8 +90,8 @@ final class EventStream {
   void end(String reason) {
     open = false;
     if (!response.closed() && !response.ended()) {
-      String told = why.isEmpty() ? reason : why;
-      response.end(event("end", Json.text(new Shown.Problem(told))));
+      String message = stopReason.isEmpty() ? reason : stopReason;
+      response.end(event("end", Json.text(new Responses.ErrorMessage(message))));
     }
   }
 }

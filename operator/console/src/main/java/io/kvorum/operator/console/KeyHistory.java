@@ -16,7 +16,7 @@ import java.util.Optional;
 final class KeyHistory {
   private final Reads reads;
   private final int limit;
-  private final List<Shown.Change> items = new ArrayList<>();
+  private final List<Responses.Change> items = new ArrayList<>();
   private boolean compacted;
 
   /** Reads of this key. */
@@ -29,7 +29,7 @@ final class KeyHistory {
     RangeResponse at(long revision);
 
     /** All deletions up to a revision. */
-    Deletions deletions(long until);
+    KeyDeletions deletions(long until);
   }
 
   private KeyHistory(Reads reads, int limit) {
@@ -37,24 +37,24 @@ final class KeyHistory {
     this.limit = limit;
   }
 
-  static Shown.History of(Reads reads, int limit) {
+  static Responses.History of(Reads reads, int limit) {
     return new KeyHistory(reads, limit).read();
   }
 
-  private Shown.History read() {
+  private Responses.History read() {
     RangeResponse newest = reads.at(0);
     long revision = generation(KeyReader.first(newest), newest.getHeader().getRevision());
     if (items.size() < limit && revision > 0 && !compacted) {
-      Deletions deletions = reads.deletions(newest.getHeader().getRevision());
+      KeyDeletions deletions = reads.deletions(newest.getHeader().getRevision());
       Long deleted = deletions.revisions().floor(revision);
       while (deleted != null && items.size() < limit && !compacted) {
-        items.add(Contents.delete(deleted));
+        items.add(KeyValues.delete(deleted));
         revision = items.size() < limit ? generation(before(deleted), deleted - 1) : deleted - 1;
         deleted = deletions.revisions().floor(revision);
       }
       compacted |= deleted == null && deletions.compacted();
     }
-    return new Shown.History(items, items.size() == limit, compacted);
+    return new Responses.History(items, items.size() == limit, compacted);
   }
 
   /**
@@ -66,7 +66,7 @@ final class KeyHistory {
     Optional<KeyValue> pair = from;
     long left = revision;
     while (pair.isPresent() && items.size() < limit) {
-      items.add(Contents.put(pair.get()));
+      items.add(KeyValues.put(pair.get()));
       left = pair.get().getModRevision() - 1;
       boolean first = pair.get().getVersion() == 1 || items.size() == limit;
       pair = first ? Optional.empty() : before(pair.get().getModRevision());

@@ -7,7 +7,7 @@ import io.kvorum.client.Calls;
 import io.kvorum.client.EtcdError;
 import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.store.GrpcKeys;
-import io.kvorum.operator.store.GrpcKeys.Following;
+import io.kvorum.operator.store.GrpcKeys.KeyWatch;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
@@ -32,13 +32,13 @@ final class KeyReader {
   private static final int VALUE_BYTES = 8 << 20;
 
   /** Reads at once, for all callers: they hold whole values in memory. */
-  private static final int READS = 8;
+  private static final int CONCURRENT_READS_MAX = 8;
 
-  private final StoreLinks links;
-  private final Semaphore reads = new Semaphore(READS);
+  private final StoreConnections connections;
+  private final Semaphore reads = new Semaphore(CONCURRENT_READS_MAX);
 
-  KeyReader(StoreLinks links) {
-    this.links = links;
+  KeyReader(StoreConnections connections) {
+    this.connections = connections;
   }
 
   /**
@@ -47,15 +47,18 @@ final class KeyReader {
    * @param prefix of all of them; empty for every key
    * @param after the last key of the page before; empty for the first page
    */
-  Shown.Keys page(KvorumCluster cluster, ByteString prefix, ByteString after, int limit) {
+  Responses.Keys page(KvorumCluster cluster, ByteString prefix, ByteString after, int limit) {
     if (!after.isEmpty() && !after.startsWith(prefix)) {
       throw new ConsoleException(
           HttpURLConnection.HTTP_BAD_REQUEST, "\"after\" must begin with \"prefix\"");
     }
     ByteString from =
-        !after.isEmpty() ? after.concat(Contents.ALL) : prefix.isEmpty() ? Contents.ALL : prefix;
+        !after.isEmpty() ? after.concat(KeyValues.ALL) : prefix.isEmpty() ? KeyValues.ALL : prefix;
     RangeRequest.Builder page =
-        RangeRequest.newBuilder().setKey(from).setRangeEnd(Contents.behind(prefix)).setLimit(limit);
+        RangeRequest.newBuilder()
+            .setKey(from)
+            .setRangeEnd(KeyValues.prefixEnd(prefix))
+            .setLimit(limit);
     return reading(
         cluster,
         () -> {
@@ -70,10 +73,10 @@ final class KeyReader {
             sized = false;
             found = range(cluster, page.setKeysOnly(true), VALUE_BYTES);
           }
-          boolean shown = sized;
-          List<Shown.Key> items =
-              found.getKvsList().stream().map(pair -> Contents.key(pair, shown)).toList();
-          return new Shown.Keys(
+          boolean withSizes = sized;
+          List<Responses.Key> items =
+              found.getKvsList().stream().map(pair -> KeyValues.key(pair, withSizes)).toList();
+          return new Responses.Keys(
               Long.toString(found.getHeader().getRevision()), found.getMore(), items);
         });
   }
@@ -83,8 +86,8 @@ final class KeyReader {
    *
    * @param revision to read it at, 0 for the newest
    */
-  Shown.Pair pair(KvorumCluster cluster, ByteString key, long revision) {
-    return reading(cluster, () -> first(at(cluster, key, revision)).map(Contents::pair))
+  Responses.Pair pair(KvorumCluster cluster, ByteString key, long revision) {
+    return reading(cluster, () -> first(at(cluster, key, revision)).map(KeyValues::pair))
         .orElseThrow(
             () ->
                 new ConsoleException(
@@ -93,7 +96,7 @@ final class KeyReader {
   }
 
   /** What was written to a key, and when it was deleted. */
-  Shown.History history(KvorumCluster cluster, ByteString key, int limit) {
+  Responses.History history(KvorumCluster cluster, ByteString key, int limit) {
     return reading(
         cluster,
         () ->
@@ -105,21 +108,21 @@ final class KeyReader {
                   }
 
                   @Override
-                  public Deletions deletions(long until) {
-                    return Deletions.read(wanted -> follow(cluster, wanted), key, until);
+                  public KeyDeletions deletions(long until) {
+                    return KeyDeletions.read(request -> follow(cluster, request), key, until);
                   }
                 },
                 limit));
   }
 
   /** Begins a watch; the caller closes it. */
-  Following follow(KvorumCluster cluster, WatchCreateRequest wanted) {
-    return keys(cluster).follow(links.members(cluster), wanted);
+  KeyWatch follow(KvorumCluster cluster, WatchCreateRequest request) {
+    return keys(cluster).follow(connections.members(cluster), request);
   }
 
   /** Says that the connections of a watch are still in use. */
-  void using(KvorumCluster cluster) {
-    links.keys(Estate.ref(cluster));
+  void keepAlive(KvorumCluster cluster) {
+    connections.keys(ClusterSource.ref(cluster));
   }
 
   static Optional<KeyValue> first(RangeResponse found) {
@@ -131,11 +134,11 @@ final class KeyReader {
   }
 
   private RangeResponse range(KvorumCluster cluster, RangeRequest.Builder request, int bytesMax) {
-    return keys(cluster).range(links.members(cluster), request.build(), bytesMax);
+    return keys(cluster).range(connections.members(cluster), request.build(), bytesMax);
   }
 
   private GrpcKeys keys(KvorumCluster cluster) {
-    return links.keys(Estate.ref(cluster));
+    return connections.keys(ClusterSource.ref(cluster));
   }
 
   private <T> T reading(KvorumCluster cluster, Supplier<T> read) {
@@ -147,7 +150,7 @@ final class KeyReader {
     try {
       return read.get();
     } catch (StatusRuntimeException e) {
-      throw refusal(Estate.ref(cluster).toString(), e.getStatus());
+      throw refusal(ClusterSource.ref(cluster).toString(), e.getStatus());
     } finally {
       reads.release();
     }

@@ -41,10 +41,10 @@ class ConsoleServerTest {
   private static Vertx vertx;
   private static HttpClient client;
 
-  private final FakeEstate estate = new FakeEstate();
-  private final FakeGate gate = new FakeGate();
-  private final ClusterRef shop = estate.put("shop", "kv", RUNNING);
-  private final ClusterRef bank = estate.put("bank", "kv", RUNNING);
+  private final FakeClusterSource source = new FakeClusterSource();
+  private final FakeAuthorizer authorizer = new FakeAuthorizer();
+  private final ClusterRef shop = source.put("shop", "kv", RUNNING);
+  private final ClusterRef bank = source.put("bank", "kv", RUNNING);
   private ConsoleServer server;
   private int port;
 
@@ -64,9 +64,9 @@ class ConsoleServerTest {
     server =
         new ConsoleServer(
             vertx,
-            new ConsoleServer.Terms("kubernetes", "1.2.3", actions, loopback),
-            gate,
-            estate,
+            new ConsoleServer.Options("kubernetes", "1.2.3", actions, loopback),
+            authorizer,
+            source,
             Clock.systemUTC());
     port = server.listen(new HttpServerOptions().setHost("127.0.0.1").setPort(0));
   }
@@ -108,8 +108,8 @@ class ConsoleServerTest {
   @Test
   void aCallerSeesNoMoreThanItMay() throws Exception {
     serve(false, false);
-    gate.give("ann", shop, Right.SEE);
-    gate.give("ben", shop, Right.SEE, Right.EVENTS);
+    authorizer.give("ann", shop, ConsolePermission.VIEW);
+    authorizer.give("ben", shop, ConsolePermission.VIEW, ConsolePermission.EVENTS);
 
     assertThat(found("clusters", "ann-token").path("items"))
         .extracting(item -> item.path("namespace").asText())
@@ -170,13 +170,13 @@ class ConsoleServerTest {
   @Test
   void keysAreReadForThoseAloneWhoMay() throws Exception {
     serve(false, false);
-    gate.give("ann", shop, Right.SEE);
-    gate.give("ben", shop, Right.KEYS);
+    authorizer.give("ann", shop, ConsolePermission.VIEW);
+    authorizer.give("ben", shop, ConsolePermission.KEYS);
     try (FakeKeys keys = new FakeKeys()) {
       keys.with("a/1", ByteString.copyFromUtf8("one"))
           .with("a/2", ByteString.copyFrom(new byte[] {1}))
           .with("b", ByteString.copyFrom(new byte[300_000]));
-      estate.members = List.of(keys.endpoint());
+      source.members = List.of(keys.endpoint());
 
       for (String path : List.of("keys", "key?key=YQ", "history?key=YQ", "watch")) {
         assertThat(get("clusters/shop/kv/" + path, "ann-token").statusCode()).isEqualTo(403);
@@ -208,12 +208,12 @@ class ConsoleServerTest {
   @Test
   void aPageWhoseValuesAreTooLargeComesWithoutTheirSizes() throws Exception {
     serve(false, false);
-    gate.give("ben", shop, Right.KEYS);
+    authorizer.give("ben", shop, ConsolePermission.KEYS);
     try (FakeKeys keys = new FakeKeys()) {
       for (int i = 0; i < 3; i++) {
         keys.with("k" + i, ByteString.copyFrom(new byte[1 << 20]));
       }
-      estate.members = List.of(keys.endpoint());
+      source.members = List.of(keys.endpoint());
 
       assertThat(found("clusters/shop/kv/keys", "ben-token").path("items"))
           .hasSize(3)
@@ -224,12 +224,12 @@ class ConsoleServerTest {
   @Test
   void aStreamTellsChangesAndEndsWithTheRightToSeeThem() throws Exception {
     serve(false, false);
-    gate.give("ann", shop, Right.SEE);
+    authorizer.give("ann", shop, ConsolePermission.VIEW);
     try (Reader reader = new Reader("clusters/shop/kv/stream", "ann-token")) {
       assertThat(reader.next("cluster").path("phase").asText()).isEqualTo("Running");
-      estate.put("shop", "kv", "{phase: Degraded}");
+      source.put("shop", "kv", "{phase: Degraded}");
       assertThat(reader.next("cluster").path("phase").asText()).isEqualTo("Degraded");
-      gate.take("ann", shop, Right.SEE);
+      authorizer.take("ann", shop, ConsolePermission.VIEW);
       assertThat(reader.next("end").path("message").asText()).contains("ann may not");
       assertThat(reader.lines.lines().toList()).as("behind it").containsExactly("");
     }
@@ -240,7 +240,7 @@ class ConsoleServerTest {
     serve(false, false);
     List<Reader> readers = new ArrayList<>();
     try {
-      for (int i = 0; i < StreamPlaces.OF_ONE; i++) {
+      for (int i = 0; i < StreamLimiter.PER_CALLER_MAX; i++) {
         readers.add(new Reader("clusters/stream", "ann-token"));
         readers.getLast().next("clusters");
       }
@@ -310,8 +310,8 @@ class ConsoleServerTest {
   @Test
   void nothingIsChangedUnlessThatIsSwitchedOnAndTheCallerMay() throws Exception {
     String restart = "{\"type\":\"restart\",\"member\":\"kv-0\"}";
-    gate.give("ann", shop, Right.SEE, Right.OPERATE);
-    gate.give("ben", shop, Right.SEE);
+    authorizer.give("ann", shop, ConsolePermission.VIEW, ConsolePermission.OPERATE);
+    authorizer.give("ben", shop, ConsolePermission.VIEW);
     serve(false, false);
     assertThat(post("clusters/shop/kv/operations", "ann-token", restart).statusCode())
         .isEqualTo(403);
@@ -328,12 +328,12 @@ class ConsoleServerTest {
     }
     assertThat(post("clusters/shop/kv/operations", "ann-token", " ".repeat(20_000)).statusCode())
         .isEqualTo(413);
-    assertThat(estate.made).isEmpty();
+    assertThat(source.made).isEmpty();
 
     HttpResponse<String> made = post("clusters/shop/kv/operations", "ann-token", restart);
     assertThat(made.statusCode()).as(made.body()).isEqualTo(201);
     assertThat(JSON.readTree(made.body()).path("name").asText()).startsWith("kv-restart-");
-    assertThat(estate.made)
+    assertThat(source.made)
         .singleElement()
         .asString()
         .startsWith("ann shop/kv ")

@@ -62,7 +62,7 @@ final class FakeKeys extends KVGrpc.KVImplBase implements AutoCloseable {
   }
 
   private static boolean within(String key, ByteString end) {
-    return end.isEmpty() || end.equals(Contents.ALL) || key.compareTo(end.toStringUtf8()) < 0;
+    return end.isEmpty() || end.equals(KeyValues.ALL) || key.compareTo(end.toStringUtf8()) < 0;
   }
 
   @Override

@@ -56,7 +56,7 @@ class KeyHistoryTest {
     }
 
     @Override
-    public Deletions deletions(long until) {
+    public KeyDeletions deletions(long until) {
       TreeSet<Long> found = new TreeSet<>();
       written
           .headMap(until, true)
@@ -66,11 +66,11 @@ class KeyHistoryTest {
                   found.add(revision);
                 }
               });
-      return new Deletions(found, compacted > 0);
+      return new KeyDeletions(found, compacted > 0);
     }
   }
 
-  private static List<String> told(Shown.History history) {
+  private static List<String> told(Responses.History history) {
     return history.items().stream()
         .map(
             item ->
@@ -82,7 +82,7 @@ class KeyHistoryTest {
   void writesAndDeletionsComeNewestFirst() {
     Key key = new Key().at(5, "a").at(7, "b").at(9, "").at(20, "c").at(30, "");
 
-    Shown.History history = KeyHistory.of(key, 50);
+    Responses.History history = KeyHistory.of(key, 50);
 
     assertThat(told(history)).containsExactly("30 deleted", "20 c", "9 deleted", "7 b", "5 a");
     assertThat(history.more()).isFalse();
@@ -102,7 +102,7 @@ class KeyHistoryTest {
   void itEndsWhereRevisionsWereCompacted() {
     Key key = new Key().at(5, "a").at(7, "b").at(9, "c").compactedAt(8);
 
-    Shown.History history = KeyHistory.of(key, 50);
+    Responses.History history = KeyHistory.of(key, 50);
 
     assertThat(told(history)).as("at the compacted revision it is still there").contains("9 c");
     assertThat(history.compacted()).isTrue();
@@ -110,6 +110,7 @@ class KeyHistoryTest {
 
   @Test
   void aKeyThatNeverWasHasNone() {
-    assertThat(KeyHistory.of(new Key(), 50)).isEqualTo(new Shown.History(List.of(), false, false));
+    assertThat(KeyHistory.of(new Key(), 50))
+        .isEqualTo(new Responses.History(List.of(), false, false));
   }
 }

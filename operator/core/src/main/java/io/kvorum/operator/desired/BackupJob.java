@@ -236,7 +236,7 @@ public final class BackupJob {
         .withName(CONTAINER)
         .withImage(MemberPod.image(cluster, defaults))
         .withImagePullPolicy(MemberPod.pullPolicy(cluster.getSpec()))
-        .withArgs(Arguments.literal(arguments))
+        .withArgs(ContainerArguments.literal(arguments))
         .withEnv(environment)
         .withResources(work.resources() == null ? copying(cluster.getSpec()) : work.resources())
         .withSecurityContext(PodSecurity.container())

@@ -23,20 +23,21 @@ public final class ConfigOptions {
    * Of each flag the name, the kind and, for a former name, the present one or the feature gate.
    * The server's tests keep it equal to its own table.
    */
-  private static final String LIST = "server-options.txt";
+  private static final String RESOURCE = "server-options.txt";
 
   /**
    * About the command line itself, or about etcd's discovery with a password, which the server does
    * not use.
    */
-  private static final Set<String> NO_OPTIONS =
+  private static final Set<String> NOT_OPTIONS =
       Set.of("config-file", "version", "discovery-user", "discovery-password");
 
   /** The server takes them on its command line, and passes over them in a file. */
-  private static final Set<String> FLAGS_ALONE = Set.of("discovery-fallback", "v2-deprecation");
+  private static final Set<String> COMMAND_LINE_ONLY =
+      Set.of("discovery-fallback", "v2-deprecation");
 
   private static final String GATES = "feature-gates";
-  private static final Map<String, Boolean> WORDS =
+  private static final Map<String, Boolean> BOOLEANS =
       Map.ofEntries(
           Map.entry("1", true),
           Map.entry("t", true),
@@ -55,16 +56,16 @@ public final class ConfigOptions {
   private ConfigOptions() {}
 
   /**
-   * @param now the present name, a gate when it begins with a capital letter
+   * @param currentName the present name, a gate when it begins with a capital letter
    */
-  private record Option(String kind, String now) {
+  private record Option(String kind, String currentName) {
     boolean gate() {
-      return Character.isUpperCase(now.charAt(0));
+      return Character.isUpperCase(currentName.charAt(0));
     }
   }
 
   private static Map<String, Option> read() {
-    try (InputStream list = ConfigOptions.class.getResourceAsStream(LIST)) {
+    try (InputStream list = ConfigOptions.class.getResourceAsStream(RESOURCE)) {
       Map<String, Option> known = new HashMap<>();
       for (String line : new String(list.readAllBytes(), StandardCharsets.UTF_8).lines().toList()) {
         String[] words = line.split(" ");
@@ -81,18 +82,18 @@ public final class ConfigOptions {
   /** The present name of an option; the name itself when the server has none of it. */
   public static String present(String name) {
     Option option = KNOWN.get(name);
-    return option == null || option.gate() ? name : option.now();
+    return option == null || option.gate() ? name : option.currentName();
   }
 
   private static boolean isOption(String name) {
     Option option = KNOWN.get(name);
-    return option != null && !option.kind().equals("IGNORED") && !NO_OPTIONS.contains(name);
+    return option != null && !option.kind().equals("IGNORED") && !NOT_OPTIONS.contains(name);
   }
 
   /** Without the names that a member passes over in its file, and so leaves out of its hash. */
   public static Map<String, String> effective(Map<String, String> config) {
     Map<String, String> left = new TreeMap<>(config);
-    left.keySet().removeIf(name -> !isOption(name.strip()) || FLAGS_ALONE.contains(name));
+    left.keySet().removeIf(name -> !isOption(name.strip()) || COMMAND_LINE_ONLY.contains(name));
     return left;
   }
 
@@ -109,13 +110,13 @@ public final class ConfigOptions {
         return Optional.of(
             "config." + name + " has a line break or another control character in its value");
       }
-      if (option.kind().equals("BOOL") && !value.isEmpty() && !WORDS.containsKey(value)) {
+      if (option.kind().equals("BOOL") && !value.isEmpty() && !BOOLEANS.containsKey(value)) {
         return Optional.of("config." + name + " must be true or false");
       }
       if (option.kind().equals("GATES") && gates(value).isEmpty()) {
         return Optional.of("config." + name + " must be a list such as Name=true,Other=false");
       }
-      String other = given.put(option.now(), name);
+      String other = given.put(option.currentName(), name);
       if (other != null) {
         return Optional.of("config." + other + " and config." + name + " are the same option");
       }
@@ -134,16 +135,16 @@ public final class ConfigOptions {
     effective.forEach(
         (name, value) -> {
           Option option = KNOWN.getOrDefault(name, new Option("", name));
-          if (option.kind().equals("BOOL") && WORDS.containsKey(value)) {
+          if (option.kind().equals("BOOL") && BOOLEANS.containsKey(value)) {
             if (option.gate()) {
-              gates.put(option.now(), WORDS.get(value));
+              gates.put(option.currentName(), BOOLEANS.get(value));
             } else {
-              values.put(option.now(), WORDS.get(value).toString());
+              values.put(option.currentName(), BOOLEANS.get(value).toString());
             }
           } else if (option.kind().equals("GATES") && gates(value).isPresent()) {
             gates(value).get().forEach(gates::putIfAbsent);
           } else {
-            values.put(option.now(), value);
+            values.put(option.currentName(), value);
           }
         });
     if (!gates.isEmpty()) {
@@ -162,10 +163,10 @@ public final class ConfigOptions {
     for (String part : List.of(list.split(","))) {
       String[] pair = part.strip().split("=", 2);
       if (!part.isBlank()) {
-        if (pair.length < 2 || !WORDS.containsKey(pair[1].strip())) {
+        if (pair.length < 2 || !BOOLEANS.containsKey(pair[1].strip())) {
           return Optional.empty();
         }
-        gates.put(pair[0].strip(), WORDS.get(pair[1].strip()));
+        gates.put(pair[0].strip(), BOOLEANS.get(pair[1].strip()));
       }
     }
     return Optional.of(gates);

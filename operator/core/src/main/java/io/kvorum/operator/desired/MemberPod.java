@@ -182,7 +182,7 @@ public final class MemberPod {
         .withName(RESTORE_CONTAINER)
         .withImage(image(cluster, defaults))
         .withImagePullPolicy(pullPolicy(cluster.getSpec()))
-        .withArgs(Arguments.literal(arguments))
+        .withArgs(ContainerArguments.literal(arguments))
         .withEnv(environment)
         .withResources(resources(cluster.getSpec().resources()))
         .withSecurityContext(PodSecurity.container())

@@ -69,7 +69,7 @@ public final class Injection {
    * @param namespace of the pod
    * @param facts about the cluster that the pod asks and the namespace; what it throws is the caller's
    */
-  public static Outcome decide(Pod pod, String namespace, Facts facts, Defaults defaults) {
+  public static Outcome decide(Pod pod, String namespace, InjectionContext facts, Defaults defaults) {
     if (present(pod)) {
       return new Outcome.Present();
     }
@@ -87,7 +87,7 @@ public final class Injection {
     if (facts.secretTaken(workload)) {
       return new Outcome.Refused(List.of("the Secret " + workload.secret() + " exists already and was not created by the operator; rename it or the workload"));
     }
-    Allotment.Share share = Allotment.of(pod.getSpec(), injection.wish.resources(), facts.limitRanges(namespace));
+    AgentResources.Result share = AgentResources.of(pod.getSpec(), injection.wish.resources(), facts.limitRanges(namespace));
     if (!share.problems().isEmpty()) {
       return new Outcome.Refused(share.problems());
     }
@@ -220,7 +220,7 @@ public final class Injection {
   private static void grow(List<Operation> patch, String path, Map<String, Quantity> whole, Map<String, Quantity> agent) {
     whole.forEach((resource, amount) -> {
       if (agent.containsKey(resource)) {
-        patch.add(Operation.add(path + resource, Room.text(resource, Room.units(resource, amount).add(Room.units(resource, agent.get(resource))))));
+        patch.add(Operation.add(path + resource, LimitRangeBounds.text(resource, LimitRangeBounds.units(resource, amount).add(LimitRangeBounds.units(resource, agent.get(resource))))));
       }
     });
   }

@@ -21,7 +21,7 @@ import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.api.KvorumMemberStatus;
 import io.kvorum.operator.api.TlsSpec;
-import io.kvorum.operator.desired.Arguments;
+import io.kvorum.operator.desired.ContainerArguments;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.Images;
 import io.kvorum.operator.desired.MemberPod;
@@ -125,7 +125,7 @@ record Sidecar(
         arguments.add("--mirror-max-bytes=" + memory.getNumericalAmount().longValue() / MEMORY_PER_COPY);
       }
     }
-    wish.mirror().forEach(prefix -> arguments.add("--mirror=" + Arguments.literal(prefix)));
+    wish.mirror().forEach(prefix -> arguments.add("--mirror=" + ContainerArguments.literal(prefix)));
     if (wish.staleReads()) {
       arguments.add("--stale-reads");
     }
@@ -149,7 +149,7 @@ record Sidecar(
     arguments.add("--register=" + wish.declaration().service());
     arguments.add("--register-port=" + found.port());
     Map<String, String> metadata = wish.registration().orElseThrow().metadata();
-    metadata.forEach((key, value) -> arguments.add("--register-metadata=" + key + "=" + Arguments.literal(value)));
+    metadata.forEach((key, value) -> arguments.add("--register-metadata=" + key + "=" + ContainerArguments.literal(value)));
     if (!metadata.containsKey("zone")) {
       arguments.add("--register-metadata=zone=$(POD_ZONE)");
     }
@@ -157,7 +157,7 @@ record Sidecar(
       arguments.add("--register-metadata=version=$(POD_VERSION)");
     }
     if (!found.readiness().isEmpty()) {
-      arguments.add("--readiness=" + Arguments.literal(found.readiness()));
+      arguments.add("--readiness=" + ContainerArguments.literal(found.readiness()));
     }
     arguments.add("--readiness-period=" + found.periodSeconds() + "s");
   }

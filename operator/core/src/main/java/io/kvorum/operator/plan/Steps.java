@@ -5,7 +5,7 @@ import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.api.CurrentAction.Cause;
 import io.kvorum.operator.api.CurrentAction.Type;
 import io.kvorum.operator.api.CurrentActionBuilder;
-import io.kvorum.operator.plan.Particulars.Handover;
+import io.kvorum.operator.plan.ActionParameters.Handover;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

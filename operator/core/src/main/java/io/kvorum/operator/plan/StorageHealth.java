@@ -68,7 +68,8 @@ public record StorageHealth(State state, String message) {
 
   /** Whether a member's volume is so full that disarming the alarm would soon raise it again. */
   public static boolean volumeShort(Situation situation) {
-    return !answers(situation, room -> below(situation, room, NEARLY_FULL_PERCENT)).isEmpty();
+    return !answers(situation, capacity -> below(situation, capacity, NEARLY_FULL_PERCENT))
+        .isEmpty();
   }
 
   /** Whether a compaction or a defragmentation could free space on some member. */
@@ -88,10 +89,10 @@ public record StorageHealth(State state, String message) {
   }
 
   private static StorageHealth alarmed(Situation situation) {
-    List<MemberAnswer> full = answers(situation, room -> room.headroomBytes() < 0);
+    List<MemberAnswer> full = answers(situation, capacity -> capacity.headroomBytes() < 0);
     if (full.isEmpty() && !nearQuota(situation)) {
       // The member has deleted WAL files since it raised the alarm, or it refused a large request.
-      full = answers(situation, room -> below(situation, room, NEARLY_FULL_PERCENT));
+      full = answers(situation, capacity -> below(situation, capacity, NEARLY_FULL_PERCENT));
     }
     if (!full.isEmpty()) {
       return new StorageHealth(
@@ -107,7 +108,7 @@ public record StorageHealth(State state, String message) {
           State.VOLUME_FULL,
           situation.status().condition("StorageHealthy").orElseThrow().message());
     }
-    if (nearQuota(situation) || answers(situation, room -> true).isEmpty()) {
+    if (nearQuota(situation) || answers(situation, capacity -> true).isEmpty()) {
       return new StorageHealth(
           State.QUOTA_EXCEEDED,
           "writes are refused, because the database has reached its quota of "
@@ -137,7 +138,7 @@ public record StorageHealth(State state, String message) {
     }
     int percent =
         was(situation, State.VOLUME_NEARLY_FULL) ? RECOVERED_PERCENT : NEARLY_FULL_PERCENT;
-    List<MemberAnswer> tight = answers(situation, room -> below(situation, room, percent));
+    List<MemberAnswer> tight = answers(situation, capacity -> below(situation, capacity, percent));
     if (!tight.isEmpty()) {
       return new StorageHealth(
           State.VOLUME_NEARLY_FULL, volumes(tight, "nearly full") + "; " + enlarge(situation));
@@ -151,11 +152,11 @@ public record StorageHealth(State state, String message) {
   }
 
   /** A large disk that members share with others has enough room while a whole quota fits. */
-  private static boolean below(Situation situation, Capacity room, int percent) {
+  private static boolean below(Situation situation, Capacity capacity, int percent) {
     long enough =
         Math.min(
-            room.totalBytes(), situation.spec().effectiveQuota() * (100 / NEARLY_FULL_PERCENT));
-    return room.headroomBytes() < enough / 100 * percent;
+            capacity.totalBytes(), situation.spec().effectiveQuota() * (100 / NEARLY_FULL_PERCENT));
+    return capacity.headroomBytes() < enough / 100 * percent;
   }
 
   private static boolean nearQuota(Situation situation) {
@@ -164,16 +165,16 @@ public record StorageHealth(State state, String message) {
   }
 
   private static String volumes(List<MemberAnswer> members, String how) {
-    Capacity room = members.getFirst().capacity().orElseThrow();
+    Capacity capacity = members.getFirst().capacity().orElseThrow();
     String names = members.stream().map(MemberAnswer::member).collect(Collectors.joining(", "));
     return (members.size() == 1
             ? "the volume of " + names + " is "
             : "the volumes of " + names + " are ")
         + how
         + " (size "
-        + Sizes.text(room.totalBytes())
+        + Sizes.text(capacity.totalBytes())
         + ", of which a member keeps "
-        + Sizes.text(room.reserveBytes() >> 20 << 20)
+        + Sizes.text(capacity.reserveBytes() >> 20 << 20)
         + " free)";
   }
 

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * not hold while something is missing that the cluster needs. Pure.
  */
 public final class RefusalConditions {
-  private static final int MESSAGE = 2000;
+  private static final int MESSAGE_BYTES = 2000;
 
   private RefusalConditions() {}
 
@@ -30,14 +30,14 @@ public final class RefusalConditions {
     if (refusals.isEmpty()) {
       return status;
     }
-    List<Condition> told =
+    List<Condition> updated =
         status.conditions().stream()
-            .map(condition -> told(refusals, condition, before, at))
+            .map(condition -> withRefusals(refusals, condition, before, at))
             .toList();
-    return KvorumClusterStatusBuilder.builder(status).conditions(told).build();
+    return KvorumClusterStatusBuilder.builder(status).conditions(updated).build();
   }
 
-  private static Condition told(
+  private static Condition withRefusals(
       List<Refusal> refusals, Condition condition, KvorumClusterStatus before, Instant at) {
     return switch (condition.type()) {
       case "Ready" -> ready(refusals, condition, before, at);
@@ -71,7 +71,7 @@ public final class RefusalConditions {
             .filter(text -> !text.isEmpty())
             .distinct()
             .collect(Collectors.joining("; "));
-    return Text.bytes(all, MESSAGE);
+    return Text.bytes(all, MESSAGE_BYTES);
   }
 
   private static Condition changed(

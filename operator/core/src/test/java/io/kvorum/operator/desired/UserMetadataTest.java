@@ -33,8 +33,8 @@ class UserMetadataTest {
         .containsEntry("team", "a")
         .doesNotContainKeys(Names.FORMER_MEMBER, Names.INSTANCE);
     assertThat(metadata.getAnnotations()).containsEntry("note", "b");
-    assertThat(ClaimMetadata.patch(cluster, claim(cluster))).isEmpty();
-    assertThat(ClaimMetadata.patch(cluster(""), claim(cluster("")))).isEmpty();
+    assertThat(PvcMetadata.patch(cluster, claim(cluster))).isEmpty();
+    assertThat(PvcMetadata.patch(cluster(""), claim(cluster("")))).isEmpty();
   }
 
   @Test
@@ -44,7 +44,7 @@ class UserMetadataTest {
     claim.getMetadata().getLabels().put("by-hand", "stays");
 
     Map<String, Object> patch =
-        ClaimMetadata.patch(cluster("labels: {team: new}"), claim).orElseThrow();
+        PvcMetadata.patch(cluster("labels: {team: new}"), claim).orElseThrow();
 
     assertThat(patch)
         .isEqualTo(

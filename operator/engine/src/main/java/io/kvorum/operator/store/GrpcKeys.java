@@ -27,9 +27,9 @@ import java.util.function.Function;
  */
 public final class GrpcKeys {
   /** A watch that somebody forgot ends by itself. */
-  private static final Duration FOLLOWED = Duration.ofHours(1);
+  private static final Duration WATCH_DEADLINE = Duration.ofHours(1);
 
-  private static final int TRIED = 3;
+  private static final int MEMBERS_TRIED_MAX = 3;
 
   private final GrpcStoreAdmin store;
 
@@ -48,9 +48,9 @@ public final class GrpcKeys {
    * @param bytesMax of the answer; {@link io.kvorum.client.Calls#isTooLarge} tells of more
    * @throws StatusRuntimeException as the member refused it, or the last one that was tried
    */
-  public RangeResponse range(List<Endpoint> through, RangeRequest request, int bytesMax) {
-    return any(
-        through,
+  public RangeResponse range(List<Endpoint> members, RangeRequest request, int bytesMax) {
+    return withFailover(
+        members,
         endpoint ->
             store.call(
                 endpoint,
@@ -63,25 +63,25 @@ public final class GrpcKeys {
    *
    * @throws StatusRuntimeException as the member refused it, or the last one that was tried
    */
-  public Following follow(List<Endpoint> through, WatchCreateRequest wanted) {
-    return any(
-        through,
+  public KeyWatch follow(List<Endpoint> members, WatchCreateRequest create) {
+    return withFailover(
+        members,
         endpoint ->
             store.call(
                 endpoint,
                 WatchGrpc::newBlockingV2Stub,
-                FOLLOWED,
-                stub -> begin(stub.watch(), wanted)));
+                WATCH_DEADLINE,
+                stub -> begin(stub.watch(), create)));
   }
 
   /** Waits for the first answer: that is where a token or a permission is refused. */
-  private static Following begin(
-      BlockingClientCall<WatchRequest, WatchResponse> call, WatchCreateRequest wanted) {
-    Following following = new Following(call);
+  private static KeyWatch begin(
+      BlockingClientCall<WatchRequest, WatchResponse> call, WatchCreateRequest create) {
+    KeyWatch watch = new KeyWatch(call);
     try {
-      following.send(WatchRequest.newBuilder().setCreateRequest(wanted).build());
+      watch.send(WatchRequest.newBuilder().setCreateRequest(create).build());
       WatchResponse first =
-          following
+          watch
               .next(StoreAdmin.TIMEOUT)
               .orElseThrow(
                   () ->
@@ -91,22 +91,22 @@ public final class GrpcKeys {
       if (first.getCanceled()) {
         throw WatchEnd.of(first).asRuntimeException();
       }
-      return following;
+      return watch;
     } catch (StatusRuntimeException refused) {
-      following.close();
+      watch.close();
       throw refused;
     }
   }
 
-  private static <T> T any(List<Endpoint> through, Function<Endpoint, T> what) {
+  private static <T> T withFailover(List<Endpoint> members, Function<Endpoint, T> what) {
     StatusRuntimeException last =
         Status.UNAVAILABLE.withDescription("there is no member to connect to").asRuntimeException();
-    for (Endpoint endpoint : through.subList(0, Math.min(TRIED, through.size()))) {
+    for (Endpoint endpoint : members.subList(0, Math.min(MEMBERS_TRIED_MAX, members.size()))) {
       try {
         return what.apply(endpoint);
       } catch (StatusRuntimeException e) {
         last = e;
-        if (!mayDoBetterElsewhere(e.getStatus())) {
+        if (!isRetryable(e.getStatus())) {
           throw e;
         }
       }
@@ -114,21 +114,21 @@ public final class GrpcKeys {
     throw last;
   }
 
-  private static boolean mayDoBetterElsewhere(Status status) {
+  private static boolean isRetryable(Status status) {
     return status.getCode() == Status.Code.UNAVAILABLE
         || status.getCode() == Status.Code.DEADLINE_EXCEEDED;
   }
 
   /** A watch under way. For one thread. */
-  public static final class Following implements AutoCloseable {
+  public static final class KeyWatch implements AutoCloseable {
     private final BlockingClientCall<WatchRequest, WatchResponse> call;
 
-    private Following(BlockingClientCall<WatchRequest, WatchResponse> call) {
+    private KeyWatch(BlockingClientCall<WatchRequest, WatchResponse> call) {
       this.call = call;
     }
 
     /** Asks up to which revision all was told; the answer comes once there is nothing left. */
-    public void askProgress() {
+    public void requestProgress() {
       send(
           WatchRequest.newBuilder()
               .setProgressRequest(WatchProgressRequest.getDefaultInstance())

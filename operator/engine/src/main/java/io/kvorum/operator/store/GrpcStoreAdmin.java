@@ -61,7 +61,7 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
   private volatile List<Endpoint> observed = List.of();
   private final StoreObserver observer;
   private final DataComparisons comparisons;
-  private final LongCalls defragmentations = new LongCalls(Duration.ofSeconds(3));
+  private final BackgroundCalls defragmentations = new BackgroundCalls(Duration.ofSeconds(3));
 
   /**
    * @param access asked for each call, so that rotated files and passwords count at once

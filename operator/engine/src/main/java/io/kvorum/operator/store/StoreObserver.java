@@ -133,7 +133,7 @@ final class StoreObserver {
             described.getCertificatesList().stream().map(Certificate::getSha256).collect(Collectors.toSet()),
             List.copyOf(status.getErrorsList()),
             reading(described.getClockMillis(), asked, answered),
-            Capacities.of(described));
+            CapacityReader.of(described));
     return new Answer(endpoint, answer, described.getAlarmsList().stream().flatMap(StoreObserver::alarm).toList());
   }
 

@@ -11,8 +11,8 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.event.Text;
-import io.kvorum.operator.inject.Facts;
 import io.kvorum.operator.inject.Injection;
+import io.kvorum.operator.inject.InjectionContext;
 import io.kvorum.operator.inject.Outcome;
 import java.io.IOException;
 import java.util.Base64;
@@ -30,11 +30,11 @@ public final class Admission {
   private static final int WARNINGS = 12;
   private static final String VERSION = "admission.k8s.io/v1";
 
-  private final Facts facts;
+  private final InjectionContext facts;
   private final Defaults defaults;
 
   /** @param facts may fail */
-  public Admission(Facts facts, Defaults defaults) {
+  public Admission(InjectionContext facts, Defaults defaults) {
     this.facts = facts;
     this.defaults = defaults;
   }

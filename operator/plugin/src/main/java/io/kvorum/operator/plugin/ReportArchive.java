@@ -16,24 +16,24 @@ final class ReportArchive implements Closeable {
   static final long BYTES_MAX = 64L << 20;
 
   private final ZipOutputStream zip;
-  private final String folder;
+  private final String directory;
   private final List<String> notes = new ArrayList<>();
-  private long room;
+  private long bytesLeft;
 
-  ReportArchive(OutputStream out, String folder, long bytesMax) {
+  ReportArchive(OutputStream out, String directory, long bytesMax) {
     this.zip = new ZipOutputStream(out);
-    this.folder = folder;
-    this.room = bytesMax;
+    this.directory = directory;
+    this.bytesLeft = bytesMax;
   }
 
   /** Adds a file if it fits. A failure to write is unchecked, because it ends the whole report. */
   void add(String name, String text) {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-    if (bytes.length > room) {
+    if (bytes.length > bytesLeft) {
       note(name, "left out, because the report has reached its size limit");
       return;
     }
-    room -= bytes.length;
+    bytesLeft -= bytes.length;
     write(name, bytes);
   }
 
@@ -47,7 +47,7 @@ final class ReportArchive implements Closeable {
 
   private void write(String name, byte[] bytes) {
     try {
-      zip.putNextEntry(new ZipEntry(folder + "/" + name));
+      zip.putNextEntry(new ZipEntry(directory + "/" + name));
       zip.write(bytes);
       zip.closeEntry();
     } catch (IOException e) {

@@ -4,12 +4,12 @@ import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.api.CurrentAction.Type;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.plan.Action;
+import io.kvorum.operator.plan.ActionParameters;
+import io.kvorum.operator.plan.ActionParameters.Handover;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Guard;
 import io.kvorum.operator.plan.Guard.Blocked;
 import io.kvorum.operator.plan.MemberView;
-import io.kvorum.operator.plan.Particulars;
-import io.kvorum.operator.plan.Particulars.Handover;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.Steps;
@@ -101,7 +101,7 @@ public final class Defragment implements Procedure {
       draft.current(current);
       return situation.since(current.stepSince()).compareTo(BLOCKED) > 0 ? LeaderTransfer.Result.FAILED : LeaderTransfer.Result.PENDING;
     }
-    draft.current(Steps.issue(Particulars.of(current, Handover.class).asked() ? Steps.next(current, member.name(), done, action.step(), situation.at()) : current));
+    draft.current(Steps.issue(ActionParameters.of(current, Handover.class).asked() ? Steps.next(current, member.name(), done, action.step(), situation.at()) : current));
     draft.act(new Action.Defragment(member.name()));
     return LeaderTransfer.Result.PENDING;
   }

@@ -3,11 +3,11 @@ package io.kvorum.operator.plan.procedure;
 import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.plan.Action;
+import io.kvorum.operator.plan.ActionParameters;
+import io.kvorum.operator.plan.ActionParameters.Handover;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.LeaderChoice;
 import io.kvorum.operator.plan.MemberView;
-import io.kvorum.operator.plan.Particulars;
-import io.kvorum.operator.plan.Particulars.Handover;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.Steps;
 import java.time.Duration;
@@ -44,7 +44,7 @@ final class LeaderTransfer {
     if (leading.isEmpty()) {
       return Result.PENDING;
     }
-    Handover handover = Particulars.of(action, Handover.class);
+    Handover handover = ActionParameters.of(action, Handover.class);
     boolean moved = !leading.get().name().equals(from) && (!handover.asked() || situation.leader().orElseThrow().term() > handover.askedInTerm());
     if (moved && (wish.isEmpty() || leading.get().name().equals(wish))) {
       if (handover.asked()) {
@@ -64,7 +64,7 @@ final class LeaderTransfer {
   /** The action without its transfer, once another member is seen to lead. */
   static CurrentAction confirm(Situation situation, CurrentAction action, Draft draft) {
     Optional<MemberView> leading = situation.leading();
-    if (!Particulars.of(action, Handover.class).asked() || leading.isEmpty() || leading.get().name().equals(action.member())) {
+    if (!ActionParameters.of(action, Handover.class).asked() || leading.isEmpty() || leading.get().name().equals(action.member())) {
       return action;
     }
     draft.event(EventReason.LEADER_TRANSFERRED, leading.get().name(), leading.get().name() + " has taken over leadership from " + action.member());
@@ -97,7 +97,7 @@ final class LeaderTransfer {
   }
 
   private static void request(Situation situation, CurrentAction asked, MemberView leading, MemberView target, Draft draft) {
-    draft.act(new Action.TransferLeader(leading.name(), leading.id(), target.name(), target.id(), Particulars.of(asked, Handover.class).askedInTerm()));
+    draft.act(new Action.TransferLeader(leading.name(), leading.id(), target.name(), target.id(), ActionParameters.of(asked, Handover.class).askedInTerm()));
   }
 
   private static Duration patience(Situation situation) {

@@ -4,9 +4,9 @@ import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.Certificates.Phase;
 import io.kvorum.operator.plan.Action;
+import io.kvorum.operator.plan.ActionParameters;
+import io.kvorum.operator.plan.ActionParameters.Compaction;
 import io.kvorum.operator.plan.Draft;
-import io.kvorum.operator.plan.Particulars;
-import io.kvorum.operator.plan.Particulars.Compaction;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.Steps;
@@ -47,7 +47,7 @@ public final class Once implements Procedure {
     }
     draft.current(Steps.issue(action));
     draft.act(switch (action.type()) {
-      case COMPACT -> new Action.Compact(Particulars.of(action, Compaction.class).revision());
+      case COMPACT -> new Action.Compact(ActionParameters.of(action, Compaction.class).revision());
       case ENABLE_AUTH -> new Action.EnableAuth();
       case DISABLE_AUTH -> new Action.DisableAuth();
       case ROTATE_CERTIFICATES -> new Action.RotateCertificates(Phase.valueOf(action.step()));

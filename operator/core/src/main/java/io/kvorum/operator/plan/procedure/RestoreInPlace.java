@@ -19,10 +19,10 @@ import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import io.kvorum.operator.plan.Action;
+import io.kvorum.operator.plan.ActionParameters;
+import io.kvorum.operator.plan.ActionParameters.Restore;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.MemberView;
-import io.kvorum.operator.plan.Particulars;
-import io.kvorum.operator.plan.Particulars.Restoration;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.Steps;
@@ -68,7 +68,7 @@ public final class RestoreInPlace implements Procedure {
     long seen = LongStream.concat(
         LongStream.of(situation.status().memory().revisionFloor()),
         situation.members().stream().flatMap(member -> member.answer().stream()).mapToLong(MemberAnswer::revision)).max().orElse(0);
-    CurrentAction action = new Restoration(kept, seen).into(Steps.begin(Type.RESTORE_IN_PLACE, "", STOP, situation.at(), bound, name, "requested by " + name));
+    CurrentAction action = new Restore(kept, seen).into(Steps.begin(Type.RESTORE_IN_PLACE, "", STOP, situation.at(), bound, name, "requested by " + name));
     draft.operation(operation, KvorumOperationStatus.Phase.RUNNING, STOP, "");
     draft.event(EventReason.RESTORING, "", "restoring KvorumBackup " + operation.getSpec().restoreInPlace().backupRef() + ": all members are stopped");
     draft.current(action);
@@ -143,7 +143,7 @@ public final class RestoreInPlace implements Procedure {
       return;
     }
     if (member.pod().isEmpty()) {
-      Places.Found found = find(situation, operation(situation, action).orElseThrow().getSpec().restoreInPlace(), Particulars.of(action, Restoration.class).seenRevision());
+      Places.Found found = find(situation, operation(situation, action).orElseThrow().getSpec().restoreInPlace(), ActionParameters.of(action, Restore.class).seenRevision());
       if (found.restore().isEmpty()) {
         undo(situation, Steps.about(action, action.member(), UNDO, situation.at()), draft, found.problem());
         return;
@@ -171,7 +171,7 @@ public final class RestoreInPlace implements Procedure {
   }
 
   private void discard(Situation situation, CurrentAction action, Draft draft) {
-    String kept = Particulars.of(action, Restoration.class).keptMember();
+    String kept = ActionParameters.of(action, Restore.class).keptMember();
     draft.current(action);
     Optional<MemberView> other = situation.members().stream().filter(member -> !member.name().equals(action.member())).findFirst();
     if (other.isPresent()) {

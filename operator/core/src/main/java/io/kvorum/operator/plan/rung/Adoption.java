@@ -38,10 +38,10 @@ import java.util.Optional;
  */
 final class Adoption implements Rung {
   /** How long after the last PVC more are expected, if there are fewer than members. */
-  static final Duration ARRIVALS = Duration.ofSeconds(30);
+  static final Duration PVC_ARRIVAL_WAIT = Duration.ofSeconds(30);
 
   /** How long inspections, and then a set of pods, get to reach their result. */
-  static final Duration PATIENCE = Duration.ofMinutes(2);
+  static final Duration STEP_TIMEOUT = Duration.ofMinutes(2);
 
   @Override
   public boolean decide(Situation situation, Draft draft) {
@@ -65,13 +65,13 @@ final class Adoption implements Rung {
   }
 
   private static void askUser(Situation situation, String message, Draft draft) {
-    boolean told =
+    boolean reported =
         situation
             .status()
             .condition("Progressing")
             .filter(condition -> condition.reason().equals(Api.word(Reason.WAITING_FOR_USER)))
             .isPresent();
-    if (!told) {
+    if (!reported) {
       draft.event(EventReason.EXISTING_DATA, "", message);
     }
     draft.progress(Reason.WAITING_FOR_USER, message);
@@ -123,7 +123,7 @@ final class Adoption implements Rung {
     draft.progress(Reason.ADOPTING, "starting the existing members on their PVCs");
     if (pods.isEmpty()
         && members.size() < situation.spec().replicas()
-        && ExistingData.sinceLastArrival(situation).compareTo(ARRIVALS) < 0) {
+        && ExistingData.sinceLastArrival(situation).compareTo(PVC_ARRIVAL_WAIT) < 0) {
       draft.progress(
           Reason.ADOPTING,
           members.size()
@@ -135,8 +135,8 @@ final class Adoption implements Rung {
     List<MemberView> uninspected =
         members.stream().filter(member -> report(situation, member).isEmpty()).toList();
     boolean inTime =
-        waited.compareTo(PATIENCE) < 0
-            || ExistingData.sinceLastArrival(situation).compareTo(PATIENCE) < 0;
+        waited.compareTo(STEP_TIMEOUT) < 0
+            || ExistingData.sinceLastArrival(situation).compareTo(STEP_TIMEOUT) < 0;
     if (pods.isEmpty() && members.size() > 1 && !uninspected.isEmpty() && inTime) {
       draft.progress(
           Reason.ADOPTING, "inspecting the PVCs to find the member with the latest data");
@@ -151,7 +151,8 @@ final class Adoption implements Rung {
     boolean overdue =
         pods.stream()
             .allMatch(
-                pod -> Duration.between(pod.createdAt(), situation.at()).compareTo(PATIENCE) >= 0);
+                pod ->
+                    Duration.between(pod.createdAt(), situation.at()).compareTo(STEP_TIMEOUT) >= 0);
     Optional<MemberView> next =
         members.stream().filter(member -> member.pod().isEmpty()).max(byLog(situation));
     Optional<MemberView> outdated =
@@ -174,7 +175,7 @@ final class Adoption implements Rung {
       draft.act(
           new Action.DeletePod(
               outdated.get().name(), outdated.get().pod().orElseThrow().uid(), "TemplateChanged"));
-    } else if (overdue && waited.compareTo(PATIENCE) >= 0) {
+    } else if (overdue && waited.compareTo(STEP_TIMEOUT) >= 0) {
       askUser(situation, stalled(situation, members), draft);
     }
   }

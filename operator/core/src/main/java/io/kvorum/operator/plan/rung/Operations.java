@@ -10,14 +10,14 @@ import io.kvorum.operator.api.KvorumOperationSpec.RotateCertificates.Kind;
 import io.kvorum.operator.api.KvorumOperationStatus;
 import io.kvorum.operator.api.KvorumOperationStatus.Phase;
 import io.kvorum.operator.observe.Observation.Certificates;
+import io.kvorum.operator.plan.ActionParameters;
+import io.kvorum.operator.plan.ActionParameters.Compaction;
+import io.kvorum.operator.plan.ActionParameters.Handover;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Guard;
 import io.kvorum.operator.plan.Guard.Blocked;
 import io.kvorum.operator.plan.LeaderChoice;
 import io.kvorum.operator.plan.MemberView;
-import io.kvorum.operator.plan.Particulars;
-import io.kvorum.operator.plan.Particulars.Compaction;
-import io.kvorum.operator.plan.Particulars.Handover;
 import io.kvorum.operator.plan.RestartOrder;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.Steps;
@@ -251,7 +251,7 @@ public final class Operations implements Rung {
   }
 
   /** One action. */
-  private static boolean once(Situation situation, KvorumOperation operation, Type type, String step, Particulars particulars, String reason, Draft draft) {
+  private static boolean once(Situation situation, KvorumOperation operation, Type type, String step, ActionParameters particulars, String reason, Draft draft) {
     if (status(operation).step().equals(BEGUN)) {
       draft.operation(operation, Phase.SUCCEEDED, "", "");
       return true;

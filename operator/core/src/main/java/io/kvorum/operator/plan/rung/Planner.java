@@ -73,7 +73,7 @@ public final class Planner {
     Draft draft = new Draft(situation);
     Members.refresh(situation, draft);
     HealthEvents.add(situation, draft);
-    specChecked(situation, draft);
+    reportSpecCheck(situation, draft);
     DataComparison.found(situation, draft);
     if (!situation.facts().holdsLease()) {
       draft.progress(Reason.FROZEN, "this operator does not hold its lease");
@@ -88,7 +88,7 @@ public final class Planner {
   }
 
   /** Tells the user once of each specification that is refused, and when none is any more. */
-  private static void specChecked(Situation situation, Draft draft) {
+  private static void reportSpecCheck(Situation situation, Draft draft) {
     Optional<SpecCheck.Refusal> refusal = SpecCheck.check(situation);
     Optional<Condition> refusedBefore =
         situation
@@ -100,9 +100,9 @@ public final class Planner {
       String reason = Api.word(refusal.get().reason());
       if (refusedBefore
           .filter(
-              told ->
-                  told.reason().equals(reason)
-                      && Objects.equals(told.observedGeneration(), generation))
+              reported ->
+                  reported.reason().equals(reason)
+                      && Objects.equals(reported.observedGeneration(), generation))
           .isEmpty()) {
         draft.event(EventReason.SPEC_REJECTED, "", refusal.get().message());
       }

@@ -27,7 +27,7 @@ import java.util.Optional;
  * running. A rung that a guard holds back therefore interrupts nothing.
  */
 final class Preemption {
-  static final Duration PATIENCE = Duration.ofSeconds(30);
+  static final Duration STALLED_AFTER = Duration.ofSeconds(30);
 
   private Preemption() {}
 
@@ -85,7 +85,7 @@ final class Preemption {
     boolean waits =
         running.type() == CurrentAction.Type.RESTART_MEMBER
             || running.type() == CurrentAction.Type.ADD_MEMBER;
-    if (waits && situation.since(running.stepSince()).compareTo(PATIENCE) >= 0) {
+    if (waits && situation.since(running.stepSince()).compareTo(STALLED_AFTER) >= 0) {
       rungs.add(new FullDatabase());
       rungs.add((idle, draft) -> Healing.recreatePod(idle, draft, running.member()));
       rungs.add(LeaderMigration::leaveDrainedNode);

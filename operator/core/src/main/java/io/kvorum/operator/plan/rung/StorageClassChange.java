@@ -44,9 +44,9 @@ public final class StorageClassChange implements Rung {
             + names(left)
             + " to the storage class "
             + situation.spec().storage().storageClassName();
-    Optional<String> turn = usersTurn(situation, left);
-    if (turn.isPresent()) {
-      draft.progress(Reason.WAITING_FOR_USER, turn.get());
+    Optional<String> userAction = requiredUserAction(situation, left);
+    if (userAction.isPresent()) {
+      draft.progress(Reason.WAITING_FOR_USER, userAction.get());
       return false;
     }
     if (!Schedules.open(situation.spec().update().maintenanceWindows(), situation.at())) {
@@ -77,7 +77,7 @@ public final class StorageClassChange implements Rung {
                 + names(left));
   }
 
-  private static Optional<String> usersTurn(Situation situation, List<MemberView> left) {
+  private static Optional<String> requiredUserAction(Situation situation, List<MemberView> left) {
     UpdateSpec update = situation.spec().update();
     if (situation.facts().storageClassMissing()) {
       return Optional.of(StorageHealth.missingClass(situation));

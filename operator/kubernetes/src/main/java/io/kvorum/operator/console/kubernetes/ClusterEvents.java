@@ -6,7 +6,7 @@ import io.fabric8.kubernetes.api.model.events.v1.Event;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.operator.api.Api;
-import io.kvorum.operator.console.Happening;
+import io.kvorum.operator.console.ClusterEvent;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.runtime.kubernetes.Caches;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
@@ -25,9 +25,9 @@ final class ClusterEvents {
   private static final Logger LOG = Logger.getLogger(ClusterEvents.class.getName());
 
   /** Events of a namespace that are looked through, of each kind. */
-  private static final long READ = 1_000;
+  private static final long LIST_LIMIT = 1_000;
 
-  private static final int SHOWN = 100;
+  private static final int EVENTS_MAX = 100;
 
   private static final List<String> SELECTORS =
       List.of("reportingController=" + Api.GROUP + "/" + Names.FIELD_MANAGER, "regarding.kind=Pod");
@@ -41,16 +41,16 @@ final class ClusterEvents {
   }
 
   /** The newest ones, newest first; none when they cannot be read. */
-  List<Happening> of(ClusterRef cluster) {
+  List<ClusterEvent> of(ClusterRef cluster) {
     Set<String> objects = objects(cluster);
     try {
       return SELECTORS.stream()
           .flatMap(selector -> read(cluster.namespace(), selector))
           .filter(event -> event.getRegarding() != null && objects.contains(object(event)))
           .sorted(Comparator.comparing(ClusterEvents::last).reversed())
-          .map(ClusterEvents::happening)
+          .map(ClusterEvents::clusterEvent)
           .distinct()
-          .limit(SHOWN)
+          .limit(EVENTS_MAX)
           .toList();
     } catch (KubernetesClientException e) {
       LOG.log(Level.WARNING, "cannot read Events for the console: {0}", e.getMessage());
@@ -64,7 +64,7 @@ final class ClusterEvents {
         .v1()
         .events()
         .inNamespace(namespace)
-        .list(new ListOptionsBuilder().withFieldSelector(selector).withLimit(READ).build())
+        .list(new ListOptionsBuilder().withFieldSelector(selector).withLimit(LIST_LIMIT).build())
         .getItems()
         .stream();
   }
@@ -113,10 +113,10 @@ final class ClusterEvents {
         .orElse(Instant.EPOCH);
   }
 
-  private static Happening happening(Event event) {
+  private static ClusterEvent clusterEvent(Event event) {
     Integer series = event.getSeries() == null ? null : event.getSeries().getCount();
     Integer count = series == null ? event.getDeprecatedCount() : series;
-    return new Happening(
+    return new ClusterEvent(
         Objects.requireNonNullElse(event.getType(), "Normal"),
         Objects.requireNonNullElse(event.getReason(), ""),
         Objects.requireNonNullElse(event.getNote(), ""),

@@ -72,9 +72,9 @@ public final class KubernetesConsole implements AutoCloseable {
     ConsoleServer server =
         new ConsoleServer(
             vertx,
-            new ConsoleServer.Terms("kubernetes", version, settings.actions(), false),
-            new ReviewGate(installation.client()),
-            new KubernetesEstate(installation),
+            new ConsoleServer.Options("kubernetes", version, settings.actions(), false),
+            new KubernetesAuthorizer(installation.client()),
+            new KubernetesClusterSource(installation),
             installation.clock());
     KubernetesConsole console = new KubernetesConsole(vertx, server);
     try {

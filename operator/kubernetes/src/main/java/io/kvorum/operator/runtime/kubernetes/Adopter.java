@@ -39,7 +39,7 @@ final class Adopter {
   /**
    * How long a restored KvorumCluster waits for its Secrets before the operator creates new ones.
    */
-  private static final Duration SECRETS_ARRIVE = Duration.ofSeconds(15);
+  private static final Duration SECRETS_ARRIVAL_WAIT = Duration.ofSeconds(15);
 
   private final KubernetesClient client;
   private final Writes writes;
@@ -69,13 +69,15 @@ final class Adopter {
    */
   static boolean awaitsRestore(Observation seen) {
     KvorumCluster cluster = seen.cluster();
-    if (seen.inventory().recordedClusterId() == 0 || !VolumeRecords.ofCluster(cluster).isEmpty()) {
+    if (seen.inventory().recordedClusterId() == 0
+        || !AdoptionAnnotations.ofCluster(cluster).isEmpty()) {
       return false;
     }
     return seen.members().isEmpty()
         || seen.at()
             .isBefore(
-                Instant.parse(cluster.getMetadata().getCreationTimestamp()).plus(SECRETS_ARRIVE));
+                Instant.parse(cluster.getMetadata().getCreationTimestamp())
+                    .plus(SECRETS_ARRIVAL_WAIT));
   }
 
   /**
@@ -118,9 +120,9 @@ final class Adopter {
           .ifPresent(
               claim ->
                   RefusedException.tolerate(
-                      () -> annotate(claim, VolumeRecords.ofClaim(cluster, member))));
+                      () -> annotate(claim, AdoptionAnnotations.ofClaim(cluster, member))));
     }
-    boolean formed = !VolumeRecords.ofCluster(cluster).isEmpty();
+    boolean formed = !AdoptionAnnotations.ofCluster(cluster).isEmpty();
     if (!formed && !seen.members().isEmpty()) {
       adoptPasswords(cluster);
     }
@@ -137,7 +139,7 @@ final class Adopter {
 
   /** Returns the KvorumCluster as it is stored afterwards. */
   KvorumCluster record(KvorumCluster cluster) {
-    Map<String, String> wanted = VolumeRecords.ofCluster(cluster);
+    Map<String, String> wanted = AdoptionAnnotations.ofCluster(cluster);
     if (cluster.isMarkedForDeletion() || hasAnnotations(cluster, wanted)) {
       return cluster;
     }

@@ -27,7 +27,7 @@ final class Applier {
   private static final Duration REPAIR = Duration.ofMinutes(1);
 
   private final KubernetesClient client;
-  private final Refusals refusals;
+  private final RefusalTracker refusals;
   private final Clock clock;
   private final Map<String, Applied> applied = new HashMap<>();
 
@@ -38,7 +38,7 @@ final class Applier {
    */
   private record Applied(String text, Instant at, String uid, JsonNode content, Instant checked) {}
 
-  Applier(KubernetesClient client, Refusals refusals, Clock clock) {
+  Applier(KubernetesClient client, RefusalTracker refusals, Clock clock) {
     this.client = client;
     this.refusals = refusals;
     this.clock = clock;
@@ -51,7 +51,7 @@ final class Applier {
    */
   void apply(HasMetadata wanted) {
     String text = Serialization.asJson(wanted);
-    Applied before = applied.get(Refusals.name(wanted));
+    Applied before = applied.get(RefusalTracker.name(wanted));
     Instant now = clock.instant();
     if (before != null && before.text.equals(text)) {
       if (now.isBefore(before.checked.plus(REPAIR))) {
@@ -59,7 +59,7 @@ final class Applier {
       }
       HasMetadata found = found(wanted);
       if (found != null && content(found).equals(before.content)) {
-        applied.put(Refusals.name(wanted), new Applied(text, before.at, before.uid, before.content, now));
+        applied.put(RefusalTracker.name(wanted), new Applied(text, before.at, before.uid, before.content, now));
         return;
       }
     }
@@ -73,7 +73,7 @@ final class Applier {
       // The object that we know is gone, and another one may have its name.
       written = write(wanted, "");
     }
-    applied.put(Refusals.name(wanted), new Applied(text, now, written.getMetadata().getUid(), content(written), now));
+    applied.put(RefusalTracker.name(wanted), new Applied(text, now, written.getMetadata().getUid(), content(written), now));
   }
 
   /** The object without what Kubernetes changes by itself. */
@@ -100,7 +100,7 @@ final class Applier {
     if (uid.isEmpty()) {
       if (!served(wanted)) {
         String why = "this Kubernetes cluster has no kind " + wanted.getKind() + " of " + wanted.getApiVersion();
-        throw refusals.note(new Refusal(Refusals.name(wanted), true, EventReason.OBJECT_REFUSED, why));
+        throw refusals.note(new Refusal(RefusalTracker.name(wanted), true, EventReason.OBJECT_REFUSED, why));
       }
       // Not by force: should somebody make one of this name right now, it stays his.
       return refusals.writing(wanted, true, () -> client.resource(wanted).fieldManager(Names.FIELD_MANAGER).serverSideApply());
@@ -145,12 +145,12 @@ final class Applier {
 
   /** Whether this very text was applied, and this long ago. */
   boolean isOlder(HasMetadata wanted, Duration age) {
-    Applied before = applied.get(Refusals.name(wanted));
+    Applied before = applied.get(RefusalTracker.name(wanted));
     return before != null && before.text.equals(Serialization.asJson(wanted)) && clock.instant().isAfter(before.at.plus(age));
   }
 
   /** It is gone, or belongs to somebody else now. */
   private void forget(HasMetadata object) {
-    applied.remove(Refusals.name(object));
+    applied.remove(RefusalTracker.name(object));
   }
 }

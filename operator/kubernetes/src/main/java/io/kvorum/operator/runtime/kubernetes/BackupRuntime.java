@@ -61,7 +61,7 @@ public final class BackupRuntime {
     this.caches = caches;
     this.defaults = installation.defaults();
     this.clock = installation.clock();
-    this.writes = new Writes(client, new Refusals(clock));
+    this.writes = new Writes(client, new RefusalTracker(clock));
     this.markers = new OrphanMarkers(client, writes);
     this.events = new EventPublisher(client, clock, installation.instance());
   }
@@ -143,7 +143,7 @@ public final class BackupRuntime {
       client.resource(pod).dryRun().create();
       return "";
     } catch (KubernetesClientException e) {
-      return Refusals.message(e);
+      return RefusalTracker.message(e);
     }
   }
 
@@ -200,7 +200,7 @@ public final class BackupRuntime {
 
   /** Tells it once for as long as Events are kept. */
   public void publishOnce(PlannedEvent event, HasMetadata about) {
-    events.publishOnce(event, about, Refusals.pattern(event.message()));
+    events.publishOnce(event, about, RefusalTracker.pattern(event.message()));
   }
 
   /** A Job can be made: its image is known, from the cluster or from what was taken of one that is gone. */
@@ -254,7 +254,7 @@ public final class BackupRuntime {
     }
     List<Pod> members =
         client.pods().inNamespace(cluster.getMetadata().getNamespace()).withLabel(Names.CLUSTER, cluster.getMetadata().getName()).list().getItems();
-    return ImageTurns.served(members).map(image -> ImageTurns.like(defaults, image)).orElse(defaults);
+    return StagedImageRollout.servingImage(members).map(image -> StagedImageRollout.defaultsFor(defaults, image)).orElse(defaults);
   }
 
   /** Carries out what the plan of a schedule wants. */

@@ -13,13 +13,13 @@ import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.api.KvorumMemberStatus;
 import io.kvorum.operator.api.StartMode;
 import io.kvorum.operator.desired.Budget;
-import io.kvorum.operator.desired.ClaimMetadata;
 import io.kvorum.operator.desired.MemberConfig;
 import io.kvorum.operator.desired.MemberPod;
 import io.kvorum.operator.desired.Monitoring;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.NetworkPolicies;
 import io.kvorum.operator.desired.PodConfig;
+import io.kvorum.operator.desired.PvcMetadata;
 import io.kvorum.operator.desired.Services;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.runtime.Owners;
@@ -45,7 +45,7 @@ final class BaseObjects {
   private static final Duration KINDS_KNOWN = Duration.ofMinutes(5);
 
   private final KubernetesClient client;
-  private final Refusals refusals;
+  private final RefusalTracker refusals;
   private final Applier applier;
   private final Writes writes;
   private final Clock clock;
@@ -54,7 +54,7 @@ final class BaseObjects {
   private Instant kindsAsked = Instant.EPOCH;
   private boolean monitoringKnown;
 
-  BaseObjects(KubernetesClient client, Refusals refusals, Applier applier, Writes writes, Clock clock, String operatorNamespace) {
+  BaseObjects(KubernetesClient client, RefusalTracker refusals, Applier applier, Writes writes, Clock clock, String operatorNamespace) {
     this.operatorNamespace = operatorNamespace;
     this.client = client;
     this.refusals = refusals;
@@ -88,7 +88,7 @@ final class BaseObjects {
     for (PersistentVolumeClaim claim : claims) {
       Map<String, String> labels = claim.getMetadata().getLabels();
       if (labels.containsKey(Names.MEMBER) && !labels.containsKey(Names.FORMER_MEMBER)) {
-        ClaimMetadata.patch(cluster, claim).ifPresent(patch -> RefusedException.tolerate(() -> writes.merge(claim, patch)));
+        PvcMetadata.patch(cluster, claim).ifPresent(patch -> RefusedException.tolerate(() -> writes.merge(claim, patch)));
       }
     }
   }
@@ -170,15 +170,15 @@ final class BaseObjects {
   }
 
   private void want(HasMetadata object) {
-    removed.remove(Refusals.name(object));
+    removed.remove(RefusalTracker.name(object));
     RefusedException.tolerate(() -> applier.apply(object));
   }
 
   /** Deletes what is wanted no more, once. */
   private void remove(HasMetadata former) {
     RefusedException.tolerate(() -> {
-      if (!removed.contains(Refusals.name(former)) && applier.remove(former)) {
-        removed.add(Refusals.name(former));
+      if (!removed.contains(RefusalTracker.name(former)) && applier.remove(former)) {
+        removed.add(RefusalTracker.name(former));
       }
     });
   }
@@ -193,7 +193,7 @@ final class BaseObjects {
   }
 
   private void monitor(HasMetadata object, boolean wanted) {
-    if (!wanted && removed.contains(Refusals.name(object))) {
+    if (!wanted && removed.contains(RefusalTracker.name(object))) {
       return;
     }
     if (monitoringKnown()) {
@@ -204,7 +204,7 @@ final class BaseObjects {
       }
     } else if (wanted) {
       refusals.note(
-          new Refusal(Refusals.name(object), false, EventReason.OBJECT_REFUSED, "this Kubernetes cluster does not have this kind; install the Prometheus operator"));
+          new Refusal(RefusalTracker.name(object), false, EventReason.OBJECT_REFUSED, "this Kubernetes cluster does not have this kind; install the Prometheus operator"));
     }
   }
 

@@ -47,7 +47,7 @@ final class ClaimCopies {
     PersistentVolumeClaim copy =
         client.persistentVolumeClaims().inNamespace(original.getMetadata().getNamespace()).withName(Names.copyOf(original.getMetadata().getName())).get();
     if (copy != null && Ownership.of(copy, Storage.copy(cluster, member, original, memberId)) != Ownership.Owner.OURS) {
-      writes.annotate(original, Map.of(NO_COPY, Refusals.name(copy) + ": " + Ownership.words(copy)));
+      writes.annotate(original, Map.of(NO_COPY, RefusalTracker.name(copy) + ": " + Ownership.describeOwner(copy)));
     } else if (copy != null) {
       giveUp(copy).ifPresent(why -> {
         writes.noting(copy, () -> Writes.deleted(client, copy));

@@ -31,13 +31,13 @@ import java.util.stream.Stream;
  * cluster may go, and the garbage collector takes the rest with it.
  */
 final class FinalBackupHold {
-  private static final Duration AGAIN = Duration.ofMinutes(1);
+  private static final Duration RECHECK_INTERVAL = Duration.ofMinutes(1);
 
   private final KubernetesClient client;
   private final Writes writes;
   private final Clock clock;
-  private List<Object> last = List.of();
-  private Instant at = Instant.EPOCH;
+  private List<Object> appliedState = List.of();
+  private Instant appliedAt = Instant.EPOCH;
 
   FinalBackupHold(KubernetesClient client, Writes writes, Clock clock) {
     this.client = client;
@@ -52,18 +52,19 @@ final class FinalBackupHold {
   void apply(KvorumCluster cluster, List<KvorumMember> members) {
     boolean wanted =
         cluster.getSpec().wantsFinalBackup() || cluster.getSpec().protectedFromDeletion();
-    List<Object> now =
+    List<Object> state =
         wanted
             ? List.of(
                 true,
                 cluster.getMetadata().getGeneration(),
                 members.stream().map(one -> one.getMetadata().getUid()).toList())
             : List.of(false);
-    if (now.equals(last) && (!wanted || clock.instant().isBefore(at.plus(AGAIN)))) {
+    if (state.equals(appliedState)
+        && (!wanted || clock.instant().isBefore(appliedAt.plus(RECHECK_INTERVAL)))) {
       return;
     }
-    last = now;
-    at = clock.instant();
+    appliedState = state;
+    appliedAt = clock.instant();
     if (wanted) {
       hold(cluster, members);
     } else {
@@ -73,10 +74,10 @@ final class FinalBackupHold {
 
   /** The cluster, or the wish, is gone. */
   void end(KvorumCluster cluster) {
-    Secret wanted = second(cluster);
+    Secret wanted = holder(cluster);
     Secret found = client.resource(wanted).get();
     if (found != null && Ownership.of(found, wanted) == Ownership.Owner.OURS) {
-      last = List.of(); // the next pass looks again: this may be refused, or lose a race
+      appliedState = List.of(); // the next pass looks again: this may be refused, or lose a race
       writes.noting(found, () -> Writes.deleted(client, found));
     }
   }
@@ -85,22 +86,22 @@ final class FinalBackupHold {
    * Ends the hold without deleting what it is the last owner of, as an orphan deletion needs it.
    */
   void release(KvorumCluster cluster, List<KvorumMember> members) {
-    Secret second = client.resource(second(cluster)).get();
-    if (second == null) {
+    Secret holder = client.resource(holder(cluster)).get();
+    if (holder == null) {
       return;
     }
     for (HasMetadata object :
-        needed(cluster, members).filter(one -> Owners.isOwner(second, one)).toList()) {
+        needed(cluster, members).filter(one -> Owners.isOwner(holder, one)).toList()) {
       List<OwnerReference> others =
           object.getMetadata().getOwnerReferences().stream()
-              .filter(owner -> !owner.getUid().equals(second.getMetadata().getUid()))
+              .filter(owner -> !owner.getUid().equals(holder.getMetadata().getUid()))
               .toList();
       setOwners(object, others);
     }
     end(cluster);
   }
 
-  private static Secret second(KvorumCluster cluster) {
+  private static Secret holder(KvorumCluster cluster) {
     String name = cluster.getMetadata().getName();
     return new SecretBuilder()
         .withNewMetadata()
@@ -116,21 +117,21 @@ final class FinalBackupHold {
   private void hold(KvorumCluster cluster, List<KvorumMember> members) {
     String namespace = cluster.getMetadata().getNamespace();
     String name = cluster.getMetadata().getName();
-    writes.create(second(cluster));
-    Secret second = client.secrets().inNamespace(namespace).withName(Names.finalBackup(name)).get();
-    if (second == null) {
+    writes.create(holder(cluster));
+    Secret holder = client.secrets().inNamespace(namespace).withName(Names.finalBackup(name)).get();
+    if (holder == null) {
       return;
     }
     OwnerReference reference =
         new OwnerReferenceBuilder()
             .withApiVersion("v1")
             .withKind("Secret")
-            .withName(second.getMetadata().getName())
-            .withUid(second.getMetadata().getUid())
+            .withName(holder.getMetadata().getName())
+            .withUid(holder.getMetadata().getUid())
             .build();
     needed(cluster, members)
-        .filter(object -> Owners.isOwner(cluster, object) && !Owners.isOwner(second, object))
-        .forEach(object -> own(object, reference));
+        .filter(object -> Owners.isOwner(cluster, object) && !Owners.isOwner(holder, object))
+        .forEach(object -> addOwner(object, reference));
   }
 
   private Stream<HasMetadata> needed(KvorumCluster cluster, List<KvorumMember> members) {
@@ -157,16 +158,16 @@ final class FinalBackupHold {
         .filter(Objects::nonNull);
   }
 
-  private void own(HasMetadata object, OwnerReference second) {
+  private void addOwner(HasMetadata object, OwnerReference holder) {
     List<OwnerReference> owners = new ArrayList<>(object.getMetadata().getOwnerReferences());
-    owners.add(second);
+    owners.add(holder);
     try {
       setOwners(object, owners);
     } catch (KubernetesClientException e) {
       if (e.getCode() != HttpURLConnection.HTTP_CONFLICT) {
         throw e;
       }
-      last = List.of(); // somebody else wrote first: the next pass does it
+      appliedState = List.of(); // somebody else wrote first: the next pass does it
     }
   }
 

@@ -62,7 +62,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
   private final Installation installation;
   private final Target target;
   private final KubernetesClient client;
-  private final Refusals refusals;
+  private final RefusalTracker refusals;
   private final Applier applier;
   private final Writes writes;
   private final BaseObjects base;
@@ -79,7 +79,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
   private KvorumCluster cluster;
   private List<KvorumMember> members = List.of();
   private List<KvorumMember> formerMembers = List.of();
-  private ImageTurns.Choice choice;
+  private StagedImageRollout.Choice choice;
   private List<PersistentVolumeClaim> seenClaims = List.of();
   private Optional<Boolean> seenAuth = Optional.empty();
   private int seenRollouts;
@@ -96,11 +96,11 @@ public final class KubernetesRuntime implements ClusterRuntime {
    * @param namespace of the operator's pod; empty outside of Kubernetes
    */
   public record Installation(
-      KubernetesClient client, Caches caches, Defaults defaults, Clock clock, SecureRandom random, String instance, BooleanSupplier leads, RolloutPlaces rollouts,
+      KubernetesClient client, Caches caches, Defaults defaults, Clock clock, SecureRandom random, String instance, BooleanSupplier leads, RolloutLimiter rollouts,
       String namespace) {
     public Installation(
         KubernetesClient client, Caches caches, Defaults defaults, Clock clock, SecureRandom random, String instance, BooleanSupplier leads, String namespace) {
-      this(client, caches, defaults, clock, random, instance, leads, new RolloutPlaces(), namespace);
+      this(client, caches, defaults, clock, random, instance, leads, new RolloutLimiter(), namespace);
     }
 
     /** The only one: it needs no lease. */
@@ -117,18 +117,18 @@ public final class KubernetesRuntime implements ClusterRuntime {
   }
 
   /** Other clusters took the last places while this one decided to be rolled: no member was touched, and the next pass sees them. */
-  public static final class LateException extends RuntimeException {
-    LateException(Target target) {
+  public static final class RolloutLimitException extends RuntimeException {
+    RolloutLimitException(Target target) {
       super(target.namespace() + "/" + target.name() + " waits until other clusters have been updated");
     }
   }
 
   public KubernetesRuntime(Installation installation, Target target) {
     this.installation = installation;
-    this.choice = new ImageTurns.Choice(installation.defaults(), "");
+    this.choice = new StagedImageRollout.Choice(installation.defaults(), "");
     this.target = target;
     this.client = installation.client();
-    this.refusals = new Refusals(installation.clock());
+    this.refusals = new RefusalTracker(installation.clock());
     this.applier = new Applier(client, refusals, installation.clock());
     this.writes = new Writes(client, refusals);
     this.base = new BaseObjects(client, refusals, applier, writes, installation.clock(), installation.namespace());
@@ -163,18 +163,18 @@ public final class KubernetesRuntime implements ClusterRuntime {
     List<PodState> podStates = pods.stream().map(Surroundings::pod).toList();
     seenClaims = claims();
     List<NodeState> nodes = Surroundings.nodes(installation.caches().nodes(), podStates, cluster.getSpec().podTemplate().tolerations());
-    seenRollouts = installation.rollouts().others(cluster.getMetadata().getUid(), rolling(), installation.clock().instant());
+    seenRollouts = installation.rollouts().countOthers(cluster.getMetadata().getUid(), rolling(), installation.clock().instant());
     return new Observation(
         installation.clock().instant(), cluster, members, podStates, claimStates(seenClaims, podStates, nodes), nodes, operations(), reports(), backups(),
-        StoreState.UNKNOWN, facts(pods, seenClaims), VolumeRecords.inventory(cluster, members, seenClaims, adopter.isOrphaned(cluster, members)));
+        StoreState.UNKNOWN, facts(pods, seenClaims), AdoptionAnnotations.inventory(cluster, members, seenClaims, adopter.isOrphaned(cluster, members)));
   }
 
-  private ImageTurns.Choice repository(List<Pod> pods) {
+  private StagedImageRollout.Choice repository(List<Pod> pods) {
     Defaults defaults = installation.defaults();
     Caches caches = installation.caches();
-    return ImageTurns.kept(defaults, cluster, members, pods)
-        .map(kept -> ImageTurns.of(defaults, caches.clusters(), caches.pods(), installation.clock().instant()).choose(cluster, kept, pods))
-        .orElseGet(() -> new ImageTurns.Choice(defaults, ""));
+    return StagedImageRollout.previousImage(defaults, cluster, members, pods)
+        .map(kept -> StagedImageRollout.of(defaults, caches.clusters(), caches.pods(), installation.clock().instant()).choose(cluster, kept, pods))
+        .orElseGet(() -> new StagedImageRollout.Choice(defaults, ""));
   }
 
   /** What the members serve from is what they go on with until their cluster's turn comes, also when all of their pods are gone by then. */
@@ -186,9 +186,9 @@ public final class KubernetesRuntime implements ClusterRuntime {
         .filter(pod -> Surroundings.annotation(pod, Names.IMAGE).isEmpty() && Surroundings.annotation(pod, Names.TEMPLATE_HASH).equals(template))
         .forEach(pod -> writes.annotate(pod, Map.of(Names.IMAGE, MemberPod.image(cluster, choice.defaults()))));
     for (KvorumMember member : members) {
-      ImageTurns.served(member, pods)
-          .filter(repository -> !repository.equals(Surroundings.annotation(member, ImageTurns.LAST)))
-          .ifPresent(repository -> writes.annotate(member, Map.of(ImageTurns.LAST, repository)));
+      StagedImageRollout.servingImage(member, pods)
+          .filter(repository -> !repository.equals(Surroundings.annotation(member, StagedImageRollout.LAST_IMAGE)))
+          .ifPresent(repository -> writes.annotate(member, Map.of(StagedImageRollout.LAST_IMAGE, repository)));
     }
   }
 
@@ -214,7 +214,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
 
   /** Before a cluster has an id, a PVC that the informer has not seen yet could make it start empty beside its data. */
   private List<PersistentVolumeClaim> labelledClaims() {
-    return VolumeRecords.ofCluster(cluster).isEmpty()
+    return AdoptionAnnotations.ofCluster(cluster).isEmpty()
         ? client.persistentVolumeClaims().inNamespace(target.namespace()).withLabel(Names.CLUSTER, target.name()).list().getItems()
         : installation.caches().claims(target.namespace(), target.name());
   }
@@ -257,7 +257,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
 
   /** Uids of the clusters that are rolled, as far as the informers know. */
   private Set<String> rolling() {
-    return installation.caches().clusters().stream().filter(ImageTurns::rolls).map(one -> one.getMetadata().getUid()).collect(Collectors.toSet());
+    return installation.caches().clusters().stream().filter(StagedImageRollout::isRolling).map(one -> one.getMetadata().getUid()).collect(Collectors.toSet());
   }
 
   private Observation.Certificates certificateFacts() {
@@ -270,7 +270,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
         TemplateHash.of(cluster, choice.defaults()), true, MemberConfig.sharedHash(cluster.getSpec()), base.configPublished(cluster, members, pods),
         certificates.missing(cluster), certificateFacts(), installation.leads().getAsBoolean(), seenRollouts,
         cluster.getMetadata().getDeletionTimestamp() != null && BackupObjects.namespaceEnds(client, target.namespace()),
-        installation.caches().workloadProblems(target.namespace(), target.name()), choice.waits(), storageClasses.missing(cluster, members, claims));
+        installation.caches().workloadProblems(target.namespace(), target.name()), choice.waitReason(), storageClasses.missing(cluster, members, claims));
   }
 
   @Override
@@ -367,13 +367,13 @@ public final class KubernetesRuntime implements ClusterRuntime {
 
   private void takePlace(KvorumCluster changed) {
     String uid = changed.getMetadata().getUid();
-    RolloutPlaces places = installation.rollouts();
-    if (!ImageTurns.rolls(changed)) {
-      places.ended(uid);
-    } else if (ImageTurns.rolls(cluster)) {
-      places.goesOn(uid, installation.clock().instant());
-    } else if (!places.begin(uid, seenRollouts, rolling(), installation.clock().instant())) {
-      throw new LateException(target);
+    RolloutLimiter places = installation.rollouts();
+    if (!StagedImageRollout.isRolling(changed)) {
+      places.release(uid);
+    } else if (StagedImageRollout.isRolling(cluster)) {
+      places.renew(uid, installation.clock().instant());
+    } else if (!places.tryAcquire(uid, seenRollouts, rolling(), installation.clock().instant())) {
+      throw new RolloutLimitException(target);
     }
   }
 
@@ -467,7 +467,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
                         && "Bound".equals(claim.getStatus().getPhase()));
     MemberPod.Start start = new MemberPod.Start(beginning, mayServe(), !bound, action.restore());
     Pod pod = MemberPod.pod(cluster, member, Owners.controlledBy(member), choice.defaults(), start);
-    writes.create(StorageClasses.inPlaceOfNextToGo(pod, cluster, member, members, installation.caches().claims(target.namespace(), target.name())));
+    writes.create(StorageClasses.ignoringReplacedMember(pod, cluster, member, members, installation.caches().claims(target.namespace(), target.name())));
   }
 
   /** A pod goes behind the client Service only when the authentication that the cluster asks for is in force. */
@@ -613,7 +613,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
   /** Once for each object and each way to be wrong: numbers in it change, such as how much of a quota is used. */
   @Override
   public void publishOnce(PlannedEvent event) {
-    events.publishOnce(event, cluster, Refusals.pattern(event.message()));
+    events.publishOnce(event, cluster, RefusalTracker.pattern(event.message()));
   }
 
   @Override
@@ -621,7 +621,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     boolean delete = cluster.getSpec().storage().retention().whenDeleted() == StorageSpec.Policy.DELETE;
     for (KvorumMember member : members) {
       if (!delete && joined(member)) {
-        Map<String, String> marks = new HashMap<>(VolumeRecords.ofClaim(cluster, member));
+        Map<String, String> marks = new HashMap<>(AdoptionAnnotations.ofClaim(cluster, member));
         if (!marks.isEmpty()) {
           marks.put(Names.RETAINED, "true");
         }

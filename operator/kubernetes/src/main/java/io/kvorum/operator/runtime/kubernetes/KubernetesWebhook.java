@@ -15,7 +15,7 @@ import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.Names;
-import io.kvorum.operator.inject.Facts;
+import io.kvorum.operator.inject.InjectionContext;
 import io.kvorum.operator.webhook.WebhookObjects;
 import io.kvorum.operator.workload.AgentSecret;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
@@ -33,7 +33,7 @@ import java.util.logging.Logger;
 import java.util.regex.Pattern;
 
 /** The webhook's objects on the API server, and the clusters that its reviews are about. */
-public final class KubernetesWebhook implements WebhookObjects, Facts {
+public final class KubernetesWebhook implements WebhookObjects, InjectionContext {
   /** An API server that waits for a review does not wait for more than a few seconds. */
   private static final RequestConfig QUICK = quick(2_000);
 
@@ -113,8 +113,8 @@ public final class KubernetesWebhook implements WebhookObjects, Facts {
             "the members of " + namespace + "/" + name,
             quick -> quick.resources(KvorumMember.class).inNamespace(namespace).withLabel(Names.CLUSTER, name).list().getItems())
         .map(members -> members.stream().filter(member -> Ownership.ofMember(member, cluster) == Ownership.Owner.OURS).toList())
-        .flatMap(members -> ImageTurns.kept(installation, cluster, members, List.of()))
-        .map(image -> ImageTurns.like(installation, image))
+        .flatMap(members -> StagedImageRollout.previousImage(installation, cluster, members, List.of()))
+        .map(image -> StagedImageRollout.defaultsFor(installation, image))
         .orElse(installation);
   }
 
@@ -132,7 +132,7 @@ public final class KubernetesWebhook implements WebhookObjects, Facts {
     try {
       return Optional.ofNullable(client.adapt(NamespacedKubernetesClient.class).withRequestConfig(QUICKER).call(call::apply));
     } catch (KubernetesClientException e) {
-      LOG.log(Level.WARNING, "cannot read {0}; a pod gets its agent without this check: {1}", new Object[] {what, Refusals.message(e)});
+      LOG.log(Level.WARNING, "cannot read {0}; a pod gets its agent without this check: {1}", new Object[] {what, RefusalTracker.message(e)});
       return Optional.empty();
     }
   }

@@ -51,11 +51,14 @@ final class Ownership {
         owners.stream()
             .allMatch(
                 owner ->
-                    issued(found) && owner.getKind().equals("Certificate")
-                        || ours.isEmpty() && kvorum(owner));
+                    issuedByCertManager(found) && owner.getKind().equals("Certificate")
+                        || ours.isEmpty() && isKvorum(owner));
     return free
-            && labelled(found, wanted)
-            && (ours.isEmpty() || written(found) || managed(found) || issued(found))
+            && hasSameLabels(found, wanted)
+            && (ours.isEmpty()
+                || writtenByOperator(found)
+                || managed(found)
+                || issuedByCertManager(found))
         ? Owner.OURS
         : Owner.OTHERS;
   }
@@ -90,17 +93,17 @@ final class Ownership {
   }
 
   private static boolean sameName(OwnerReference one, OwnerReference other) {
-    return kvorum(other)
+    return isKvorum(other)
         && one.getKind().equals(other.getKind())
         && one.getName().equals(other.getName());
   }
 
-  private static boolean kvorum(OwnerReference owner) {
+  private static boolean isKvorum(OwnerReference owner) {
     return owner.getApiVersion().startsWith(Api.GROUP + "/");
   }
 
   /** It says of itself what the wanted one says: which cluster, which member. */
-  private static boolean labelled(HasMetadata found, HasMetadata wanted) {
+  private static boolean hasSameLabels(HasMetadata found, HasMetadata wanted) {
     Map<String, String> labels = labels(found);
     Map<String, String> expected = labels(wanted);
     return expected.containsKey(Names.CLUSTER)
@@ -112,19 +115,19 @@ final class Ownership {
     return object.getMetadata().getLabels() == null ? Map.of() : object.getMetadata().getLabels();
   }
 
-  private static boolean written(HasMetadata found) {
+  private static boolean writtenByOperator(HasMetadata found) {
     return found.getMetadata().getManagedFields().stream()
         .map(ManagedFieldsEntry::getManager)
         .anyMatch(Names.FIELD_MANAGER::equals);
   }
 
   /** By cert-manager, on the operator's order. */
-  private static boolean issued(HasMetadata found) {
+  private static boolean issuedByCertManager(HasMetadata found) {
     return found instanceof Secret secret && Secrets.ordered(secret);
   }
 
   /** Words on whose it is. */
-  static String words(HasMetadata found) {
+  static String describeOwner(HasMetadata found) {
     List<OwnerReference> owners = found.getMetadata().getOwnerReferences();
     return owners.isEmpty()
         ? "it exists already and does not belong to this cluster"

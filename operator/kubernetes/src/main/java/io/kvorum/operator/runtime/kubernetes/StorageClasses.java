@@ -89,7 +89,7 @@ final class StorageClasses {
    * that it replaces. Otherwise the scheduler could put it beside a member that stays, and a volume
    * would tie it to that node or zone for good.
    */
-  static Pod inPlaceOfNextToGo(
+  static Pod ignoringReplacedMember(
       Pod pod,
       KvorumCluster cluster,
       KvorumMember starting,

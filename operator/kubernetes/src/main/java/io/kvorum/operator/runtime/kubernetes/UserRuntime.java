@@ -229,7 +229,7 @@ final class UserRuntime {
             Finding.no(
                 Reason.SECRET_REFUSED,
                 "the API server refuses the Secret %s: %s"
-                    .formatted(seen.user().secretName(), Refusals.message(e))));
+                    .formatted(seen.user().secretName(), RefusalTracker.message(e))));
         return false;
       }
     }

@@ -106,7 +106,7 @@ public final class WorkloadRuntime implements AutoCloseable {
     this.client = installation.client();
     this.certificates =
         new CertificateKeeper(
-            new KubernetesSecrets(client, new Applier(client, new Refusals(installation.clock()), installation.clock())), new Issuer(installation.random()), installation.defaults(),
+            new KubernetesSecrets(client, new Applier(client, new RefusalTracker(installation.clock()), installation.clock())), new Issuer(installation.random()), installation.defaults(),
             installation.clock());
     this.owners = new WorkloadOwners(client);
     this.events = new EventPublisher(client, installation.clock(), installation.instance());
@@ -253,7 +253,7 @@ public final class WorkloadRuntime implements AutoCloseable {
       } catch (KubernetesClientException e) {
         failed.add(action.workload());
         // Somebody else wrote first, or the cache is a moment old; another pass decides anew.
-        failures.add(action.workload() + ": cannot write its Secret: " + Refusals.message(e));
+        failures.add(action.workload() + ": cannot write its Secret: " + RefusalTracker.message(e));
       }
     }
   }

@@ -17,9 +17,9 @@ import java.util.Map;
 /** Small writes that are done already when they are repeated. */
 final class Writes {
   private final KubernetesClient client;
-  private final Refusals refusals;
+  private final RefusalTracker refusals;
 
-  Writes(KubernetesClient client, Refusals refusals) {
+  Writes(KubernetesClient client, RefusalTracker refusals) {
     this.client = client;
     this.refusals = refusals;
   }

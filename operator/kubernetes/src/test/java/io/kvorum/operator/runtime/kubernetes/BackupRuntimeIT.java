@@ -219,7 +219,7 @@ class BackupRuntimeIT extends ApiServerFixture {
 
     BackupObservation seen = backups.observe(read());
     assertThat(seen.namespaceEnds()).isTrue();
-    new Writes(client, new Refusals(Clock.systemUTC())).release(read(), Api.FINALIZER);
+    new Writes(client, new RefusalTracker(Clock.systemUTC())).release(read(), Api.FINALIZER);
   }
 
   @Test

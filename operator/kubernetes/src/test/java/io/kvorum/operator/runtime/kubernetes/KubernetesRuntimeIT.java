@@ -442,7 +442,7 @@ class KubernetesRuntimeIT extends ApiServerFixture {
     PersistentVolumeClaim wanted = Storage.claim(cluster, MEMBER, "data-kv-0-u", new Quantity("1Gi"));
     wanted.getSpec().setStorageClassName(driver);
     PersistentVolumeClaim original = client.resource(wanted).create();
-    ClaimCopies copies = new ClaimCopies(client, new Writes(client, new Refusals(Clock.systemUTC())), Clock.systemUTC());
+    ClaimCopies copies = new ClaimCopies(client, new Writes(client, new RefusalTracker(Clock.systemUTC())), Clock.systemUTC());
     copies.copy(cluster, MEMBER, original, "");
     copies.copy(cluster, MEMBER, original, "");
     assertThat(runtime.surroundings().claims()).singleElement().satisfies(claim -> assertThat(claim.copied()).as("it may still be made").isFalse());
@@ -457,7 +457,7 @@ class KubernetesRuntimeIT extends ApiServerFixture {
                 .build())
         .create();
     Clock later = Clock.offset(Clock.systemUTC(), ClaimCopies.AFTER_FAILURE.plusSeconds(1));
-    new ClaimCopies(client, new Writes(client, new Refusals(later)), later).copy(cluster, MEMBER, original, "");
+    new ClaimCopies(client, new Writes(client, new RefusalTracker(later)), later).copy(cluster, MEMBER, original, "");
 
     assertThat(runtime.surroundings().claims()).filteredOn(claim -> claim.member().equals(MEMBER)).singleElement()
         .satisfies(claim -> assertThat(claim.copied()).as("the recovery goes on").isTrue());

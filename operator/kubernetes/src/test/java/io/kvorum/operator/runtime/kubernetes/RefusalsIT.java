@@ -317,7 +317,7 @@ class RefusalsIT extends ApiServerFixture {
     client.resource(theirs).create();
     Clock later = Clock.offset(Clock.systemUTC(), ClaimCopies.PATIENCE.multipliedBy(2));
 
-    new ClaimCopies(client, new Writes(client, new Refusals(later)), later)
+    new ClaimCopies(client, new Writes(client, new RefusalTracker(later)), later)
         .copy(cluster, MEMBER, original, "");
 
     assertThat(client.resource(theirs).get().isMarkedForDeletion()).isFalse();

@@ -62,11 +62,12 @@ class StorageClassesTest {
             new MemberPod.Start(Examples.joining(), true, true));
 
     assertThat(
-            StorageClasses.inPlaceOfNextToGo(
+            StorageClasses.ignoringReplacedMember(
                 pod, cluster, joining, members, List.of(claim("fast"))))
         .isEqualTo(pod);
     assertThat(
-            StorageClasses.inPlaceOfNextToGo(pod, cluster, joining, members, List.of(claim("slow")))
+            StorageClasses.ignoringReplacedMember(
+                    pod, cluster, joining, members, List.of(claim("slow")))
                 .getSpec()
                 .getTopologySpreadConstraints())
         .hasSize(2)

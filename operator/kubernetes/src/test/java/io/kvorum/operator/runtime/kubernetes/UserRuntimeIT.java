@@ -241,13 +241,13 @@ class UserRuntimeIT extends ApiServerFixture {
 
   @Test
   void aMissingCrdIsNoticedAndThenInstalled() {
-    var crd = client.resource(Kinds.own(KvorumUser.class));
+    var crd = client.resource(CrdInstaller.bundled(KvorumUser.class));
     try {
       crd.delete();
       await(() -> crd.get() == null && !UserObjects.served(client, Set.of()));
       assertThat(UserObjects.served(client, Set.of(namespace))).isFalse();
     } finally {
-      Kinds.update(client);
+      CrdInstaller.update(client);
     }
     await(() -> UserObjects.served(client, Set.of(namespace)));
   }

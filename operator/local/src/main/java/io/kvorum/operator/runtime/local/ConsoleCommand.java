@@ -129,7 +129,7 @@ public final class ConsoleCommand implements Callable<Integer> {
         (endpoints == null ? List.of("127.0.0.1:2379") : endpoints)
             .stream().distinct().map(url -> Address.parse(url, ca != null)).toList();
     Clock clock = Clock.systemUTC();
-    try (EndpointEstate estate = new EndpointEstate(addresses, access, clock)) {
+    try (EndpointClusterSource estate = new EndpointClusterSource(addresses, access, clock)) {
       // The first attempt also loads the classes, and can time out on a busy machine.
       Optional<String> failure = estate.refresh();
       for (int attempt = 1; failure.isPresent(); attempt++) {

@@ -1,10 +1,10 @@
 package io.kvorum.operator.runtime.local;
 
+import io.kvorum.operator.console.Authorizer;
 import io.kvorum.operator.console.Caller;
+import io.kvorum.operator.console.ClusterSource;
+import io.kvorum.operator.console.ConsolePermission;
 import io.kvorum.operator.console.ConsoleServer;
-import io.kvorum.operator.console.Estate;
-import io.kvorum.operator.console.Gate;
-import io.kvorum.operator.console.Right;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerOptions;
@@ -30,30 +30,30 @@ final class LocalConsole implements AutoCloseable {
   private final ConsoleServer server;
 
   /** Knows one token. */
-  private static final class OneToken implements Gate {
+  private static final class TokenAuthorizer implements Authorizer {
     private static final Caller CALLER =
         new Caller(System.getProperty("user.name", "you"), "", List.of(), Map.of());
 
     private final byte[] token;
     private final boolean actions;
 
-    OneToken(String token, boolean actions) {
+    TokenAuthorizer(String token, boolean actions) {
       this.token = token.getBytes(StandardCharsets.UTF_8);
       this.actions = actions;
     }
 
     @Override
-    public Optional<Caller> identify(String shown) {
+    public Optional<Caller> authenticate(String presented) {
       // Takes as long for a token that is nearly right.
-      return MessageDigest.isEqual(token, shown.getBytes(StandardCharsets.UTF_8))
+      return MessageDigest.isEqual(token, presented.getBytes(StandardCharsets.UTF_8))
           ? Optional.of(CALLER)
           : Optional.empty();
     }
 
     @Override
-    public boolean may(Caller caller, Right right, ClusterRef cluster) {
-      return switch (right) {
-        case SEE, EVENTS, KEYS -> true;
+    public boolean may(Caller caller, ConsolePermission permission, ClusterRef cluster) {
+      return switch (permission) {
+        case VIEW, EVENTS, KEYS -> true;
         case OPERATE -> actions;
         // There are none on this machine.
         case BACKUPS, SCHEDULES, BACK_UP -> false;
@@ -76,7 +76,7 @@ final class LocalConsole implements AutoCloseable {
       UpOptions.Console wanted,
       String mode,
       String version,
-      Estate estate,
+      ClusterSource source,
       Clock clock,
       PrintStream out) {
     if (!wanted.on()) {
@@ -89,9 +89,9 @@ final class LocalConsole implements AutoCloseable {
     ConsoleServer server =
         new ConsoleServer(
             vertx,
-            new ConsoleServer.Terms(mode, version, wanted.actions(), true),
-            new OneToken(token, wanted.actions()),
-            estate,
+            new ConsoleServer.Options(mode, version, wanted.actions(), true),
+            new TokenAuthorizer(token, wanted.actions()),
+            source,
             clock);
     LocalConsole console = new LocalConsole(vertx, server);
     try {

@@ -53,7 +53,7 @@ public final class Up {
   private String shown = "";
   private boolean refusalShown;
   private String failure = "";
-  private LocalEstate estate;
+  private LocalClusterSource consoleSource;
   private MemberExits exits;
 
   Up(UpOptions options, Builds builds, PrintStream out, ClusterEngine.Progress progress) {
@@ -107,11 +107,11 @@ public final class Up {
       return 1;
     }
     exits = new MemberExits(places, runtime.processes());
-    estate = new LocalEstate(LocalFolder.open(options.data()), runtime::access, clock);
+    consoleSource = new LocalClusterSource(LocalFolder.open(options.data()), runtime::access, clock);
     Thread hook = new Thread(this::stop, "up-stop");
     Runtime.getRuntime().addShutdownHook(hook);
     out.println("Cluster " + state.cluster().getMetadata().getName() + " in " + options.data());
-    Optional<LocalConsole> console = LocalConsole.open(options.console(), "local", builds.launchers().keySet().iterator().next(), estate, clock, out);
+    Optional<LocalConsole> console = LocalConsole.open(options.console(), "local", builds.launchers().keySet().iterator().next(), consoleSource, clock, out);
     try (GrpcStoreAdmin store = new GrpcStoreAdmin(runtime::access, clock)) {
       ClusterEngine engine = new ClusterEngine(runtime, store, new Planner()::plan, StatusWriter::status, progress);
       Duration pause;
@@ -143,7 +143,7 @@ public final class Up {
       ClusterEngine.Outcome outcome = engine.pass();
       exits.since(runtime.processes()).forEach(this::say);
       tellFailure(outcome.failure());
-      estate.seen(state.cluster(), runtime.endpoints());
+      consoleSource.update(state.cluster(), runtime.endpoints());
       show(state, runtime);
       retries.reset();
       return outcome.plan().requeueAfter().compareTo(LONGEST_PAUSE) < 0 ? outcome.plan().requeueAfter() : LONGEST_PAUSE;
@@ -189,7 +189,7 @@ public final class Up {
   }
 
   private void tell(PlannedEvent event) {
-    estate.told(event);
+    consoleSource.addEvent(event);
     say((event.member().isEmpty() ? "" : event.member() + ": ") + event.message());
   }
 

@@ -1,0 +1,59 @@
+package io.kvorum.operator.api;
+
+import io.kvorum.operator.api.CurrentAction.Cause;
+import io.kvorum.operator.api.CurrentAction.Type;
+import java.util.Arrays;
+
+/**
+ * Translates statuses that were written before an action had a cause. Their operator kept what
+ * decides in texts for people and read it there again. This happens whenever a status is read, so
+ * that a procedure goes on where it was. The texts here belong to those statuses: they stay when
+ * today's sentences change.
+ */
+record LegacyStatus(Cause cause, boolean keepVolume, String successor, long revision) {
+  private static final String VOLUME_KEPT_SUFFIX = ", volume kept";
+  private static final String SUCCESSOR_PREFIX = "to ";
+  private static final String REGROWING_MARKER = " and grows again; ";
+
+  /** What the reason of an action says that has no cause. */
+  static LegacyStatus of(Type type, String operation, String reason, long term) {
+    Cause requested = operation.isEmpty() ? Cause.SPECIFICATION : Cause.OPERATION;
+    return switch (type) {
+      case REMOVE_MEMBER, RESTART_MEMBER -> {
+        Cause cause = operation.isEmpty() ? cause(reason) : requested;
+        yield new LegacyStatus(cause, reason.endsWith(VOLUME_KEPT_SUFFIX), "", 0);
+      }
+      case TRANSFER_LEADER -> {
+        String successor =
+            reason.startsWith(SUCCESSOR_PREFIX) ? reason.substring(SUCCESSOR_PREFIX.length()) : "";
+        yield new LegacyStatus(requested, false, successor, 0);
+      }
+      case COMPACT -> {
+        String last = reason.substring(reason.lastIndexOf(' ') + 1);
+        yield new LegacyStatus(requested, false, "", number(last));
+      }
+      case RESTORE_IN_PLACE -> new LegacyStatus(requested, false, "", term);
+      default -> new LegacyStatus(requested, false, "", 0);
+    };
+  }
+
+  private static Cause cause(String reason) {
+    return Arrays.stream(Cause.values())
+        .filter(cause -> Api.word(cause).equals(reason))
+        .findFirst()
+        .orElse(Cause.SPECIFICATION);
+  }
+
+  private static long number(String word) {
+    return word.matches("[0-9]{1,18}") ? Long.parseLong(word) : 0;
+  }
+
+  /**
+   * What the message of an operation says to have been reached, while the cluster grows again after
+   * it; empty for any other.
+   */
+  static String reached(String message) {
+    int end = message.indexOf(REGROWING_MARKER);
+    return end < 0 ? "" : message.substring(0, end);
+  }
+}

@@ -1,0 +1,167 @@
+package io.kvorum.operator.api;
+
+import com.fasterxml.jackson.annotation.JsonClassDescription;
+import io.fabric8.crd.generator.annotation.AdditionalPrinterColumn;
+import io.fabric8.crdv2.generator.CRDGenerator;
+import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceColumnDefinition;
+import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceConversionBuilder;
+import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceDefinition;
+import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceDefinitionVersion;
+import io.fabric8.kubernetes.api.model.apiextensions.v1.JSONSchemaProps;
+import io.fabric8.kubernetes.client.CustomResource;
+import io.fabric8.kubernetes.client.utils.Serialization;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Makes the definition of a kind from its class, as the API server keeps it: whoever compares the
+ * two finds no difference.
+ */
+final class CrdGeneration {
+  /** Every kind, in the order that a reader meets them. */
+  static final List<Class<? extends CustomResource<?, ?>>> KINDS =
+      List.of(
+          KvorumCluster.class,
+          KvorumUser.class,
+          KvorumBackup.class,
+          KvorumBackupSchedule.class,
+          KvorumOperation.class,
+          KvorumMember.class);
+
+  /** Fields of Kubernetes' own types, and where its own reference of them is. */
+  private static final Map<String, String> KUBERNETES =
+      Map.of(
+          "spec.resources", "pod.spec.containers.resources",
+          "spec.backup.resources", "pod.spec.containers.resources",
+          "spec.podTemplate.affinity", "pod.spec.affinity",
+          "spec.networkPolicy.clients", "networkpolicy.spec.ingress.from",
+          "spec.networkPolicy.metrics", "networkpolicy.spec.ingress.from",
+          "spec.podTemplate.tolerations", "pod.spec.tolerations",
+          "spec.podTemplate.topologySpreadConstraints", "pod.spec.topologySpreadConstraints",
+          "spec.podTemplate.securityContext", "pod.spec.securityContext",
+          "spec.podTemplate.extraEnv", "pod.spec.containers.env");
+
+  private CrdGeneration() {}
+
+  /**
+   * @param folder for the generator's own files
+   */
+  static CustomResourceDefinition of(Class<? extends CustomResource<?, ?>> kind, Path folder)
+      throws IOException {
+    new CRDGenerator()
+        .customResourceClasses(kind)
+        .forCRDVersions("v1")
+        .inOutputDir(folder.toFile())
+        .detailedGenerate();
+    CustomResourceDefinition definition =
+        Serialization.unmarshal(
+            Files.readString(folder.resolve(CustomResource.getCRDName(kind) + "-v1.yml")),
+            CustomResourceDefinition.class);
+    definition.getSpec().getNames().setListKind(definition.getSpec().getNames().getKind() + "List");
+    definition
+        .getSpec()
+        .setConversion(new CustomResourceConversionBuilder().withStrategy("None").build());
+    CustomResourceDefinitionVersion version = definition.getSpec().getVersions().getFirst();
+    List<String> order =
+        Arrays.stream(kind.getAnnotationsByType(AdditionalPrinterColumn.class))
+            .map(AdditionalPrinterColumn::name)
+            .toList();
+    version
+        .getAdditionalPrinterColumns()
+        .sort(
+            Comparator.comparingInt(
+                (CustomResourceColumnDefinition column) -> order.indexOf(column.getName())));
+    version.getAdditionalPrinterColumns().stream()
+        .filter(column -> column.getPriority() == 0)
+        .forEach(column -> column.setPriority(null));
+    JSONSchemaProps schema = version.getSchema().getOpenAPIV3Schema();
+    schema.setDescription(kind.getAnnotation(JsonClassDescription.class).value());
+    schema.getProperties().get("spec").setDescription("What is asked for.");
+    schema
+        .getProperties()
+        .get("status")
+        .setDescription("What the operator found and did. It alone writes here.");
+    if (kind == KvorumUser.class) {
+      schema.setRequired(List.of("spec"));
+    }
+    finish("", schema);
+    merged(schema.getProperties().get("status"));
+    return definition;
+  }
+
+  /** As YAML, numbers as the API server writes them. */
+  @SuppressWarnings("deprecation")
+  static String yaml(CustomResourceDefinition definition) {
+    return Serialization.asYaml(
+        whole(Serialization.jsonMapper().convertValue(definition, Object.class)));
+  }
+
+  /** Where Kubernetes explains this field itself; null for one of our own. */
+  static String explainedBy(String path) {
+    return KUBERNETES.entrySet().stream()
+        .filter(entry -> path.startsWith(entry.getKey() + "."))
+        .map(entry -> entry.getValue() + path.substring(entry.getKey().length()))
+        .findFirst()
+        .orElse(null);
+  }
+
+  /**
+   * Each rule of a record's component once; the default in words, since kubectl explain does not
+   * show it.
+   */
+  private static void finish(String path, JSONSchemaProps schema) {
+    if (schema.getXKubernetesValidations() != null) {
+      schema.setXKubernetesValidations(
+          schema.getXKubernetesValidations().stream().distinct().toList());
+    }
+    if (schema.getDescription() == null && explainedBy(path) != null) {
+      schema.setDescription("See kubectl explain " + explainedBy(path));
+    }
+    if (schema.getDescription() != null
+        && schema.getDefault() != null
+        && schema.getDefault().isValueNode()) {
+      schema.setDescription(
+          schema.getDescription() + " Default: " + schema.getDefault().asText() + ".");
+    }
+    if (schema.getProperties() != null) {
+      schema
+          .getProperties()
+          .forEach((name, property) -> finish(path.isEmpty() ? name : path + "." + name, property));
+    }
+    if (schema.getItems() != null && schema.getItems().getSchema() != null) {
+      finish(path, schema.getItems().getSchema());
+    }
+  }
+
+  /** Lists that are merged by a key. */
+  private static void merged(JSONSchemaProps status) {
+    Map.of("conditions", "type", "members", "name")
+        .forEach(
+            (list, key) -> {
+              JSONSchemaProps items = status.getProperties().get(list);
+              if (items != null) {
+                items.setXKubernetesListType("map");
+                items.setXKubernetesListMapKeys(List.of(key));
+              }
+            });
+  }
+
+  private static Object whole(Object value) {
+    return switch (value) {
+      case Map<?, ?> map -> {
+        Map<Object, Object> copy = new LinkedHashMap<>();
+        map.forEach((key, one) -> copy.put(key, whole(one)));
+        yield copy;
+      }
+      case List<?> list -> list.stream().map(CrdGeneration::whole).toList();
+      case Double number when number == Math.rint(number) -> number.longValue();
+      case null, default -> value;
+    };
+  }
+}

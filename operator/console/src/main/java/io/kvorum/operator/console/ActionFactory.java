@@ -1,0 +1,121 @@
+package io.kvorum.operator.console;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
+import io.kvorum.operator.api.KvorumBackup;
+import io.kvorum.operator.api.KvorumBackupSpec;
+import io.kvorum.operator.api.KvorumBackupSpec.DeletionPolicy;
+import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.api.KvorumOperation;
+import io.kvorum.operator.api.KvorumOperationSpec;
+import io.kvorum.operator.api.KvorumOperationSpecBuilder;
+import io.kvorum.operator.desired.Names;
+import java.net.HttpURLConnection;
+import java.util.List;
+import java.util.function.Supplier;
+
+/** What callers ask for, as the objects that the operator follows. Nothing that can lose data. */
+final class ActionFactory {
+  private static final String REASON = "asked for in the console";
+
+  /** Letters that tell objects of one cluster apart. */
+  private final Supplier<String> suffixes;
+
+  ActionFactory(Supplier<String> suffixes) {
+    this.suffixes = suffixes;
+  }
+
+  /**
+   * An operation.
+   *
+   * @param body {@code type}, and the {@code member} that it is about if there is one
+   * @throws ConsoleException for one that is not offered here
+   */
+  KvorumOperation operation(KvorumCluster cluster, JsonNode body) {
+    String type = body.path("type").asText();
+    String member = member(cluster, body.path("member").asText(""));
+    List<String> members = member == null ? List.of() : List.of(member);
+    KvorumOperationSpecBuilder spec =
+        KvorumOperationSpecBuilder.builder().clusterRef(cluster.getMetadata().getName());
+    String verb =
+        switch (type) {
+          case "moveLeader" -> {
+            spec.transferLeader(new KvorumOperationSpec.TransferLeader(member));
+            yield "transfer-leader";
+          }
+          case "compact" -> {
+            spec.compact(new KvorumOperationSpec.Compact(null));
+            yield "compact";
+          }
+          case "defragment" -> {
+            spec.defragment(new KvorumOperationSpec.Defragment(members));
+            yield "defragment";
+          }
+          case "restart" -> {
+            spec.restart(new KvorumOperationSpec.Restart(members, REASON));
+            yield "restart";
+          }
+          default ->
+              throw badRequest("\"type\" must be moveLeader, compact, defragment or restart");
+        };
+    KvorumOperation operation = new KvorumOperation();
+    operation.setMetadata(
+        new ObjectMetaBuilder().withName(name(cluster, "-" + verb + "-")).build());
+    operation.setSpec(spec.build());
+    return operation;
+  }
+
+  private static String member(KvorumCluster cluster, String name) {
+    if (name.isEmpty()) {
+      return null;
+    }
+    if (cluster.getStatus() == null
+        || cluster.getStatus().members().stream().noneMatch(one -> one.name().equals(name))) {
+      throw badRequest("\"member\" must be the name of a member of this cluster");
+    }
+    return name;
+  }
+
+  /**
+   * A backup to where the cluster has its backups.
+   *
+   * @param body {@code type} (Full or Delta) and {@code verify}, both optional
+   * @throws ConsoleException for a cluster that has no place for backups
+   */
+  KvorumBackup backup(KvorumCluster cluster, JsonNode body) {
+    if (cluster.getSpec().backup() == null || cluster.getSpec().backup().destination() == null) {
+      throw new ConsoleException(
+          HttpURLConnection.HTTP_CONFLICT,
+          "this cluster has no destination for backups; set spec.backup.destination");
+    }
+    KvorumBackupSpec.Type type =
+        switch (body.path("type").asText("Full")) {
+          case "Full" -> KvorumBackupSpec.Type.FULL;
+          case "Delta" -> KvorumBackupSpec.Type.DELTA;
+          default -> throw badRequest("\"type\" must be Full or Delta");
+        };
+    KvorumBackup backup = new KvorumBackup();
+    backup.setMetadata(
+        new ObjectMetaBuilder()
+            .withName(name(cluster, "-"))
+            .addToLabels(Names.CLUSTER, cluster.getMetadata().getName())
+            .build());
+    backup.setSpec(
+        new KvorumBackupSpec(
+            cluster.getMetadata().getName(),
+            type,
+            null,
+            null,
+            body.path("verify").asBoolean(false),
+            DeletionPolicy.RETAIN));
+    return backup;
+  }
+
+  private String name(KvorumCluster cluster, String between) {
+    return cluster.getMetadata().getName() + between + suffixes.get();
+  }
+
+  private static ConsoleException badRequest(String message) {
+    return new ConsoleException(HttpURLConnection.HTTP_BAD_REQUEST, message);
+  }
+}

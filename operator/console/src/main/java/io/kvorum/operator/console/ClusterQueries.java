@@ -1,0 +1,112 @@
+package io.kvorum.operator.console;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.workload.Declaration.ClusterRef;
+import java.net.HttpURLConnection;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+
+/** Clusters as one caller may see them. Any thread. */
+final class ClusterQueries {
+  /** Those who look at the same moment see the same text. */
+  private static final Duration CACHE_TTL = Duration.ofMillis(900);
+
+  private static final int CACHE_SIZE = 256;
+
+  private final Authorizer authorizer;
+  private final ClusterSource source;
+  private final StoreConnections connections;
+  private final boolean actions;
+  private final Clock clock;
+  private final Cache<CacheKey, String> responses =
+      Caffeine.newBuilder().expireAfterWrite(CACHE_TTL).maximumSize(CACHE_SIZE).build();
+
+  /** A cluster, and which of its parts are shown. */
+  private record CacheKey(ClusterRef cluster, Responses.Permissions may, boolean schedules) {}
+
+  /**
+   * Shows an estate.
+   *
+   * @param actions whether callers may change anything here at all
+   */
+  ClusterQueries(
+      Authorizer authorizer,
+      ClusterSource source,
+      StoreConnections connections,
+      boolean actions,
+      Clock clock) {
+    this.authorizer = authorizer;
+    this.source = source;
+    this.connections = connections;
+    this.actions = actions;
+    this.clock = clock;
+  }
+
+  /** The clusters that the caller may get. */
+  String clusters(Caller caller) {
+    List<Responses.Summary> visible =
+        source.clusters().stream()
+            .filter(
+                cluster ->
+                    authorizer.may(caller, ConsolePermission.VIEW, ClusterSource.ref(cluster)))
+            .map(ClusterView::summary)
+            .sorted(Responses.Summary.ORDER)
+            .toList();
+    return Json.text(new Responses.Clusters(visible));
+  }
+
+  /**
+   * One cluster.
+   *
+   * @throws ConsoleException when there is none, or the caller may not see it
+   */
+  String cluster(Caller caller, ClusterRef ref) {
+    find(caller, ConsolePermission.VIEW, ref);
+    Responses.Permissions may =
+        new Responses.Permissions(
+            authorizer.may(caller, ConsolePermission.EVENTS, ref),
+            authorizer.may(caller, ConsolePermission.BACKUPS, ref),
+            authorizer.may(caller, ConsolePermission.KEYS, ref),
+            actions && authorizer.may(caller, ConsolePermission.OPERATE, ref),
+            actions && authorizer.may(caller, ConsolePermission.BACK_UP, ref));
+    CacheKey key = new CacheKey(ref, may, authorizer.may(caller, ConsolePermission.SCHEDULES, ref));
+    return responses.get(key, this::text);
+  }
+
+  private String text(CacheKey key) {
+    ClusterRef ref = key.cluster();
+    KvorumCluster cluster = source.cluster(ref).orElseThrow(() -> notFound(ref));
+    return Json.text(
+        ClusterView.of(
+            new ClusterView.Inputs(
+                cluster,
+                connections.state(ref),
+                key.may().backups() ? source.backups(ref) : List.of(),
+                key.schedules() ? source.schedules(ref) : List.of(),
+                key.may().events() ? source.events(ref) : List.of(),
+                key.may(),
+                clock.instant())));
+  }
+
+  /**
+   * A cluster for a caller who has a right; whether it exists is told to those alone.
+   *
+   * @throws ConsoleException when there is none, or the caller has not
+   */
+  KvorumCluster find(Caller caller, ConsolePermission permission, ClusterRef ref) {
+    if (!authorizer.may(caller, permission, ref)) {
+      throw new ConsoleException(
+          HttpURLConnection.HTTP_FORBIDDEN,
+          caller.name() + " may not " + permission.text() + ": " + ref);
+    }
+    return source.cluster(ref).orElseThrow(() -> notFound(ref));
+  }
+
+  private static ConsoleException notFound(ClusterRef ref) {
+    return new ConsoleException(
+        HttpURLConnection.HTTP_NOT_FOUND, "there is no KvorumCluster " + ref);
+  }
+}

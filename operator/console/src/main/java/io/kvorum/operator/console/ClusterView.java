@@ -1,0 +1,363 @@
+package io.kvorum.operator.console;
+
+import io.kvorum.operator.api.Api;
+import io.kvorum.operator.api.Condition;
+import io.kvorum.operator.api.CurrentAction;
+import io.kvorum.operator.api.KvorumBackup;
+import io.kvorum.operator.api.KvorumBackupSchedule;
+import io.kvorum.operator.api.KvorumBackupScheduleStatus;
+import io.kvorum.operator.api.KvorumBackupStatus;
+import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.api.KvorumClusterStatus;
+import io.kvorum.operator.api.KvorumMemberStatus;
+import io.kvorum.operator.observe.StoreState;
+import io.kvorum.operator.observe.StoreState.MemberAnswer;
+import io.kvorum.operator.plan.Plan;
+import io.kvorum.operator.plan.Situation;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A cluster as people look at it: what the operator has written into its status, and what its
+ * members say at this moment. The members count where the two differ, because the operator looks
+ * less often. A function of its arguments.
+ */
+final class ClusterView {
+  private static final int BACKUPS_MAX = 50;
+  private static final int EVENTS_MAX = 100;
+
+  private final Inputs inputs;
+  private final KvorumClusterStatus status;
+  private final Optional<MemberAnswer> leader;
+
+  /**
+   * All that is looked at.
+   *
+   * @param store what the members answered just now
+   * @param events newest first
+   */
+  record Inputs(
+      KvorumCluster cluster,
+      StoreState store,
+      List<KvorumBackup> backups,
+      List<KvorumBackupSchedule> schedules,
+      List<ClusterEvent> events,
+      Responses.Permissions may,
+      Instant at) {}
+
+  private ClusterView(Inputs inputs) {
+    this.inputs = inputs;
+    this.status = status(inputs.cluster());
+    this.leader = leader(inputs.store());
+  }
+
+  /** The one that leads in the newest term, if it answers. */
+  private static Optional<MemberAnswer> leader(StoreState store) {
+    return store.answers().stream()
+        .filter(answer -> answer.leaderId() != 0)
+        .max(Comparator.comparingLong(MemberAnswer::term))
+        .flatMap(
+            newest ->
+                store.answers().stream()
+                    .filter(answer -> answer.memberId() == newest.leaderId())
+                    .findFirst());
+  }
+
+  /** A cluster in a list, by its status alone. */
+  static Responses.Summary summary(KvorumCluster cluster) {
+    KvorumClusterStatus status = status(cluster);
+    return new Responses.Summary(
+        cluster.getMetadata().getNamespace(),
+        cluster.getMetadata().getName(),
+        Api.word(status.phase()),
+        isReady(status),
+        cluster.getSpec().replicas(),
+        status.quorum() == null ? 0 : number(status.quorum().healthyVoters()),
+        status.leader() == null ? null : emptyToNull(status.leader().name()),
+        mainProblem(status),
+        status.version() == null ? null : emptyToNull(status.version().cluster()));
+  }
+
+  /** A cluster with all that belongs to it. */
+  static Responses.Cluster of(Inputs inputs) {
+    return new ClusterView(inputs).build();
+  }
+
+  private Responses.Cluster build() {
+    Optional<Responses.Quorum> quorum = quorum();
+    return new Responses.Cluster(
+        withLiveState(summary(inputs.cluster()), quorum),
+        status.members().stream().map(this::member).toList(),
+        quorum.orElse(null),
+        activity(),
+        status.conditions().stream().map(ClusterView::condition).toList(),
+        status.certificates().stream().map(this::certificate).toList(),
+        inputs.backups().stream()
+            .sorted(Comparator.comparing(ClusterView::created).reversed())
+            .limit(BACKUPS_MAX)
+            .map(ClusterView::backup)
+            .toList(),
+        inputs.schedules().stream().map(ClusterView::schedule).toList(),
+        inputs.events().stream().limit(EVENTS_MAX).toList(),
+        inputs.may());
+  }
+
+  private static KvorumClusterStatus status(KvorumCluster cluster) {
+    return cluster.getStatus() == null ? KvorumClusterStatus.EMPTY : cluster.getStatus();
+  }
+
+  private static boolean isReady(KvorumClusterStatus status) {
+    return status.condition("Ready").map(ClusterView::isTrue).orElse(false);
+  }
+
+  private static boolean isTrue(Condition condition) {
+    return condition.status() == Condition.Status.TRUE;
+  }
+
+  /** What somebody should know first; empty when all is well. */
+  private static String mainProblem(KvorumClusterStatus status) {
+    if (status.conditions().isEmpty()) {
+      return "The operator has not looked at this cluster yet.";
+    }
+    Stream<Condition> wanted =
+        status.condition("OperatorAttention").filter(ClusterView::isTrue).stream();
+    Stream<Condition> unready = status.condition("Ready").filter(one -> !isTrue(one)).stream();
+    Stream<Condition> degraded = status.condition("Degraded").filter(ClusterView::isTrue).stream();
+    return Stream.of(wanted, unready, degraded)
+        .flatMap(one -> one)
+        .map(one -> one.message().isEmpty() ? humanize(one.reason()) : one.message())
+        .findFirst()
+        .orElse("");
+  }
+
+  /** The summary with what the members say. */
+  private Responses.Summary withLiveState(
+      Responses.Summary stored, Optional<Responses.Quorum> quorum) {
+    if (quorum.isEmpty() || inputs.cluster().getSpec().hibernated()) {
+      return stored;
+    }
+    Responses.Quorum now = quorum.get();
+    String unreachable =
+        status.members().stream()
+            .filter(member -> votes(member) && answer(member).isEmpty())
+            .map(KvorumClusterStatus.Member::name)
+            .collect(Collectors.joining(", "));
+    String message = stored.message();
+    if (message.isEmpty() && leader.isEmpty()) {
+      message = "No member leads: nothing can be written.";
+    } else if (message.isEmpty() && !inputs.store().alarms().isEmpty()) {
+      message =
+          "Writes are refused: the "
+              + inputs.store().alarms().getFirst().kind()
+              + " alarm is raised.";
+    } else if (message.isEmpty() && !unreachable.isEmpty()) {
+      message = "No answer from " + unreachable + ".";
+    }
+    return new Responses.Summary(
+        stored.namespace(),
+        stored.name(),
+        stored.phase(),
+        stored.healthy()
+            && leader.isPresent()
+            && now.healthy() == now.voters()
+            && inputs.store().alarms().isEmpty(),
+        stored.members(),
+        now.healthy(),
+        leader.map(MemberAnswer::member).orElse(null),
+        message,
+        stored.version());
+  }
+
+  /** Voters that answer and know who leads; empty while the cluster has none. */
+  private Optional<Responses.Quorum> quorum() {
+    List<KvorumClusterStatus.Member> voters =
+        status.members().stream().filter(ClusterView::votes).toList();
+    if (voters.isEmpty()) {
+      return Optional.empty();
+    }
+    int healthy =
+        (int)
+            voters.stream()
+                .flatMap(member -> answer(member).stream())
+                .filter(MemberAnswer::ready)
+                .count();
+    int required = Situation.quorum(voters.size());
+    return Optional.of(
+        new Responses.Quorum(voters.size(), healthy, required, Math.max(0, healthy - required)));
+  }
+
+  private static boolean votes(KvorumClusterStatus.Member member) {
+    return member.role() == KvorumMemberStatus.Role.VOTER
+        || member.role() == KvorumMemberStatus.Role.LEADER;
+  }
+
+  private Optional<MemberAnswer> answer(KvorumClusterStatus.Member member) {
+    return inputs.store().answers().stream()
+        .filter(answer -> answer.member().equals(member.name()))
+        .findFirst();
+  }
+
+  private Responses.Member member(KvorumClusterStatus.Member member) {
+    Optional<MemberAnswer> answer = answer(member);
+    return new Responses.Member(
+        member.name(),
+        answer.map(one -> Api.id(one.memberId())).orElse(emptyToNull(member.memberID())),
+        role(answer),
+        answer.map(MemberAnswer::kvorumVersion).orElse(emptyToNull(member.version())),
+        answer.map(one -> Long.toString(one.raftIndex())).orElse(null),
+        answer.flatMap(this::lag).orElse(null),
+        answer.map(MemberAnswer::databaseBytes).orElse(null),
+        answer.map(MemberAnswer::inUseBytes).orElse(null),
+        inputs.cluster().getSpec().effectiveQuota(),
+        inputs.store().alarms().stream()
+            .filter(alarm -> answer.map(one -> one.memberId() == alarm.memberId()).orElse(false))
+            .map(alarm -> alarm.kind().name())
+            .toList(),
+        answer.isPresent()
+            ? memberMessage(answer.get(), member.phase())
+            : phaseMessage(member.phase()),
+        emptyToNull(member.node()),
+        emptyToNull(member.zone()));
+  }
+
+  private String role(Optional<MemberAnswer> answer) {
+    if (answer.isEmpty()) {
+      return "down";
+    }
+    return answer.get().learner() ? "learner" : answer.equals(leader) ? "leader" : "follower";
+  }
+
+  private Optional<String> lag(MemberAnswer answer) {
+    return leader.map(one -> Long.toString(Math.max(0, one.raftIndex() - answer.appliedIndex())));
+  }
+
+  private static String memberMessage(MemberAnswer answer, KvorumMemberStatus.Phase phase) {
+    if (!answer.errors().isEmpty()) {
+      return String.join("; ", answer.errors());
+    }
+    if (!answer.ready()) {
+      return "Knows no leader.";
+    }
+    return switch (phase) {
+      case PENDING, REGISTERED, STARTING, VOTING -> null;
+      case CATCHING_UP, DRAINING, REMOVING, RECREATING, REPLACING, FAILED -> phaseMessage(phase);
+      case null -> null;
+    };
+  }
+
+  private static String phaseMessage(KvorumMemberStatus.Phase phase) {
+    return switch (phase) {
+      case PENDING -> "Is about to be made.";
+      case REGISTERED -> "Is about to start.";
+      case STARTING -> "Is starting.";
+      case CATCHING_UP -> "Copies the data before it votes.";
+      case DRAINING -> "Gives up leadership before it stops.";
+      case REMOVING -> "Is being removed.";
+      case RECREATING -> "Is being started again on its volume.";
+      case REPLACING -> "Is being replaced by a new member.";
+      case FAILED -> "Has failed.";
+      case VOTING -> "Does not answer.";
+      case null -> "Does not answer.";
+    };
+  }
+
+  private Responses.Activity activity() {
+    Optional<Condition> progressing = status.condition("Progressing");
+    String message = progressing.map(Condition::message).orElse("");
+    CurrentAction action = status.currentAction();
+    if (action != null && action.type() != null) {
+      String step = action.step().isEmpty() ? "" : ": " + lower(humanize(action.step()));
+      String member = action.member().isEmpty() ? "" : " " + action.member();
+      String why =
+          Stream.of(action.reason(), message)
+              .filter(text -> !text.isEmpty())
+              .distinct()
+              .collect(Collectors.joining("; "));
+      return new Responses.Activity(
+          humanize(Api.word(action.type())) + member + step, why, emptyToNull(action.startedAt()));
+    }
+    return progressing
+        .filter(one -> !one.reason().equals(Api.word(Plan.Reason.STABLE)))
+        .map(
+            one ->
+                new Responses.Activity(
+                    humanize(one.reason()), message, emptyToNull(one.lastTransitionTime())))
+        .orElse(null);
+  }
+
+  private static Responses.ClusterCondition condition(Condition condition) {
+    return new Responses.ClusterCondition(
+        condition.type(),
+        Api.word(condition.status()),
+        !condition.trouble(),
+        condition.reason(),
+        condition.message(),
+        emptyToNull(condition.lastTransitionTime()));
+  }
+
+  private Responses.Certificate certificate(KvorumClusterStatus.Certificate certificate) {
+    Duration left = Duration.between(inputs.at(), Instant.parse(certificate.notAfter()));
+    return new Responses.Certificate(certificate.name(), certificate.notAfter(), left.toDays());
+  }
+
+  private static String created(KvorumBackup backup) {
+    return Objects.requireNonNullElse(backup.getMetadata().getCreationTimestamp(), "");
+  }
+
+  private static Responses.Backup backup(KvorumBackup backup) {
+    KvorumBackupStatus status = backup.known();
+    Optional<KvorumBackupStatus.Artefact> artefact = Optional.ofNullable(status.artefact());
+    return new Responses.Backup(
+        backup.getMetadata().getName(),
+        Api.word(status.type() == null ? backup.getSpec().type() : status.type()),
+        Api.word(status.phase()),
+        emptyToNull(status.completedAt()),
+        artefact.map(KvorumBackupStatus.Artefact::sizeBytes).orElse(null),
+        artefact.map(one -> Long.toString(one.toRevision())).orElse(null),
+        Optional.ofNullable(status.verification())
+            .filter(KvorumBackupStatus.Verification::hashMatched)
+            .map(one -> emptyToNull(one.at()))
+            .orElse(null),
+        status.message());
+  }
+
+  private static Responses.Schedule schedule(KvorumBackupSchedule schedule) {
+    KvorumBackupScheduleStatus status =
+        Objects.requireNonNullElse(schedule.getStatus(), KvorumBackupScheduleStatus.EMPTY);
+    return new Responses.Schedule(
+        schedule.getMetadata().getName(),
+        schedule.getSpec().schedule() + " " + schedule.getSpec().timeZone(),
+        schedule.getSpec().suspend(),
+        emptyToNull(status.lastScheduleTime()),
+        emptyToNull(status.nextScheduleTime()),
+        emptyToNull(status.lastSuccessfulBackup()),
+        // The page says by itself that a schedule is suspended, and shows a message as a warning.
+        schedule.getSpec().suspend() ? "" : status.message());
+  }
+
+  /** A word for programs as people write it: RollingUpdate as "Rolling update". */
+  private static String humanize(String word) {
+    String spaced = word.replaceAll("(?<=[a-z0-9])(?=[A-Z])", " ").replace('_', ' ');
+    return spaced.isEmpty() ? "" : spaced.charAt(0) + lower(spaced.substring(1));
+  }
+
+  private static String lower(String text) {
+    return text.toLowerCase(Locale.ROOT);
+  }
+
+  private static int number(Integer number) {
+    return number == null ? 0 : number;
+  }
+
+  /** Null for what is not known. */
+  private static String emptyToNull(String text) {
+    return text == null || text.isEmpty() ? null : text;
+  }
+}

@@ -1,0 +1,84 @@
+package io.kvorum.operator.console;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.client.WatchEnd;
+import io.kvorum.operator.store.GrpcKeys.KeyWatch;
+import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
+import io.kvorum.protocol.etcdserverpb.WatchResponse;
+import io.kvorum.protocol.mvccpb.Event;
+import java.time.Duration;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.function.Function;
+
+/**
+ * When a key was deleted.
+ *
+ * @param revisions of the newest deletions
+ * @param compacted there may have been more before
+ */
+record KeyDeletions(NavigableSet<Long> revisions, boolean compacted) {
+  private static final int REVISIONS_MAX = 1_000;
+
+  /** A member answers about progress once a watch has caught up, and not before. */
+  private static final Duration PROGRESS_INTERVAL = Duration.ofMillis(100);
+
+  /** Answers and pauses after which what was found has to do. */
+  private static final int POLLS_MAX = 30;
+
+  /** Compactions that may come between. */
+  private static final int ATTEMPTS_MAX = 3;
+
+  /** Asks a watch that leaves out all writes. */
+  static KeyDeletions read(
+      Function<WatchCreateRequest, KeyWatch> watches, ByteString key, long until) {
+    TreeSet<Long> found = new TreeSet<>();
+    long from = 1;
+    for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+      WatchCreateRequest request =
+          WatchCreateRequest.newBuilder()
+              .setKey(key)
+              .setStartRevision(from)
+              .addFilters(WatchCreateRequest.FilterType.NOPUT)
+              .build();
+      try (KeyWatch watch = watches.apply(request)) {
+        long compacted = collect(watch, until, found);
+        if (compacted == 0) {
+          break;
+        }
+        from = compacted;
+      }
+    }
+    return new KeyDeletions(found, from > 1);
+  }
+
+  /** Returns the revision below which nothing is left, when that is why the watch ended; else 0. */
+  private static long collect(KeyWatch watch, long until, TreeSet<Long> found) {
+    watch.requestProgress();
+    for (int round = 0; round < POLLS_MAX; round++) {
+      Optional<WatchResponse> next = watch.next(PROGRESS_INTERVAL);
+      if (next.isEmpty()) {
+        watch.requestProgress();
+        continue;
+      }
+      WatchResponse response = next.get();
+      if (response.getCompactRevision() > 0) {
+        return response.getCompactRevision();
+      }
+      if (response.getCanceled()) {
+        throw WatchEnd.of(response).asRuntimeException();
+      }
+      for (Event event : response.getEventsList()) {
+        found.add(event.getKv().getModRevision());
+      }
+      while (found.size() > REVISIONS_MAX) {
+        found.pollFirst();
+      }
+      if (response.getEventsCount() == 0 && response.getHeader().getRevision() >= until) {
+        return 0;
+      }
+    }
+    return 0;
+  }
+}

@@ -1,0 +1,123 @@
+package io.kvorum.operator.console;
+
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.github.benmanes.caffeine.cache.LoadingCache;
+import com.github.benmanes.caffeine.cache.RemovalCause;
+import com.github.benmanes.caffeine.cache.Scheduler;
+import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.observe.StoreState;
+import io.kvorum.operator.observe.StoreState.MemberAnswer;
+import io.kvorum.operator.store.GrpcKeys;
+import io.kvorum.operator.store.GrpcStoreAdmin;
+import io.kvorum.operator.store.StoreAccess;
+import io.kvorum.operator.store.StoreAdmin.Endpoint;
+import io.kvorum.operator.workload.Declaration.ClusterRef;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+
+/**
+ * Connections to the members of clusters that somebody looks at, and what these members said last:
+ * one look at a cluster serves all who watch it, and nobody is asked about a cluster that nobody
+ * watches. Any thread.
+ */
+final class StoreConnections implements AutoCloseable {
+  /** Connections that nobody has used for so long are closed. */
+  private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(1);
+
+  /** An answer this old is given once more while the members are asked again. */
+  private static final Duration REFRESH_AFTER = Duration.ofMillis(1_500);
+
+  /** An older answer is given to nobody. */
+  private static final Duration EXPIRE_AFTER = Duration.ofSeconds(10);
+
+  private static final int CLUSTERS_MAX = 128;
+
+  private final ClusterSource source;
+  private final Clock clock;
+  private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+  private final LoadingCache<ClusterRef, Connection> connections;
+  private final LoadingCache<ClusterRef, StoreState> states;
+
+  StoreConnections(ClusterSource source, Clock clock) {
+    this.source = source;
+    this.clock = clock;
+    this.connections =
+        Caffeine.newBuilder()
+            .executor(threads)
+            .scheduler(Scheduler.systemScheduler())
+            .expireAfterAccess(IDLE_TIMEOUT)
+            .maximumSize(CLUSTERS_MAX)
+            .removalListener(
+                (ClusterRef ref, Connection connection, RemovalCause cause) -> connection.close())
+            .build(ref -> new Connection());
+    this.states =
+        Caffeine.newBuilder()
+            .executor(threads)
+            .refreshAfterWrite(REFRESH_AFTER)
+            .expireAfterWrite(EXPIRE_AFTER)
+            .maximumSize(CLUSTERS_MAX)
+            .build(this::observe);
+  }
+
+  /** Connections to one cluster. */
+  private final class Connection implements AutoCloseable {
+    private volatile StoreAccess access = StoreAccess.PLAIN;
+    private final GrpcStoreAdmin store = new GrpcStoreAdmin(() -> access, clock);
+    private final GrpcKeys keys = new GrpcKeys(store);
+
+    /** The members as they are now, with the credentials that they want now. */
+    private List<Endpoint> members(KvorumCluster cluster) {
+      ClusterSource.ConnectionInfo info = source.connectionInfo(cluster);
+      access = info.access();
+      return info.members();
+    }
+
+    @Override
+    public void close() {
+      store.close();
+    }
+  }
+
+  /** What the members said, a moment ago; waits for them when nobody has asked lately. */
+  StoreState state(ClusterRef cluster) {
+    return states.get(cluster);
+  }
+
+  private StoreState observe(ClusterRef ref) {
+    Connection connection = connections.get(ref);
+    return source
+        .cluster(ref)
+        .map(connection::members)
+        .map(connection.store::observe)
+        .orElse(StoreState.UNKNOWN);
+  }
+
+  /** Reads keys of a cluster; also says that its connections are still in use. */
+  GrpcKeys keys(ClusterRef cluster) {
+    return connections.get(cluster).keys;
+  }
+
+  /** Members to ask for keys: the leader first, and last those that did not answer. */
+  List<Endpoint> members(KvorumCluster cluster) {
+    ClusterRef ref = ClusterSource.ref(cluster);
+    Map<String, Integer> order = new HashMap<>();
+    for (MemberAnswer answer : state(ref).answers()) {
+      order.put(answer.member(), answer.memberId() == answer.leaderId() ? 0 : 1);
+    }
+    return connections.get(ref).members(cluster).stream()
+        .sorted(Comparator.comparing(member -> order.getOrDefault(member.member(), 2)))
+        .toList();
+  }
+
+  @Override
+  public void close() {
+    connections.asMap().values().forEach(Connection::close);
+    threads.shutdownNow();
+  }
+}

@@ -1,0 +1,69 @@
+package io.kvorum.operator.console;
+
+import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.api.KvorumBackup;
+import io.kvorum.operator.api.KvorumBackupSchedule;
+import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.api.KvorumClusterStatus;
+import io.kvorum.operator.api.KvorumOperation;
+import io.kvorum.operator.desired.Examples;
+import io.kvorum.operator.store.StoreAccess;
+import io.kvorum.operator.store.StoreAdmin.Endpoint;
+import io.kvorum.operator.workload.Declaration.ClusterRef;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/** Clusters that a test makes up; what is asked for is kept. */
+final class FakeClusterSource implements ClusterSource {
+  final Map<ClusterRef, KvorumCluster> known = new ConcurrentHashMap<>();
+  final List<String> made = new CopyOnWriteArrayList<>();
+  volatile List<Endpoint> members = List.of();
+
+  /** Adds a cluster of one member, kv-0, or puts another status in its place. */
+  ClusterRef put(String namespace, String name, String status) {
+    KvorumCluster cluster = Examples.cluster("  replicas: 1\n");
+    cluster.getMetadata().setNamespace(namespace);
+    cluster.getMetadata().setName(name);
+    cluster.setStatus(Serialization.unmarshal("---\n" + status, KvorumClusterStatus.class));
+    known.put(ClusterSource.ref(cluster), cluster);
+    return ClusterSource.ref(cluster);
+  }
+
+  @Override
+  public List<KvorumCluster> clusters() {
+    return List.copyOf(known.values());
+  }
+
+  @Override
+  public List<KvorumBackup> backups(ClusterRef cluster) {
+    return List.of();
+  }
+
+  @Override
+  public List<KvorumBackupSchedule> schedules(ClusterRef cluster) {
+    return List.of();
+  }
+
+  @Override
+  public List<ClusterEvent> events(ClusterRef cluster) {
+    return List.of(
+        new ClusterEvent("Normal", "Told", "secret", "KvorumCluster/" + cluster.name(), 1, "now"));
+  }
+
+  @Override
+  public ConnectionInfo connectionInfo(KvorumCluster cluster) {
+    return new ConnectionInfo(members, StoreAccess.PLAIN);
+  }
+
+  @Override
+  public void create(ClusterRef cluster, KvorumOperation operation, Caller caller) {
+    made.add(caller.name() + " " + cluster + " " + Serialization.asJson(operation.getSpec()));
+  }
+
+  @Override
+  public void create(ClusterRef cluster, KvorumBackup backup, Caller caller) {
+    made.add(caller.name() + " " + cluster + " " + Serialization.asJson(backup.getSpec()));
+  }
+}

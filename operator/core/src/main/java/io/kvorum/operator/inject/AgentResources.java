@@ -1,0 +1,219 @@
+package io.kvorum.operator.inject;
+
+import io.fabric8.kubernetes.api.model.LimitRange;
+import io.fabric8.kubernetes.api.model.PodSpec;
+import io.fabric8.kubernetes.api.model.Quantity;
+import io.fabric8.kubernetes.api.model.ResourceRequirements;
+import io.fabric8.kubernetes.api.model.ResourceRequirementsBuilder;
+import java.math.BigDecimal;
+import java.math.RoundingMode;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * The agent's resources beside those of the pod's own containers, and within what the namespace's
+ * LimitRanges leave them. Where a quota counts limits, a container without one keeps the whole pod
+ * from being made; where none does, a limit that nobody asked for only slows the agent. What the
+ * other containers all have tells which of the two it is. The limit is the largest of theirs, for
+ * that one was admitted, but no more than the agent can use and no less than it needs to start in a
+ * few seconds.
+ */
+final class AgentResources {
+  /**
+   * With less memory it is killed as soon as somebody reads much, with less room for its copy it is
+   * evicted with its pod, and with less of a processor it starts too slowly.
+   */
+  private static final Map<String, Range> RANGES =
+      new TreeMap<>(
+          Map.of(
+              "cpu", new Range("50m", "100m", "250m", "1"),
+              "memory", new Range("192Mi", "192Mi", "256Mi", "512Mi"),
+              "ephemeral-storage", new Range("64Mi", "256Mi", "256Mi", "1Gi")));
+
+  private static final Comparator<Quantity> BY_AMOUNT =
+      Comparator.comparing(Quantity::getNumericalAmount);
+
+  private final Map<String, Quantity> requests;
+  private final Map<String, Quantity> limits;
+  private final List<String> problems = new ArrayList<>();
+  private final List<String> reductions = new ArrayList<>();
+
+  /** Requests or limits. */
+  interface Amounts extends Function<ResourceRequirements, Map<String, Quantity>> {}
+
+  private AgentResources(ResourceRequirements requestedResources) {
+    requests = new TreeMap<>(requestedResources.getRequests());
+    limits = new TreeMap<>(requestedResources.getLimits());
+  }
+
+  /**
+   * @param request when nothing is asked for
+   * @param floor limit that it cannot do with less than
+   * @param minimum limit that it is given where it may have as much
+   */
+  private record Range(Quantity request, Quantity floor, Quantity minimum, Quantity maximum) {
+    Range(String request, String floor, String minimum, String maximum) {
+      this(
+          new Quantity(request), new Quantity(floor), new Quantity(minimum), new Quantity(maximum));
+    }
+
+    Quantity limit(Quantity others) {
+      return BY_AMOUNT.compare(others, maximum) > 0
+          ? maximum
+          : BY_AMOUNT.compare(others, minimum) < 0 ? minimum : others;
+    }
+  }
+
+  /**
+   * What became of the wish.
+   *
+   * @param resources of the agent's container
+   * @param problems why no agent can be admitted beside these containers; empty when one can
+   * @param reductions where it has less than was asked for
+   */
+  record Result(ResourceRequirements resources, List<String> problems, List<String> reductions) {}
+
+  /**
+   * What was asked for, with the limits that the pod's containers all have and it has not, as far
+   * as the namespace admits it.
+   *
+   * @param ranges of the namespace
+   */
+  static Result of(PodSpec spec, ResourceRequirements requestedResources, List<LimitRange> ranges) {
+    AgentResources sizing = new AgentResources(requestedResources);
+    RANGES.forEach(
+        (resource, range) -> {
+          sizing.matchOtherContainers(spec, resource, range);
+          LimitRangeBounds.of(resource, spec, ranges)
+              .ifPresent(bounds -> sizing.fitInto(bounds, resource, range));
+        });
+    return new Result(
+        new ResourceRequirementsBuilder(requestedResources)
+            .withRequests(sizing.requests)
+            .withLimits(sizing.limits)
+            .build(),
+        List.copyOf(sizing.problems),
+        List.copyOf(sizing.reductions));
+  }
+
+  private void matchOtherContainers(PodSpec spec, String resource, Range range) {
+    if (limits.containsKey(resource)) {
+      return;
+    }
+    Optional<Quantity> podLevel =
+        amount(spec.getResources(), ResourceRequirements::getLimits, resource);
+    podLevel
+        .or(() -> largest(spec, ResourceRequirements::getLimits, resource))
+        .ifPresent(
+            others -> {
+              Quantity request = requests.getOrDefault(resource, range.request());
+              Quantity limit = range.limit(others);
+              requests.put(resource, request);
+              limits.put(resource, BY_AMOUNT.compare(request, limit) > 0 ? request : limit);
+            });
+    if (largest(spec, ResourceRequirements::getRequests, resource).isPresent()) {
+      requests.putIfAbsent(resource, range.request());
+    }
+  }
+
+  /** The largest amount, if every container has one. */
+  private static Optional<Quantity> largest(PodSpec spec, Amounts selector, String resource) {
+    List<Optional<Quantity>> amounts =
+        Stream.concat(spec.getContainers().stream(), spec.getInitContainers().stream())
+            .map(container -> amount(container.getResources(), selector, resource))
+            .toList();
+    return amounts.stream().allMatch(Optional::isPresent)
+        ? amounts.stream().flatMap(Optional::stream).max(BY_AMOUNT)
+        : Optional.empty();
+  }
+
+  /**
+   * @param resources null for none
+   */
+  static Optional<Quantity> amount(
+      ResourceRequirements resources, Amounts selector, String resource) {
+    return Optional.ofNullable(resources).map(selector).map(amounts -> amounts.get(resource));
+  }
+
+  /**
+   * As much of it as there is room for. A smaller limit comes before a larger request, which would
+   * take a node's room for nothing.
+   */
+  private void fitInto(LimitRangeBounds bounds, String resource, Range range) {
+    Quantity wanted = limits.get(resource);
+    if (wanted == null && bounds.limitRequired()) {
+      wanted = bounds.defaultLimit().map(range::limit).orElse(range.maximum());
+    }
+    Quantity requested =
+        requests.getOrDefault(resource, limits.getOrDefault(resource, range.request()));
+    if (wanted == null) {
+      BigDecimal request =
+          LimitRangeBounds.units(resource, requested).max(bounds.minimum()).min(bounds.request());
+      check(bounds, resource, bounds.minimum(), request);
+      put(requests, resource, request);
+      return;
+    }
+    BigDecimal limit =
+        LimitRangeBounds.units(resource, wanted).max(bounds.minimum()).min(bounds.limit());
+    BigDecimal floor =
+        LimitRangeBounds.units(resource, range.floor())
+            .min(LimitRangeBounds.units(resource, wanted))
+            .max(bounds.minimum());
+    BigDecimal request =
+        LimitRangeBounds.units(resource, requested)
+            .max(bounds.minimum())
+            .min(bounds.request())
+            .min(limit);
+    if (bounds.ratio().isPresent()) {
+      BigDecimal ratio = bounds.ratio().get();
+      limit = limit.min(request.multiply(ratio).setScale(0, RoundingMode.FLOOR).max(floor));
+      request = request.max(limit.divide(ratio, 0, RoundingMode.CEILING));
+      request =
+          LimitRangeBounds.exceeds(limit, request, ratio) ? request.add(BigDecimal.ONE) : request;
+    }
+    check(bounds, resource, floor, limit);
+    check(bounds, resource, request, bounds.request());
+    if (limits.containsKey(resource)
+        && limit.compareTo(LimitRangeBounds.units(resource, wanted)) < 0) {
+      reductions.add(
+          LimitRangeBounds.text(resource, limit)
+              + " of "
+              + resource
+              + " instead of "
+              + wanted
+              + ", because of "
+              + bounds.names());
+    }
+    put(limits, resource, limit);
+    put(requests, resource, request);
+  }
+
+  private void check(LimitRangeBounds bounds, String resource, BigDecimal needed, BigDecimal left) {
+    if (left.compareTo(needed) < 0) {
+      problems.add(
+          "an agent needs "
+              + LimitRangeBounds.text(resource, needed)
+              + " of "
+              + resource
+              + ", but "
+              + bounds.names()
+              + " allows it only "
+              + LimitRangeBounds.text(resource, left.max(BigDecimal.ZERO))
+              + "; raise the limit there");
+    }
+  }
+
+  /** The text of an amount that stays is left as it is. */
+  private static void put(Map<String, Quantity> amounts, String resource, BigDecimal units) {
+    Quantity before = amounts.get(resource);
+    if (before == null || LimitRangeBounds.units(resource, before).compareTo(units) != 0) {
+      amounts.put(resource, new Quantity(LimitRangeBounds.text(resource, units)));
+    }
+  }
+}

@@ -1,0 +1,30 @@
+package io.kvorum.operator.store;
+
+import io.kvorum.operator.observe.StoreState.Capacity;
+import io.kvorum.protocol.v1.DataSizes;
+import io.kvorum.protocol.v1.DescribeResponse;
+import java.util.Optional;
+
+/** Reads from a member's description how much room it has. */
+final class CapacityReader {
+  /** The fixed reserve of the releases that do not report theirs. */
+  private static final long FORMER_RESERVE_BYTES = 192L << 20;
+
+  private CapacityReader() {}
+
+  static Optional<Capacity> of(DescribeResponse member) {
+    DataSizes sizes = member.getSizes();
+    if (sizes.getDiskTotal() <= 0) {
+      return Optional.empty();
+    }
+    long reserve = sizes.getDiskReserve();
+    long heapQuota = sizes.getHeapQuota();
+    return Optional.of(
+        new Capacity(
+            sizes.getDiskTotal(),
+            sizes.getDiskFree(),
+            reserve == 0 ? FORMER_RESERVE_BYTES : reserve,
+            member.getCompactRevision() >= member.getHeader().getRevision(),
+            heapQuota > 0 && sizes.getHeapData() >= heapQuota));
+  }
+}

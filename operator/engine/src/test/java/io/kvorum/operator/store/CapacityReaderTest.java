@@ -1,0 +1,34 @@
+package io.kvorum.operator.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.operator.observe.StoreState.Capacity;
+import io.kvorum.protocol.v1.DataSizes;
+import io.kvorum.protocol.v1.DescribeResponse;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class CapacityReaderTest {
+  private static final DataSizes RELEASED =
+      DataSizes.newBuilder().setDiskTotal(1 << 30).setDiskFree(1 << 29).build();
+
+  private static Optional<Capacity> of(DataSizes sizes) {
+    return CapacityReader.of(DescribeResponse.newBuilder().setSizes(sizes).build());
+  }
+
+  @Test
+  void aReleasedMemberHasTheFixedReserve() {
+    assertThat(of(RELEASED).orElseThrow().reserveBytes()).isEqualTo(192L << 20);
+    assertThat(of(RELEASED).orElseThrow().heapFull()).isFalse();
+    assertThat(of(DataSizes.getDefaultInstance())).isEmpty();
+  }
+
+  @Test
+  void aMemberReportsItsReserveAndItsHeap() {
+    Capacity capacity =
+        of(RELEASED.toBuilder().setDiskReserve(72 << 20).setHeapData(100).setHeapQuota(100).build())
+            .orElseThrow();
+    assertThat(capacity.reserveBytes()).isEqualTo(72L << 20);
+    assertThat(capacity.heapFull()).isTrue();
+  }
+}

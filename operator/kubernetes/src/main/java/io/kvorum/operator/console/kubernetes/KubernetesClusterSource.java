@@ -1,0 +1,132 @@
+package io.kvorum.operator.console.kubernetes;
+
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.github.benmanes.caffeine.cache.LoadingCache;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kvorum.operator.api.Api;
+import io.kvorum.operator.api.KvorumBackup;
+import io.kvorum.operator.api.KvorumBackupSchedule;
+import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.api.KvorumOperation;
+import io.kvorum.operator.console.Caller;
+import io.kvorum.operator.console.ClusterEvent;
+import io.kvorum.operator.console.ClusterSource;
+import io.kvorum.operator.console.ConsoleException;
+import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.desired.PodConfig;
+import io.kvorum.operator.runtime.kubernetes.Caches;
+import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime;
+import io.kvorum.operator.runtime.kubernetes.StoreAccessReader;
+import io.kvorum.operator.store.StoreAccess;
+import io.kvorum.operator.store.StoreAdmin.Endpoint;
+import io.kvorum.operator.workload.Declaration.ClusterRef;
+import java.net.HttpURLConnection;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Clusters of Kubernetes, out of the caches that the operator has anyway. Events and credentials
+ * are read when somebody looks, and shared for some seconds. Any thread.
+ */
+public final class KubernetesClusterSource implements ClusterSource {
+  /** Annotation that names who asked for an object in the console. */
+  static final String REQUESTED_BY = Api.GROUP + "/requested-by";
+
+  private static final Duration CREDENTIALS_TTL = Duration.ofSeconds(10);
+  private static final Duration EVENTS_TTL = Duration.ofSeconds(5);
+  private static final int CLUSTERS_MAX = 128;
+
+  private final KubernetesRuntime.Installation installation;
+  private final Caches caches;
+  private final LoadingCache<ClusterRef, StoreAccess> access;
+  private final LoadingCache<ClusterRef, List<ClusterEvent>> events;
+
+  /** Shows what this installation looks after. */
+  public KubernetesClusterSource(KubernetesRuntime.Installation installation) {
+    this.installation = installation;
+    this.caches = installation.caches();
+    StoreAccessReader source = new StoreAccessReader(installation);
+    this.access =
+        Caffeine.newBuilder()
+            .expireAfterWrite(CREDENTIALS_TTL)
+            .maximumSize(CLUSTERS_MAX)
+            .build(ref -> cluster(ref).map(source::of).orElse(StoreAccess.PLAIN));
+    ClusterEvents reader = new ClusterEvents(installation.client(), caches);
+    this.events =
+        Caffeine.newBuilder()
+            .expireAfterWrite(EVENTS_TTL)
+            .maximumSize(CLUSTERS_MAX)
+            .build(reader::of);
+  }
+
+  @Override
+  public List<KvorumCluster> clusters() {
+    return caches.clusters();
+  }
+
+  @Override
+  public List<KvorumBackup> backups(ClusterRef cluster) {
+    return caches.backups(cluster.namespace()).stream()
+        .filter(backup -> backup.getSpec().clusterRef().equals(cluster.name()))
+        .toList();
+  }
+
+  @Override
+  public List<KvorumBackupSchedule> schedules(ClusterRef cluster) {
+    return caches.schedules(cluster.namespace()).stream()
+        .filter(schedule -> schedule.getSpec().clusterRef().equals(cluster.name()))
+        .toList();
+  }
+
+  @Override
+  public List<ClusterEvent> events(ClusterRef cluster) {
+    return events.get(cluster);
+  }
+
+  /** Members whose pod has an address. */
+  @Override
+  public ConnectionInfo connectionInfo(KvorumCluster cluster) {
+    ClusterRef ref = ClusterSource.ref(cluster);
+    List<Endpoint> members =
+        caches.pods(ref.namespace(), ref.name()).stream()
+            .filter(KubernetesClusterSource::isMember)
+            .map(pod -> pod.getMetadata().getName())
+            .map(name -> new Endpoint(name, PodConfig.clientUrl(cluster, name)))
+            .toList();
+    return new ConnectionInfo(members, access.get(ref));
+  }
+
+  private static boolean isMember(Pod pod) {
+    return pod.getMetadata().getLabels().containsKey(Names.MEMBER)
+        && pod.getStatus() != null
+        && pod.getStatus().getPodIP() != null;
+  }
+
+  @Override
+  public void create(ClusterRef cluster, KvorumOperation operation, Caller caller) {
+    createObject(cluster, operation, caller);
+  }
+
+  @Override
+  public void create(ClusterRef cluster, KvorumBackup backup, Caller caller) {
+    createObject(cluster, backup, caller);
+  }
+
+  private void createObject(ClusterRef cluster, HasMetadata object, Caller caller) {
+    object.setMetadata(
+        new ObjectMetaBuilder(object.getMetadata())
+            .withNamespace(cluster.namespace())
+            .addToAnnotations(REQUESTED_BY, caller.name())
+            .build());
+    try {
+      installation.client().resource(object).create();
+    } catch (KubernetesClientException e) {
+      String why = e.getStatus() == null ? "no answer" : e.getStatus().getMessage();
+      throw new ConsoleException(
+          HttpURLConnection.HTTP_BAD_GATEWAY, "the API server did not take the request: " + why);
+    }
+  }
+}

@@ -1,0 +1,147 @@
+package io.kvorum.operator.runtime.kubernetes;
+
+import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceDefinition;
+import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceDefinitionVersion;
+import io.fabric8.kubernetes.api.model.apiextensions.v1.JSONSchemaProps;
+import io.fabric8.kubernetes.client.CustomResource;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.NamespacedKubernetesClient;
+import io.fabric8.kubernetes.client.RequestConfig;
+import io.fabric8.kubernetes.client.RequestConfigBuilder;
+import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.api.KvorumBackup;
+import io.kvorum.operator.api.KvorumBackupSchedule;
+import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.api.KvorumMember;
+import io.kvorum.operator.api.KvorumOperation;
+import io.kvorum.operator.api.KvorumUser;
+import io.kvorum.operator.desired.Names;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/**
+ * Brings the definitions of the operator's kinds up to its own version when it starts, since Helm
+ * installs them once and never again. A definition that knows fields that this operator does not is
+ * of a newer one and is left alone: the API server would drop those fields from every object.
+ */
+public final class CrdInstaller {
+  private static final Logger LOG = Logger.getLogger(CrdInstaller.class.getName());
+  private static final List<Class<? extends CustomResource<?, ?>>> ALL =
+      List.of(
+          KvorumCluster.class,
+          KvorumMember.class,
+          KvorumOperation.class,
+          KvorumBackup.class,
+          KvorumBackupSchedule.class,
+          KvorumUser.class);
+
+  /**
+   * The first calls of a cold process on a busy node are slow; the kubelet gives the start two
+   * minutes.
+   */
+  private static final RequestConfig LONG_TIMEOUTS =
+      new RequestConfigBuilder().withRequestTimeout(45_000).withRequestRetryBackoffLimit(5).build();
+
+  private static final long ESTABLISHED_SECONDS = 30;
+
+  private CrdInstaller() {}
+
+  /**
+   * Makes what is missing and replaces what is older. What the API server refuses is logged, with
+   * the command for somebody who may; without any answer it throws, and the operator's next start
+   * tries again.
+   */
+  public static void update(KubernetesClient client) {
+    try {
+      client
+          .adapt(NamespacedKubernetesClient.class)
+          .withRequestConfig(LONG_TIMEOUTS)
+          .call(
+              configured -> {
+                ALL.forEach(kind -> update(configured, bundled(kind)));
+                return ALL;
+              });
+    } catch (KubernetesClientException e) {
+      if (e.getCode() == 0) {
+        throw e;
+      }
+      LOG.log(
+          Level.WARNING,
+          "cannot update the CustomResourceDefinitions of the operator: {0}. Update them by"
+              + " hand: kubectl apply --server-side --force-conflicts -f crds/",
+          e.getMessage());
+    }
+  }
+
+  private static void update(KubernetesClient client, CustomResourceDefinition bundled) {
+    String name = bundled.getMetadata().getName();
+    CustomResourceDefinition installed =
+        client.apiextensions().v1().customResourceDefinitions().withName(name).get();
+    if (installed != null
+        && (installed.getSpec().equals(bundled.getSpec()) || !hasAllFieldsOf(bundled, installed))) {
+      return;
+    }
+    client.resource(bundled).fieldManager(Names.FIELD_MANAGER).forceConflicts().serverSideApply();
+    if (installed == null) {
+      client
+          .apiextensions()
+          .v1()
+          .customResourceDefinitions()
+          .withName(name)
+          .waitUntilCondition(CrdInstaller::established, ESTABLISHED_SECONDS, TimeUnit.SECONDS);
+    }
+    LOG.log(
+        Level.INFO,
+        "{0}: {1}",
+        new Object[] {name, installed == null ? "definition created" : "definition updated"});
+  }
+
+  private static boolean established(CustomResourceDefinition definition) {
+    return definition != null
+        && definition.getStatus() != null
+        && definition.getStatus().getConditions().stream()
+            .anyMatch(one -> one.getType().equals("Established") && one.getStatus().equals("True"));
+  }
+
+  /** The definition that this operator was built with. */
+  static CustomResourceDefinition bundled(Class<? extends CustomResource<?, ?>> kind) {
+    try (InputStream file =
+        CrdInstaller.class.getResourceAsStream(
+            "/crds/" + CustomResource.getCRDName(kind) + ".yaml")) {
+      return Serialization.unmarshal(file, CustomResourceDefinition.class);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Every version and field of the other definition is in this one too. */
+  static boolean hasAllFieldsOf(CustomResourceDefinition one, CustomResourceDefinition other) {
+    return fields(one).containsAll(fields(other));
+  }
+
+  private static Set<String> fields(CustomResourceDefinition definition) {
+    Set<String> fields = new HashSet<>();
+    for (CustomResourceDefinitionVersion version : definition.getSpec().getVersions()) {
+      fields(version.getName(), version.getSchema().getOpenAPIV3Schema(), fields);
+    }
+    return fields;
+  }
+
+  private static void fields(String path, JSONSchemaProps schema, Set<String> found) {
+    found.add(path);
+    if (schema.getProperties() != null) {
+      schema.getProperties().forEach((name, field) -> fields(path + "." + name, field, found));
+    }
+    if (schema.getItems() != null && schema.getItems().getSchema() != null) {
+      fields(path + "[]", schema.getItems().getSchema(), found);
+    }
+  }
+}

@@ -1,0 +1,206 @@
+package io.kvorum.operator.runtime.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodStatus;
+import io.fabric8.kubernetes.api.model.Service;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.http.BasicBuilder;
+import io.fabric8.kubernetes.client.http.HttpRequest;
+import io.fabric8.kubernetes.client.http.Interceptor;
+import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.api.KvorumClusterStatus;
+import io.kvorum.operator.desired.Defaults;
+import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.desired.Secrets;
+import io.kvorum.operator.engine.ClusterEngine;
+import io.kvorum.operator.observe.StoreState;
+import io.kvorum.operator.observe.StoreState.ListedMember;
+import io.kvorum.operator.observe.StoreState.MemberAnswer;
+import io.kvorum.operator.observe.StoreState.MemberList;
+import io.kvorum.operator.plan.rung.Planner;
+import io.kvorum.operator.status.StatusWriter;
+import io.kvorum.operator.store.StoreAdmin;
+import java.lang.reflect.Proxy;
+import java.net.HttpURLConnection;
+import java.security.SecureRandom;
+import java.time.Clock;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** At rest the operator sends the API server no write, and still repairs what others change. */
+class IdleClusterIT extends ApiServerFixture {
+  /** Five minutes of passes, as often as an idle cluster gets them. */
+  private static final int PASSES = 20;
+
+  private final List<String> writes = new CopyOnWriteArrayList<>();
+  private Instant now = Instant.now();
+  private final Clock clock = ((InstantSource) () -> now).withZone(ZoneOffset.UTC);
+
+  /** A Running cluster would take its turn in the image rollouts of later tests. */
+  @AfterEach
+  void deleteCluster() {
+    client.resources(KvorumCluster.class).inNamespace(namespace).withName("kv").delete();
+  }
+
+  @Test
+  void nothingIsWrittenUntilSomebodyChangesAnObject() {
+    apply("replicas: 1, auth: {enabled: true}");
+    try (KubernetesClient counted = countingClient()) {
+      runtime =
+          new KubernetesRuntime(
+              new KubernetesRuntime.Installation(
+                  counted,
+                  new FreshCaches(client),
+                  new Defaults("kvorum/kvorum", "cluster.local"),
+                  clock,
+                  new SecureRandom(),
+                  "it"),
+              new KubernetesRuntime.Target(namespace, "kv"));
+      ClusterEngine engine =
+          new ClusterEngine(
+              runtime,
+              store(),
+              new Planner()::plan,
+              StatusWriter::status,
+              ClusterEngine.Progress.NONE);
+      await(() -> engine.pass() != null && pod() != null);
+      report(
+          pod(),
+          Serialization.unmarshal(
+              """
+              phase: Running
+              podIP: 10.0.0.1
+              conditions: [{type: Ready, status: 'True'}]
+              containerStatuses: [{name: kvorum, image: i, imageID: i, ready: true, restartCount: 0, state: {running: {}}}]
+              """,
+              PodStatus.class));
+      assertThat(passes(engine).condition("Ready").orElseThrow().reason()).isEqualTo("AllHealthy");
+      assertThat(writes).as("the writes that made the cluster were counted").isNotEmpty();
+
+      writes.clear();
+      passes(engine);
+      assertThat(writes).isEmpty();
+
+      Map<String, String> selector = clientService().getSpec().getSelector();
+      client
+          .resource(clientService())
+          .edit(
+              service ->
+                  service.edit().editSpec().addToSelector("other", "pods").endSpec().build());
+      client.configMaps().inNamespace(namespace).withName(Names.config(MEMBER)).delete();
+      passes(engine);
+      assertThat(clientService().getSpec().getSelector()).isEqualTo(selector);
+      assertThat(client.configMaps().inNamespace(namespace).withName(Names.config(MEMBER)).get())
+          .isNotNull();
+      assertThat(writes)
+          .allMatch(
+              write ->
+                  write.contains("/services/kv-client")
+                      || write.contains("/configmaps/" + Names.config(MEMBER)));
+
+      writes.clear();
+      passes(engine);
+      assertThat(writes).isEmpty();
+    }
+  }
+
+  private KvorumClusterStatus passes(ClusterEngine engine) {
+    KvorumClusterStatus status = KvorumClusterStatus.EMPTY;
+    for (int i = 0; i < PASSES; i++) {
+      now = now.plusSeconds(15);
+      try {
+        status = engine.pass().status();
+      } catch (KubernetesClientException e) {
+        // As in the reconciler, the next pass repeats a write that met a conflict.
+        assertThat(e.getCode()).isEqualTo(HttpURLConnection.HTTP_CONFLICT);
+      }
+    }
+    return status;
+  }
+
+  private Service clientService() {
+    return client.services().inNamespace(namespace).withName("kv-client").get();
+  }
+
+  private KubernetesClient countingClient() {
+    Interceptor counter =
+        new Interceptor() {
+          @Override
+          public void before(BasicBuilder builder, HttpRequest request, RequestTags tags) {
+            if (!request.method().equals("GET")) {
+              writes.add(request.method() + " " + request.uri().getPath());
+            }
+          }
+        };
+    return new KubernetesClientBuilder()
+        .withHttpClientBuilderConsumer(builder -> builder.addOrReplaceInterceptor("count", counter))
+        .build();
+  }
+
+  /** A store whose only member serves once its pod has an address, and has the right password. */
+  private StoreAdmin store() {
+    return (StoreAdmin)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {StoreAdmin.class},
+            (proxy, method, arguments) ->
+                switch (method.getName()) {
+                  case "observe" ->
+                      ((List<?>) arguments[0]).isEmpty() ? StoreState.UNKNOWN : serving(pod());
+                  case "setRootPassword" -> false;
+                  default ->
+                      throw new AssertionError("unexpected call of the store: " + method.getName());
+                });
+  }
+
+  private StoreState serving(Pod pod) {
+    Set<String> fingerprints =
+        client.secrets().inNamespace(namespace).list().getItems().stream()
+            .filter(secret -> secret.getData().containsKey(Secrets.CERTIFICATE))
+            .map(secret -> fingerprint(secret.getMetadata().getName()))
+            .collect(Collectors.toSet());
+    String config = pod.getMetadata().getAnnotations().get(Names.CONFIG_HASH);
+    MemberAnswer answer =
+        new MemberAnswer(
+            MEMBER,
+            now,
+            1,
+            1,
+            1,
+            1,
+            1,
+            1,
+            1,
+            1,
+            1,
+            1,
+            false,
+            true,
+            "0.1.0",
+            "3.6.0",
+            config,
+            fingerprints,
+            List.of());
+    ListedMember listed =
+        new ListedMember(1, MEMBER, List.of(runtime.peerUrl(MEMBER)), List.of(), false);
+    return new StoreState(
+        List.of(answer),
+        Optional.of(new MemberList(1, List.of(listed))),
+        List.of(),
+        Optional.of(true));
+  }
+}
