@@ -39,9 +39,9 @@ class Bench:
     curves: dict[str, list[tuple[float, float]]] = field(default_factory=dict)
     clusters: int = 0
 
-    def cluster(self, server: str, members: int) -> Cluster:
+    def cluster(self, server: str, members: int, tls: Path | None = None) -> Cluster:
         self.clusters += 1
-        return Cluster(self.programs[server], self.work / f"{self.clusters}-{server}", members)
+        return Cluster(self.programs[server], self.work / f"{self.clusters}-{server}", members, tls)
 
     def turns(self, turn: int) -> list[str]:
         """The servers, each time another one first."""
@@ -62,7 +62,8 @@ class Bench:
     def first(self, cluster: Cluster, workload: str, scale: float) -> dict[str, float]:
         """The first operations of a kind: nothing is run before them."""
         arguments = ("run", "-endpoints", cluster.endpoints, "-workload", workload, "-warmup", "0", "-scale", str(scale * self.scale))
-        line = json.loads(self.run(self.tools / "peerbench", *arguments, f"-max-secs={COMMAND_SECONDS_MAX}"))
+        options = (f"-max-secs={COMMAND_SECONDS_MAX}", f"-tls={cluster.tls or ''}")
+        line = json.loads(self.run(self.tools / "peerbench", *arguments, *options))
         return without_errors(line, cluster.program)
 
     def load(self, cluster: Cluster, keys: int) -> float:

@@ -13,6 +13,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 START_SECONDS_MAX = 300
+IDLE_SECONDS_MAX = 120
+IDLE_SAMPLE_SECONDS = 0.3
 QUOTA = f"--quota-backend-bytes={32 << 30}"
 TICKS = os.sysconf("SC_CLK_TCK")
 COMMAND = Path(__file__).resolve().parents[1] / "cluster"
@@ -41,7 +43,8 @@ def ready(endpoint: str) -> bool:
 class Cluster:
     """One or more members; a context that ends them and deletes their data."""
 
-    def __init__(self, program: Path, directory: Path, members: int) -> None:
+    def __init__(self, program: Path, directory: Path, members: int, tls: Path | None = None) -> None:
+        self.tls = tls
         self.program = program
         self.directory = directory
         self.endpoints = ""
@@ -59,7 +62,8 @@ class Cluster:
         shutil.rmtree(self.directory, ignore_errors=True)
 
     def _call(self, *arguments: str | Path) -> str:
-        done = subprocess.run([COMMAND, *arguments], capture_output=True, text=True, check=False)
+        variables = os.environ | {"TLS": str(self.tls or "")}
+        done = subprocess.run([COMMAND, *arguments], env=variables, capture_output=True, text=True, check=False)
         if done.returncode:
             raise BenchError(f"{self.program}: {done.stderr.strip()[-1000:]}")
         return done.stdout.strip()
@@ -96,6 +100,16 @@ class Cluster:
             fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
             total += int(fields[11]) + int(fields[12])
         return total / TICKS
+
+    def await_idle(self) -> None:
+        """Waits for the work that a load leaves behind, such as checkpoints, until the members use less than a tenth of a core."""
+        deadline = time.monotonic() + IDLE_SECONDS_MAX
+        while time.monotonic() < deadline:
+            before = self.cpu_seconds()
+            time.sleep(IDLE_SAMPLE_SECONDS)
+            if self.cpu_seconds() - before < IDLE_SAMPLE_SECONDS / 10:
+                return
+        raise BenchError(f"{self.program} is still busy {IDLE_SECONDS_MAX} s after a load")
 
     def disk_mib(self) -> float:
         """Blocks that the files of all members take."""

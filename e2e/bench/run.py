@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """Measures Kvorum beside etcd: starts both, drives them in turns, cold and warm.
 
-  e2e/bench/run.py                            three rounds
+  e2e/bench/run.py                            three rounds; the main table has three members with mTLS and authentication
+  e2e/bench/run.py -native DIR/bin/kvorum     and beside the native executable
+  e2e/bench/run.py -parts warm                more kinds of requests, in plaintext
   e2e/bench/run.py -old DIR/bin/kvorum        and beside an older build: exit code 1 when this one is slower
   e2e/bench/run.py -rounds 9 -keys 1000000    more rounds, more keys
   e2e/bench/run.py -parts warm-up             the first writes after --warm-up-time
@@ -31,6 +33,7 @@ from pathlib import Path
 import chart
 import density
 import growth
+import production
 from bench import Bench, without_errors
 from cluster import BenchError, MemoryCurve
 from results import BASE, NATIVE, OLD, OURS, SIZES, slower, table
@@ -38,7 +41,7 @@ from results import BASE, NATIVE, OLD, OURS, SIZES, slower, table
 HERE = Path(__file__).resolve().parent
 PEERS = HERE.parent / "peers"
 TOOLS = ("etcd", "etcdctl", "benchmark", "peerbench", "pace")
-PARTS = ("cold", "warm-up", "warm", "memory", "restart", "nodes", "api", "growth")
+PARTS = ("production", "cold", "warm-up", "warm", "memory", "restart", "nodes", "api", "growth")
 IDLE_SECONDS = 10
 # For each member, because all of them share the cores.
 WARM_UP_SECONDS = 30
@@ -156,6 +159,9 @@ def restart(bench: Bench, turn: int) -> None:
 def measure(bench: Bench, rounds: int, part: str, sizes: list[int], writes: int) -> None:
     """All rounds of one part."""
     print(part, file=sys.stderr, flush=True)
+    if part == "production":
+        production.measure(bench, rounds)
+        return
     if part == "warm":
         for members in Warm.WORK:
             with ExitStack() as stack:
@@ -213,7 +219,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     parser.add_argument("-writes", type=int, choices=range(1, 6), default=1, help="of each of those keys (default: 1)")
     parser.add_argument("-keys", type=int, default=300_000, help="written at full speed (default: 300000)")
     parser.add_argument("-scale", type=float, default=1, help="multiplies the other operations, for a slow machine")
-    parser.add_argument("-parts", default="cold,warm,memory,restart", help=f"some of {','.join(PARTS)}")
+    parser.add_argument("-parts", default="production,cold,memory,restart", help=f"some of {','.join(PARTS)}")
     return parser.parse_args(arguments)
 
 
