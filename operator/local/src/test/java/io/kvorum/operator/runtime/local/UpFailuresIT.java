@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(240)
 class UpFailuresIT {
   private static final Pattern CONSOLE = Pattern.compile("Console: (http://\\S+/)#token=(\\S+)\n");
+  private static final Pattern ALL_SILENT = Pattern.compile("no response from c-., c-., c-.");
 
   @TempDir Path folder;
   @AutoClose private final ReservedPorts ports = new ReservedPorts();
@@ -171,11 +173,7 @@ class UpFailuresIT {
       String api = address.group(1) + "api/v1/clusters";
       String token = address.group(2);
       String url = api + "/cluster/" + get(api, token).at("/items/0/name").asText();
-      JsonNode cluster = get(url, token);
-      while (!cluster.path("healthy").asBoolean()) {
-        Thread.sleep(100);
-        cluster = get(url, token);
-      }
+      JsonNode cluster = awaitResponse(url, token, shown -> shown.path("healthy").asBoolean());
       assertThat(cluster.path("memberList").findValuesAsText("name"))
           .containsExactlyInAnyOrder("c-0", "c-1", "c-2");
       assertThat(cluster.at("/memberList/0/quota").asLong()).isEqualTo(100_000_000);
@@ -183,13 +181,26 @@ class UpFailuresIT {
       assertThat(get(url + "/keys", token).path("revision").asLong()).isPositive();
 
       stop();
-      while (!get(url, token).path("message").asText().contains("no response from")) {
-        Thread.sleep(100);
-      }
-      assertThat(get(url, token).path("healthy").asBoolean()).isFalse();
+      // The members stop one by one, and the cluster is available until a quorum is gone.
+      JsonNode stopped =
+          awaitResponse(
+              url, token, shown -> ALL_SILENT.matcher(shown.path("message").asText()).find());
+      assertThat(stopped.path("healthy").asBoolean()).isFalse();
     } finally {
       console.cancel(true);
     }
+  }
+
+  private JsonNode awaitResponse(String url, String token, Predicate<JsonNode> wanted)
+      throws Exception {
+    long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+    JsonNode response = get(url, token);
+    while (!wanted.test(response) && System.nanoTime() - deadline < 0) {
+      Thread.sleep(100);
+      response = get(url, token);
+    }
+    assertThat(wanted).as(response.toString()).accepts(response);
+    return response;
   }
 
   private JsonNode get(String url, String token) throws Exception {
