@@ -15,9 +15,12 @@
     <quarkus.native.enabled>true</quarkus.native.enabled>
     <quarkus.native.sources-only>true</quarkus.native.sources-only>
     <quarkus.package.jar.enabled>false</quarkus.package.jar.enabled>
-    <!-- The level of native-image's -O; b builds quickly. -->
-    <kvorum.native.optimize>3</kvorum.native.optimize>
-    <quarkus.native.additional-build-args>-O${kvorum.native.optimize}</quarkus.native.additional-build-args>
+    <!-- The level of native-image's -O; b builds quickly. Outside Oracle GraalVM, 3 only makes stack traces worse. -->
+    <kvorum.native.optimize>2</kvorum.native.optimize>
+    <!-- GraalVM chooses its cipher and hash code when it builds. AES-GCM needs AES and CLMUL, and SHA-256 needs x86-64-v3. -->
+    <quarkus.native.march>x86-64-v3</quarkus.native.march>
+    <kvorum.native.features>,-H:CPUFeatures=AES,-H:CPUFeatures=CLMUL</kvorum.native.features>
+    <quarkus.native.additional-build-args>-O${kvorum.native.optimize}${kvorum.native.features}</quarkus.native.additional-build-args>
     <kvorum.native.dist>${project.basedir}/../server/target/kvorum-native</kvorum.native.dist>
   </properties>
   <dependencies>
@@ -85,6 +88,32 @@
     </plugins>
   </build>
   <profiles>
+    <profile>
+      <id>arm64</id>
+      <activation>
+        <os>
+          <arch>aarch64</arch>
+        </os>
+      </activation>
+      <properties>
+        <quarkus.native.march>armv8.1-a</quarkus.native.march>
+        <kvorum.native.features>,-H:CPUFeatures=AES,-H:CPUFeatures=PMULL,-H:CPUFeatures=SHA2</kvorum.native.features>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Runs on every CPU of the architecture, with ciphers and hashes in plain Java. It follows arm64, so that it overrides that profile. -->
+      <id>portable</id>
+      <activation>
+        <property>
+          <name>kvorum.native.cpu</name>
+          <value>portable</value>
+        </property>
+      </activation>
+      <properties>
+        <quarkus.native.march>compatibility</quarkus.native.march>
+        <kvorum.native.features/>
+      </properties>
+    </profile>
     <profile>
       <id>native</id>
       <properties>

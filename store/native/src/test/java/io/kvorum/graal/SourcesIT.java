@@ -5,19 +5,39 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 
 /** What Quarkus would give to native-image. */
 class SourcesIT {
   private static final Path SOURCES = Path.of("target/native-sources");
+  private static final String CPU = "-march=.*|-H:CPUFeatures=.*";
 
   @Test
   void theArgumentsAreThoseOfAnExecutableThatPassedTheSuites() throws IOException {
-    assertThat(Files.readString(SOURCES.resolve("native-image.args")).split(" "))
-        .filteredOn(word -> !word.matches("-O.|.*UnlockExperimentalVMOptions"))
+    assertThat(arguments())
+        .filteredOn(word -> !word.matches("-O.|.*UnlockExperimentalVMOptions|" + CPU))
         .as("run the suites on a native build, then update proven.args")
         .hasSameElementsAs(Files.readAllLines(Path.of("src/test/resources/proven.args")));
+  }
+
+  @Test
+  @DisabledIfSystemProperty(named = "kvorum.native.cpu", matches = "portable")
+  void ciphersAndHashesUseTheCpu() throws IOException {
+    boolean arm = System.getProperty("os.arch").equals("aarch64");
+    assertThat(arguments())
+        .filteredOn(word -> word.matches(CPU))
+        .map(word -> word.substring(word.indexOf('=') + 1))
+        .hasSameElementsAs(
+            arm
+                ? List.of("armv8.1-a", "AES", "PMULL", "SHA2")
+                : List.of("x86-64-v3", "AES", "CLMUL"));
+  }
+
+  private static List<String> arguments() throws IOException {
+    return List.of(Files.readString(SOURCES.resolve("native-image.args")).split(" "));
   }
 
   @Test
