@@ -83,6 +83,10 @@ final class Outbox {
     return new Message(Message.Type.SNAPSHOT, self, to, term, meta.term(), meta.index(), commit, false, 0, 0, List.of(), meta);
   }
 
+  Message readRequest(long to, long term, long context) {
+    return new Message(Message.Type.READ_INDEX, self, to, 0, term, 0, 0, false, 0, context, List.of(), null);
+  }
+
   Message readAnswer(long to, long context, long index) {
     return new Message(Message.Type.READ_INDEX_RESPONSE, self, to, 0, 0, Math.max(index, 0), 0, index < 0, 0, context, List.of(), null);
   }

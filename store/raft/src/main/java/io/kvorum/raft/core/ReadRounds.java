@@ -21,6 +21,8 @@ import java.util.Map;
  *       answers show that no later leader had committed anything when the round began; they confirm earlier rounds too. At most 8 rounds
  *       are under way, later reads wait for the next.
  *   <li>A sole voter answers at once.
+ *   <li>A follower's request names the follower's term and is sent after its reads began, so it proves as much as a heartbeat response. If
+ *       that follower and the leader are a majority, as with three voters, the leader responds without a round.
  * </ol>
  */
 final class ReadRounds {
@@ -71,10 +73,22 @@ final class ReadRounds {
   }
 
   void onReadIndex(Message m) {
-    if (parts.roles.isLeader() && held < WAITING_MAX) {
-      held++;
-      waiting.add(new Asked(m.from(), m.context()));
+    if (!parts.roles.isLeader() || held >= WAITING_MAX) {
+      return;
     }
+    Asked asked = new Asked(m.from(), m.context());
+    if (completesQuorum(m)) {
+      answer(asked, parts.log.commit());
+    } else {
+      held++;
+      waiting.add(asked);
+    }
+  }
+
+  private boolean completesQuorum(Message request) {
+    return request.logTerm() == parts.roles.term()
+        && parts.rules.areQuorum(parts.memberships.current(), parts.id, request.from())
+        && parts.replication.committedInTerm();
   }
 
   void onReadIndexResponse(Message m) {
@@ -120,7 +134,7 @@ final class ReadRounds {
       finish(forwarded.remove(oldest), -1);
     }
     forwarded.put(++wireContext, takeWaiting());
-    parts.outbox.send(parts.outbox.plain(Message.Type.READ_INDEX, parts.roles.leader(), 0, 0, wireContext));
+    parts.outbox.send(parts.outbox.readRequest(parts.roles.leader(), parts.roles.term(), wireContext));
   }
 
   private List<Asked> takeWaiting() {

@@ -1,5 +1,7 @@
 package io.kvorum.raft.core;
 
+import io.kvorum.raft.Membership;
+
 /**
  * The decisions on which safety rests, each in a method of its own, so that a test can plant a wrong one and show that the simulator
  * notices. Production code only ever uses {@link #RAFT}.
@@ -26,6 +28,11 @@ class Rules {
   /** Whether a leader asks a quorum before it answers a linearizable read (thesis, 6.4). */
   boolean readsAskQuorum() {
     return true;
+  }
+
+  /** Whether a leader and one member that asks it for a read index are a quorum. */
+  boolean areQuorum(Membership membership, long leader, long follower) {
+    return membership.quorum() <= 2 && membership.isVoter(leader) && membership.isVoter(follower);
   }
 
   /** Whether a leader must commit an entry of its own term before it proposes a membership change, and count what it inherited as a pending one. */

@@ -3,10 +3,12 @@ package io.kvorum.raft.core;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
+import io.kvorum.raft.Membership;
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Wrong rules, each of which the simulator or a script must notice: a check that never fails proves nothing. */
@@ -43,6 +45,14 @@ class PlantedBugTest {
         @Override
         boolean readsAskQuorum() {
           return false;
+        }
+      };
+
+  private static final Rules TRUSTS_ANY_READ_REQUEST =
+      new Rules() {
+        @Override
+        boolean areQuorum(Membership membership, long leader, long follower) {
+          return true;
         }
       };
 
@@ -83,6 +93,14 @@ class PlantedBugTest {
   }
 
   @Test
+  void aReadRequestThatIsTakenForAQuorumGivesAStaleRead() throws IOException, URISyntaxException {
+    for (String scenario : List.of("read-forwarded-of-five.txt", "read-forwarded-by-learner.txt")) {
+      assertThat(new Script(TRUSTS_ANY_READ_REQUEST).run(lines(scenario))).as(scenario).anyMatch(line -> line.endsWith("read 7 at index 1"));
+      assertThat(new Script(Rules.RAFT).run(lines(scenario))).as(scenario).noneMatch(line -> line.contains("read 7 at"));
+    }
+  }
+
+  @Test
   void aChangeWithoutACommitInTheTermIsCaught() {
     assertThat(violation(CHANGES_WITHOUT_OWN_TERM, 50)).contains("entered the log before");
   }
@@ -113,7 +131,11 @@ class PlantedBugTest {
 
   private static boolean diverges(String scenario, Rules rules) throws IOException, URISyntaxException {
     Script script = new Script(rules);
-    script.run(Files.readAllLines(Path.of(PlantedBugTest.class.getResource("scripts/" + scenario).toURI())));
+    script.run(lines(scenario));
     return script.diverged();
+  }
+
+  private static List<String> lines(String scenario) throws IOException, URISyntaxException {
+    return Files.readAllLines(Path.of(PlantedBugTest.class.getResource("scripts/" + scenario).toURI()));
   }
 }
