@@ -287,6 +287,8 @@ public final class SegmentedLog implements LogView, AutoCloseable {
     long covered = coveredFiles(checkpointIndex);
     long held = nearlyFull ? Long.MAX_VALUE : holds.lowest();
     int kept = nearlyFull ? 1 : options.maxFilesBehind();
+    // Whoever retains a single file wants the WAL to be small.
+    spares.keepSurplus(kept > 1);
     while (kept > 0 && covered > kept) {
       if (covered <= options.heldFiles() && index.lastIndexUpTo(segments.getFirst().sequence(), Long.MAX_VALUE) >= held) {
         break;
@@ -304,6 +306,7 @@ public final class SegmentedLog implements LogView, AutoCloseable {
    */
   public void yieldSpace(long snapshotIndex) {
     if (nearlyFull()) {
+      spares.keepSurplus(false);
       retireCovered(Math.min(Math.min(snapshotIndex, volume.checkpointIndex().getAsLong()), durableIndex));
     }
   }

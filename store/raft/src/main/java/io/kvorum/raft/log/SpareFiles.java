@@ -43,6 +43,12 @@ final class SpareFiles implements Closeable {
   /** Worker only. */
   private final ArrayDeque<Path> retiring = new ArrayDeque<>();
 
+  /** Worker only. A retired file that waits to become the spare after the present one, which saves writing a whole file of zeros. Null for none. */
+  private Spare surplus;
+
+  /** Whether a second file may be kept. */
+  private volatile boolean keepsSurplus;
+
   private boolean preparing;
   private boolean closed;
   private Spare ready;
@@ -123,6 +129,28 @@ final class SpareFiles implements Closeable {
         });
   }
 
+  /** Sets whether the volume affords a second spare file, and deletes that file if it does not. */
+  synchronized void keepSurplus(boolean keeps) {
+    boolean kept = keepsSurplus;
+    keepsSurplus = keeps;
+    if (kept && !keeps && !closed) {
+      worker.execute(this::deleteSurplus);
+    }
+  }
+
+  private void deleteSurplus() {
+    Spare spare = surplus;
+    surplus = null;
+    if (spare != null) {
+      try {
+        spare.file.close();
+        disk.delete(spare.path);
+      } catch (IOException e) {
+        LOG.log(Level.WARNING, "cannot delete the spare WAL file " + spare.path + "; the next start deletes it", e);
+      }
+    }
+  }
+
   private void disposeOfRetired() {
     try {
       while (!retiring.isEmpty()) {
@@ -146,31 +174,47 @@ final class SpareFiles implements Closeable {
   }
 
   private boolean recycle(Path file) throws IOException {
+    boolean isNext;
     synchronized (this) {
-      if (ready != null || preparing || closed) {
+      if (closed) {
         return false;
       }
-      preparing = true;
+      isNext = ready == null && !preparing;
+      preparing |= isNext;
+    }
+    if (!isNext) {
+      if (surplus != null || !keepsSurplus) {
+        return false;
+      }
+      surplus = reopen(file);
+      return surplus != null;
     }
     Spare spare = null;
     try {
-      DiskFile opened = disk.open(file, true);
-      if (opened.size() == recycledBytes) {
-        Path path = newPath();
-        disk.rename(file, path);
-        spare = new Spare(path, opened, recycledBytes);
-      } else {
-        opened.close();
-      }
+      spare = reopen(file);
     } finally {
       finished(spare);
     }
     return spare != null;
   }
 
+  /** Renames a retired file for its next use; null if it is not of the full size. */
+  private Spare reopen(Path file) throws IOException {
+    DiskFile opened = disk.open(file, true);
+    if (opened.size() != recycledBytes) {
+      opened.close();
+      return null;
+    }
+    Path path = newPath();
+    disk.rename(file, path);
+    return new Spare(path, opened, recycledBytes);
+  }
+
   private void prepare(int bytes) {
     try {
-      finished(create(bytes));
+      Spare recycled = surplus;
+      surplus = null;
+      finished(recycled != null ? recycled : create(bytes));
       spaceLow = false;
     } catch (IOException | RuntimeException | OutOfMemoryError e) {
       if (!spaceLow) {
@@ -222,6 +266,9 @@ final class SpareFiles implements Closeable {
     synchronized (this) {
       closed = true;
       notifyAll();
+    }
+    if (!worker.isShutdown()) {
+      worker.execute(this::deleteSurplus);
     }
     worker.shutdown();
     try {
