@@ -11,6 +11,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -19,12 +21,17 @@ import java.util.concurrent.TimeUnit;
  */
 final class SnapshotStream implements ByteSink {
   private static final int BLOB_BYTES = 32 << 10;
-  private static final int READY_BYTES = 256 << 10;
+
+  /** Messages are sent in bursts of this many, so that the event loop wakes up and writes to the socket once for all of them. */
+  private static final int BURST_MESSAGES = 16;
+
+  private static final int READY_BYTES = BURST_MESSAGES * BLOB_BYTES;
   private static final long STALL_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private final ServerCallStreamObserver<SnapshotResponse> observer;
   private final MessageDigest digest;
   private ByteBuffer blob = ByteBuffer.allocate(BLOB_BYTES);
+  private final List<SnapshotResponse> burst = new ArrayList<>(BURST_MESSAGES);
   private String version;
   private long remaining;
   private boolean cancelled;
@@ -94,7 +101,10 @@ final class SnapshotStream implements ByteSink {
     int length = blob.position();
     digest.update(full, 0, length);
     remaining -= length;
-    send(full, length);
+    queue(full, length);
+    if (burst.size() == BURST_MESSAGES) {
+      sendBurst();
+    }
     blob = ByteBuffer.allocate(BLOB_BYTES);
   }
 
@@ -104,13 +114,21 @@ final class SnapshotStream implements ByteSink {
       flush();
     }
     byte[] sum = digest.digest();
-    send(sum, sum.length);
+    queue(sum, sum.length);
+    sendBurst();
     observer.onCompleted();
   }
 
-  private void send(byte[] bytes, int length) throws IOException {
-    awaitReady();
-    observer.onNext(
+  private void sendBurst() throws GivenUpException {
+    for (SnapshotResponse message : burst) {
+      awaitReady();
+      observer.onNext(message);
+    }
+    burst.clear();
+  }
+
+  private void queue(byte[] bytes, int length) {
+    burst.add(
         SnapshotResponse.newBuilder()
             .setRemainingBytes(remaining)
             .setBlob(UnsafeByteOperations.unsafeWrap(bytes, 0, length))

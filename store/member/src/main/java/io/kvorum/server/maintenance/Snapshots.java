@@ -19,7 +19,7 @@ import java.util.function.LongConsumer;
 
 /**
  * Sends this member's state as an etcd snapshot: a bbolt file, then its SHA-256. It is the state as of one log entry, whatever is written meanwhile; the history that it needs
- * stays pinned until the stream ends. Nothing is kept in memory or on disk but the page that is being filled.
+ * stays pinned until the stream ends. Nothing is kept in memory or on disk but the page that is being filled and one burst of messages.
  */
 public final class Snapshots {
   private static final Log LOG = Log.of(Snapshots.class);
