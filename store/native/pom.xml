@@ -19,7 +19,7 @@
     <kvorum.native.optimize>2</kvorum.native.optimize>
     <!-- GraalVM chooses its cipher and hash code when it builds. AES-GCM needs AES and CLMUL, and SHA-256 needs x86-64-v3. -->
     <quarkus.native.march>x86-64-v3</quarkus.native.march>
-    <kvorum.native.features>,-H:CPUFeatures=AES,-H:CPUFeatures=CLMUL</kvorum.native.features>
+    <kvorum.native.features>,-H:CPUFeatures=AES,-H:CPUFeatures=CLMUL,-Dkvorum.native.crc32c=true</kvorum.native.features>
     <quarkus.native.additional-build-args>-O${kvorum.native.optimize}${kvorum.native.features}</quarkus.native.additional-build-args>
     <kvorum.native.dist>${project.basedir}/../server/target/kvorum-native</kvorum.native.dist>
   </properties>
@@ -97,7 +97,7 @@
       </activation>
       <properties>
         <quarkus.native.march>armv8.1-a</quarkus.native.march>
-        <kvorum.native.features>,-H:CPUFeatures=AES,-H:CPUFeatures=PMULL,-H:CPUFeatures=SHA2</kvorum.native.features>
+        <kvorum.native.features>,-H:CPUFeatures=AES,-H:CPUFeatures=PMULL,-H:CPUFeatures=SHA2,-Dkvorum.native.crc32c=true</kvorum.native.features>
       </properties>
     </profile>
     <profile>

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 /** What Quarkus would give to native-image. */
 class SourcesIT {
   private static final Path SOURCES = Path.of("target/native-sources");
-  private static final String CPU = "-march=.*|-H:CPUFeatures=.*";
+  private static final String CPU = "-march=.*|-H:CPUFeatures=.*|-Dkvorum.native.crc32c=true";
 
   @Test
   void theArgumentsAreThoseOfAnExecutableThatPassedTheSuites() throws IOException {
@@ -29,11 +29,11 @@ class SourcesIT {
     boolean arm = System.getProperty("os.arch").equals("aarch64");
     assertThat(arguments())
         .filteredOn(word -> word.matches(CPU))
-        .map(word -> word.substring(word.indexOf('=') + 1))
+        .map(word -> word.replaceAll("^-(march|H:CPUFeatures)=|^-Dkvorum.native.|=true$", ""))
         .hasSameElementsAs(
             arm
-                ? List.of("armv8.1-a", "AES", "PMULL", "SHA2")
-                : List.of("x86-64-v3", "AES", "CLMUL"));
+                ? List.of("armv8.1-a", "AES", "PMULL", "SHA2", "crc32c")
+                : List.of("x86-64-v3", "AES", "CLMUL", "crc32c"));
   }
 
   private static List<String> arguments() throws IOException {
