@@ -17,7 +17,7 @@ MEMBERS = 3
 # The common name of the certificate that the load uses, and so its user. It is not root.
 USER = "bench"
 ROOT = f"root:{secrets.token_hex(8)}"
-# The JVM's compilers need this many rounds, whose results are dropped.
+# The JVM's compilers need this many half-size rounds at any -scale. Their results are dropped.
 WARM_UP_ROUNDS = 2
 SNAPSHOT_KEYS = 200_000
 
@@ -100,7 +100,7 @@ def small_cluster(bench: Bench, server: str, cluster: Cluster, rounds: int) -> N
         bench.first(cluster, "put-256b", 1)
         bench.first(cluster, "get", 1)
     bench.note(server, MEMBERS, tls_memory=max(mib for _, mib in curve.points) / MEMBERS)
-    bench.first(cluster, "load1m", SNAPSHOT_KEYS / 1e6)
+    bench.first(cluster, "load1m", SNAPSHOT_KEYS / 1e6 / bench.scale)
     for _ in range(rounds):
         cluster.await_idle()
         began = time.monotonic()
@@ -116,7 +116,7 @@ def measure(bench: Bench, rounds: int) -> None:
             small_cluster(bench, server, cluster, rounds)
             for _ in range(WARM_UP_ROUNDS):
                 for workload in PRODUCTION:
-                    bench.first(cluster, workload, 0.5)
+                    bench.first(cluster, workload, 0.5 / bench.scale)
             cluster.await_idle()
         for turn in range(rounds):
             for workload in PRODUCTION:
