@@ -1,0 +1,170 @@
+package io.kvorum.operator.runtime.kubernetes;
+
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaimBuilder;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.api.KvorumMember;
+import io.kvorum.operator.api.KvorumMemberSpec;
+import io.kvorum.operator.api.KvorumOperation;
+import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.observe.Observation;
+import io.kvorum.operator.observe.Observation.ClaimState;
+import io.kvorum.operator.observe.Observation.NodeState;
+import io.kvorum.operator.observe.Observation.PodState;
+import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime.Target;
+import java.time.Clock;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Reads the pods, PVCs, operations and backups of one cluster, mostly from the informers' caches.
+ */
+final class ClusterReader {
+  private final KubernetesClient client;
+  private final Caches caches;
+  private final Clock clock;
+  private final Target target;
+  private final LocalVolumes localVolumes;
+  private final ClaimGrowth growth;
+
+  ClusterReader(
+      KubernetesClient client,
+      Caches caches,
+      Clock clock,
+      Target target,
+      LocalVolumes localVolumes,
+      ClaimGrowth growth) {
+    this.client = client;
+    this.caches = caches;
+    this.clock = clock;
+    this.target = target;
+    this.localVolumes = localVolumes;
+    this.growth = growth;
+  }
+
+  /** Returns the members' pods. Labels are not enough, because a copy of a pod has them too. */
+  List<Pod> pods(List<KvorumMember> members) {
+    return caches.pods(target.namespace(), target.name()).stream()
+        .filter(pod -> members.stream().anyMatch(member -> Adopter.isPodOf(member, pod)))
+        .toList();
+  }
+
+  /**
+   * Returns the cluster's PVCs. A member's PVC that is not in the cache may be too new or may have
+   * lost its label, so it is read from the API server.
+   */
+  List<PersistentVolumeClaim> claims(KvorumCluster cluster, List<KvorumMember> members) {
+    List<PersistentVolumeClaim> claims = new ArrayList<>(labelledClaims(cluster));
+    for (KvorumMember member : members) {
+      String name = member.getSpec().volumeClaimName();
+      if (claims.stream()
+          .noneMatch(
+              claim ->
+                  claim.getMetadata().getName().equals(name)
+                      && !claim.getMetadata().getLabels().containsKey(Names.FORMER_MEMBER))) {
+        claims.removeIf(claim -> claim.getMetadata().getName().equals(name));
+        claimNamed(name).map(claim -> Surroundings.labelled(claim, member)).ifPresent(claims::add);
+      }
+    }
+    return claims;
+  }
+
+  /**
+   * Bypasses the cache until the cluster has an id. Otherwise a PVC that is not cached yet could
+   * make the cluster start empty next to its data.
+   */
+  private List<PersistentVolumeClaim> labelledClaims(KvorumCluster cluster) {
+    return AdoptionAnnotations.ofCluster(cluster).isEmpty()
+        ? client
+            .persistentVolumeClaims()
+            .inNamespace(target.namespace())
+            .withLabel(Names.CLUSTER, target.name())
+            .list()
+            .getItems()
+        : cachedClaims();
+  }
+
+  List<PersistentVolumeClaim> cachedClaims() {
+    return caches.claims(target.namespace(), target.name());
+  }
+
+  /** Reads a PVC from the API server. */
+  Optional<PersistentVolumeClaim> claimNamed(String name) {
+    return Optional.ofNullable(
+        client.persistentVolumeClaims().inNamespace(target.namespace()).withName(name).get());
+  }
+
+  /**
+   * Describes the PVCs for the planner. A local volume whose node was deleted is reported as Lost.
+   */
+  List<ClaimState> claimStates(
+      KvorumCluster cluster,
+      List<KvorumMember> members,
+      List<PersistentVolumeClaim> claims,
+      List<PodState> pods,
+      List<NodeState> nodes) {
+    Instant now = clock.instant();
+    Set<String> placed =
+        pods.stream()
+            .filter(
+                pod ->
+                    nodes.stream()
+                        .anyMatch(node -> node.present() && node.name().equals(pod.node())))
+            .map(PodState::member)
+            .collect(Collectors.toSet());
+    Set<String> unplaced =
+        members.stream()
+            .map(KvorumMember::getSpec)
+            .filter(spec -> !placed.contains(spec.memberName()))
+            .map(KvorumMemberSpec::volumeClaimName)
+            .collect(Collectors.toSet());
+    Set<String> gone =
+        localVolumes.gone(
+            claims.stream()
+                .filter(claim -> unplaced.contains(claim.getMetadata().getName()))
+                .toList(),
+            caches.nodes());
+    return claims.stream()
+        .filter(claim -> !ClaimCopies.isCopy(claim))
+        .map(
+            claim ->
+                gone.contains(claim.getMetadata().getName())
+                    ? new PersistentVolumeClaimBuilder(claim)
+                        .editOrNewStatus()
+                        .withPhase("Lost")
+                        .endStatus()
+                        .build()
+                    : claim)
+        .map(
+            claim ->
+                Surroundings.claim(
+                    claim,
+                    claims,
+                    growth.problem(claim),
+                    StorageClasses.differs(cluster, claim),
+                    now))
+        .toList();
+  }
+
+  /** Returns the operations that have not ended, oldest first. */
+  List<KvorumOperation> operations() {
+    return caches.operations(target.namespace(), target.name()).stream()
+        .filter(
+            operation -> operation.getStatus() == null || !operation.getStatus().phase().isFinal())
+        .filter(operation -> !RestoredOperations.isRestored(operation))
+        .sorted(Comparator.comparing(operation -> operation.getMetadata().getCreationTimestamp()))
+        .toList();
+  }
+
+  Observation.Backups backups() {
+    return new Observation.Backups(
+        caches.backups(target.namespace()), caches.schedules(target.namespace()));
+  }
+}

@@ -1,0 +1,96 @@
+package io.kvorum.operator.runtime.kubernetes;
+
+import io.fabric8.kubernetes.api.model.Pod;
+import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.api.KvorumMember;
+import io.kvorum.operator.desired.Defaults;
+import io.kvorum.operator.desired.MemberConfig;
+import io.kvorum.operator.desired.MemberPod;
+import io.kvorum.operator.desired.PodConfig;
+import io.kvorum.operator.observe.StoreState;
+import io.kvorum.operator.plan.Action;
+import io.kvorum.operator.runtime.Owners;
+import io.kvorum.operator.store.StoreAdmin;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Starts the members' pods, and finds their endpoints. */
+final class MemberPods {
+  private final ClusterReader reader;
+  private final Applier applier;
+  private final Writes writes;
+  private final BaseObjects base;
+
+  MemberPods(ClusterReader reader, Applier applier, Writes writes, BaseObjects base) {
+    this.reader = reader;
+    this.applier = applier;
+    this.writes = writes;
+    this.base = base;
+  }
+
+  /**
+   * Writes the member's ConfigMap, and then creates its pod.
+   *
+   * @param mayServe whether the client Service may select the pod from the start
+   */
+  void start(
+      KvorumCluster cluster,
+      List<KvorumMember> members,
+      KvorumMember member,
+      Action.StartPod action,
+      Defaults defaults,
+      boolean mayServe) {
+    if (member.getSpec().initialPeers().isEmpty()) {
+      writes.merge(member, Map.of("spec", Map.of("initialPeers", action.initialPeers())));
+    }
+    MemberConfig.Beginning beginning =
+        new MemberConfig.Beginning(action.mode(), action.clusterToken(), action.initialPeers());
+    applier.applyNow(base.configMap(cluster, member, beginning));
+    boolean bound =
+        reader.cachedClaims().stream()
+            .anyMatch(
+                claim ->
+                    claim.getMetadata().getName().equals(member.getSpec().volumeClaimName())
+                        && claim.getStatus() != null
+                        && "Bound".equals(claim.getStatus().getPhase()));
+    MemberPod.Start start = new MemberPod.Start(beginning, mayServe, !bound, action.restore());
+    Pod pod = MemberPod.pod(cluster, member, Owners.controlledBy(member), defaults, start);
+    writes.create(
+        StorageClasses.ignoringReplacedMember(
+            pod, cluster, member, members, reader.cachedClaims()));
+  }
+
+  /**
+   * Returns the members whose pod has an IP address. A name that does not resolve would only delay
+   * the reconcile.
+   */
+  List<StoreAdmin.Endpoint> endpoints(KvorumCluster cluster, List<KvorumMember> members) {
+    Set<String> addressed =
+        reader.pods(members).stream()
+            .filter(pod -> pod.getStatus() != null && pod.getStatus().getPodIP() != null)
+            .map(pod -> pod.getMetadata().getName())
+            .collect(Collectors.toSet());
+    return members.stream()
+        .map(member -> member.getSpec().memberName())
+        .filter(addressed::contains)
+        .map(name -> new StoreAdmin.Endpoint(name, PodConfig.clientUrl(cluster, name)))
+        .toList();
+  }
+
+  /**
+   * Whether the hash that the member reports is that of its configuration. A process reports the
+   * start options that it was started with, so both the pod's first and later ones count.
+   */
+  static boolean reportsExpectedConfig(
+      KvorumCluster cluster, KvorumMember member, Pod pod, StoreState.MemberAnswer answer) {
+    return Stream.of(BaseObjects.beginning(pod), BaseObjects.nextBeginning(cluster, pod))
+        .anyMatch(
+            beginning ->
+                PodConfig.options(cluster, member.getSpec(), beginning)
+                    .hash()
+                    .equals(answer.configHash()));
+  }
+}

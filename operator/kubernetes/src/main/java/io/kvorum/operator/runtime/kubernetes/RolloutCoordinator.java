@@ -1,0 +1,119 @@
+package io.kvorum.operator.runtime.kubernetes;
+
+import io.fabric8.kubernetes.api.model.Pod;
+import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.api.KvorumMember;
+import io.kvorum.operator.desired.Defaults;
+import io.kvorum.operator.desired.MemberPod;
+import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.desired.TemplateHash;
+import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime.Installation;
+import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime.RolloutLimitException;
+import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime.Target;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Coordinates one cluster's rolling updates with those of all other clusters. It chooses the image
+ * with {@link StagedImageRollout}, and takes a permit from the {@link RolloutLimiter}. Not
+ * thread-safe.
+ */
+final class RolloutCoordinator {
+  private final Installation installation;
+  private final Target target;
+  private final Writes writes;
+  private StagedImageRollout.Choice choice;
+  private int otherRollouts;
+
+  RolloutCoordinator(Installation installation, Target target, Writes writes) {
+    this.installation = installation;
+    this.target = target;
+    this.writes = writes;
+  }
+
+  /** Chooses the image and counts the other rolling updates, at the start of a reconcile. */
+  void observe(KvorumCluster cluster, List<KvorumMember> members, List<Pod> pods) {
+    Defaults defaults = installation.defaults();
+    Caches caches = installation.caches();
+    choice =
+        StagedImageRollout.previousImage(defaults, cluster, members, pods)
+            .map(
+                kept ->
+                    StagedImageRollout.of(
+                            defaults,
+                            caches.clusters(),
+                            caches.pods(),
+                            installation.clock().instant())
+                        .choose(cluster, kept, pods))
+            .orElseGet(() -> new StagedImageRollout.Choice(defaults, ""));
+    otherRollouts =
+        installation
+            .rollouts()
+            .countOthers(cluster.getMetadata().getUid(), rolling(), installation.clock().instant());
+  }
+
+  /** Returns the defaults with which pods are created in this reconcile. */
+  Defaults defaults() {
+    return choice == null ? installation.defaults() : choice.defaults();
+  }
+
+  /** Returns why the members keep their previous image, or the empty string. */
+  String waitReason() {
+    return choice.waitReason();
+  }
+
+  int otherRollouts() {
+    return otherRollouts;
+  }
+
+  /**
+   * Records the image that each member serves with, so that it keeps that image until the rollout
+   * reaches this cluster, even if all its pods are deleted.
+   */
+  void rememberImages(KvorumCluster cluster, List<KvorumMember> members, List<Pod> pods) {
+    String template = TemplateHash.of(cluster, defaults());
+    // Pods of earlier releases do not record their image, but the template hash implies it.
+    pods.stream()
+        .filter(
+            pod ->
+                Surroundings.annotation(pod, Names.IMAGE).isEmpty()
+                    && Surroundings.annotation(pod, Names.TEMPLATE_HASH).equals(template))
+        .forEach(
+            pod -> writes.annotate(pod, Map.of(Names.IMAGE, MemberPod.image(cluster, defaults()))));
+    for (KvorumMember member : members) {
+      StagedImageRollout.servingImage(member, pods)
+          .filter(
+              image ->
+                  !image.equals(Surroundings.annotation(member, StagedImageRollout.LAST_IMAGE)))
+          .ifPresent(
+              image -> writes.annotate(member, Map.of(StagedImageRollout.LAST_IMAGE, image)));
+    }
+  }
+
+  /**
+   * Acquires, renews or releases the permit before a status is written.
+   *
+   * @throws RolloutLimitException if the new status begins a rolling update and no permit is left
+   */
+  void updatePermit(KvorumCluster cluster, KvorumCluster changed) {
+    String uid = changed.getMetadata().getUid();
+    RolloutLimiter limiter = installation.rollouts();
+    if (!StagedImageRollout.isRolling(changed)) {
+      limiter.release(uid);
+    } else if (StagedImageRollout.isRolling(cluster)) {
+      limiter.renew(uid, installation.clock().instant());
+    } else if (!limiter.tryAcquire(uid, otherRollouts, rolling(), installation.clock().instant())) {
+      throw new RolloutLimitException(target);
+    }
+  }
+
+  /** Returns the UIDs of the clusters that the informers show in a rolling update. */
+  private Set<String> rolling() {
+    return installation.caches().clusters().stream()
+        .filter(StagedImageRollout::isRolling)
+        .map(one -> one.getMetadata().getUid())
+        .collect(Collectors.toSet());
+  }
+}
