@@ -2,6 +2,7 @@ package io.kvorum.operator;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
@@ -12,6 +13,7 @@ import java.time.Clock;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZonedDateTime;
+import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -50,6 +52,8 @@ class PurityTest {
 
   @Test
   void packagesFormNoCircles() {
+    assertThat(List.of("api", "plan", "engine", "console", "runtime.kubernetes", "runtime.local", "plugin", "process"))
+        .as("a package of each module is checked").allMatch(name -> CLASSES.containPackage("io.kvorum.operator." + name));
     slices().matching("io.kvorum.(**)").should().beFreeOfCycles().check(CLASSES);
   }
 

@@ -10,6 +10,7 @@ import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -56,6 +57,7 @@ class CronTest {
   }
 
   @Test
+  @Tag("exhaustive")
   void whatIsDailyIsDailyInEveryZoneAllYear() {
     Random random = new Random(1);
     for (String zone : List.of("Europe/Berlin", "America/New_York", "Australia/Lord_Howe", "America/Sao_Paulo", "Asia/Tehran", "UTC", "Africa/Casablanca")) {
@@ -74,6 +76,7 @@ class CronTest {
   }
 
   @Test
+  @Tag("exhaustive")
   void lastAndNextAgreeAndNothingLiesBetween() {
     Random random = new Random(2);
     List<String> minutes = List.of("*", "*/7", "0", "30", "5,35");

@@ -18,6 +18,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -30,6 +31,7 @@ class WorkloadHistoriesTest {
   private static final int STEPS = 60;
 
   @Test
+  @Tag("exhaustive")
   void everybodyHasWhatIsDeclaredAndAllowed() {
     long first = Long.getLong("kvorum.seed", 1L);
     for (long seed = first; seed < first + HISTORIES; seed++) {

@@ -37,6 +37,7 @@ class CrashPointsTest {
   }
 
   @Test
+  @Tag("exhaustive")
   void growing() {
     everywhere(1, history -> {
       history.spec("replicas", 3);
@@ -45,6 +46,7 @@ class CrashPointsTest {
   }
 
   @Test
+  @Tag("exhaustive")
   void shrinking() {
     everywhere(3, history -> {
       history.spec("replicas", 1);
@@ -53,6 +55,7 @@ class CrashPointsTest {
   }
 
   @Test
+  @Tag("exhaustive")
   void rolling() {
     everywhere(3, history -> {
       history.world.template = "t1";
@@ -66,6 +69,7 @@ class CrashPointsTest {
   }
 
   @Test
+  @Tag("exhaustive")
   void replacingALostVolume() {
     everywhere(3, history -> {
       history.world.pods.remove("c-1");
