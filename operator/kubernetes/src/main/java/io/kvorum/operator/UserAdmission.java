@@ -12,8 +12,8 @@ import io.kvorum.operator.users.UserStatus;
 import java.util.Set;
 
 /**
- * Reports on KvorumUsers whose cluster does not exist. All others get their status from the pass
- * over their cluster's users, in {@link WorkloadReconciler}.
+ * Writes the status of KvorumUsers whose cluster does not exist. {@link WorkloadReconciler} handles
+ * all others.
  */
 @ControllerConfiguration(name = "kvorumuser")
 public final class UserAdmission implements Reconciler<KvorumUser> {
@@ -43,7 +43,7 @@ public final class UserAdmission implements Reconciler<KvorumUser> {
     if (!watched.isEmpty() && !watched.contains(user.clusterNamespace())) {
       return false;
     }
-    // Not from the cache of another controller, which may still be empty.
+    // Reads from the API server, because another controller's cache may still be empty.
     KvorumCluster cluster =
         installation
             .client()

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Watches KvorumUsers and their Secrets, and wakes the pass over the users of their cluster. */
+/** Watches KvorumUsers and their Secrets, and triggers a reconcile of their cluster's users. */
 public final class UserInformers implements UserCaches {
   private volatile InformerEventSource<KvorumUser, KvorumCluster> users;
   private volatile InformerEventSource<Secret, KvorumCluster> secrets;

@@ -14,23 +14,22 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /**
- * Whether this process may act: only while it surely holds the lease, by its last renewal as the
- * API server has it. A process that held it and does no more ends at once, with all that it has
- * under way, before another one can take over; the elector alone would notice only after its own
- * requests have run out of time.
+ * Lets this process act only while it certainly holds the leader election Lease, judged by the last
+ * renewal that the API server has stored. A process that loses the Lease exits at once, before
+ * another can take over. The leader elector alone would notice only after its requests time out.
  */
 final class LeaseMonitor implements AutoCloseable {
   /** How long others wait after the last renewal before they take over. */
   static final Duration LEASE = Duration.ofSeconds(15);
 
-  /** After the last renewal nothing is done any more, with some room for clocks that differ. */
+  /** The process stops this long after the last renewal, which leaves a margin for clock skew. */
   static final Duration SAFE_TO_ACT = Duration.ofSeconds(12);
 
   private static final Logger LOG = Logger.getLogger(LeaseMonitor.class.getName());
   private static final long POLL_MILLIS = 2_000;
   private static final long CHECK_MILLIS = 250;
 
-  /** A renewal that was under way can come between. */
+  /** A renewal in flight can make the release conflict. */
   private static final int RELEASE_ATTEMPTS = 3;
 
   private final ScheduledExecutorService timers =
@@ -44,11 +43,12 @@ final class LeaseMonitor implements AutoCloseable {
   private volatile boolean closing;
 
   /**
-   * @param identity of this process alone: after a restart it is another one, that holds nothing
-   *     yet
-   * @param lease reads it, null when there is none; throws when the API server does not answer
-   * @param update replaces the very version of the lease that was read
-   * @param end ends the process without waiting for anything
+   * Creates a monitor.
+   *
+   * @param identity unique to this process, so that a restarted one holds nothing
+   * @param lease reads the Lease, returns null if there is none, and throws on failure
+   * @param update replaces the Lease if it is still the version that was read
+   * @param end halts the process immediately
    */
   LeaseMonitor(
       String identity, Clock clock, Supplier<Lease> lease, Consumer<Lease> update, Runnable end) {
@@ -59,18 +59,18 @@ final class LeaseMonitor implements AutoCloseable {
     this.end = end;
   }
 
-  /** Begins to look; the elector calls {@link #began} and {@link #lost}. */
+  /** Starts polling. The leader elector calls {@link #began} and {@link #lost}. */
   void start() {
     timers.scheduleWithFixedDelay(this::poll, POLL_MILLIS, POLL_MILLIS, TimeUnit.MILLISECONDS);
     timers.scheduleWithFixedDelay(this::check, CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  /** The lease was taken. */
+  /** Records that this process has acquired the Lease. */
   void began() {
     heldUntil = Optional.of(clock.instant().plus(SAFE_TO_ACT));
   }
 
-  /** The elector has given up, or has seen another holder. */
+  /** Records that the leader elector has given up or has seen another holder. */
   void lost() {
     if (heldUntil.isPresent()) {
       heldUntil = Optional.of(Instant.EPOCH);
@@ -82,7 +82,7 @@ final class LeaseMonitor implements AutoCloseable {
     return heldUntil.map(end -> clock.instant().isBefore(end)).orElse(false);
   }
 
-  /** Reads the lease; without an answer the last renewal that was seen counts. */
+  /** Reads the Lease. If that fails, the last known renewal still applies. */
   void poll() {
     if (heldUntil.isEmpty()) {
       return;
@@ -90,18 +90,18 @@ final class LeaseMonitor implements AutoCloseable {
     try {
       Lease now = lease.get();
       if (now == null || now.getSpec() == null || now.getSpec().getRenewTime() == null) {
-        return; // deleted by somebody: the elector makes it again, or runs out of time
+        return; // The Lease was deleted. The elector recreates it or times out.
       }
       boolean own = identity.equals(now.getSpec().getHolderIdentity());
       heldUntil =
           Optional.of(
               own ? now.getSpec().getRenewTime().toInstant().plus(SAFE_TO_ACT) : Instant.EPOCH);
-    } catch (RuntimeException e) { // whatever it is, it does not prolong anything
+    } catch (RuntimeException e) { // No failure extends the deadline.
       LOG.log(Level.FINE, "cannot read the lease: {0}", e.getMessage());
     }
   }
 
-  /** Ends the process that held the lease and holds it no more. */
+  /** Halts the process if it has lost the Lease. */
   void check() {
     if (heldUntil.isPresent() && !holds() && !closing) {
       LOG.severe(
@@ -111,14 +111,14 @@ final class LeaseMonitor implements AutoCloseable {
     }
   }
 
-  /** The process ends by itself: what is under way may finish as long as the lease is held. */
+  /** Marks a graceful shutdown, during which running work may finish while the Lease is held. */
   void closing() {
     closing = true;
   }
 
   /**
-   * Gives the lease back, so that another one acts at once. Only for a process that has nothing
-   * under way any more: the lease of any other one runs out by itself.
+   * Releases the Lease, so that another operator takes over at once. Call this only when no work is
+   * running. Otherwise the Lease must be left to expire.
    */
   void release() {
     if (heldUntil.isEmpty()) {
@@ -135,7 +135,7 @@ final class LeaseMonitor implements AutoCloseable {
           LOG.info("this operator has released its lease");
         }
         return;
-      } catch (RuntimeException e) { // whatever it is, others only wait a little longer
+      } catch (RuntimeException e) { // Others then wait for the Lease to expire.
         LOG.log(
             Level.INFO,
             "cannot release the lease; another operator takes over when it expires: {0}",

@@ -15,7 +15,7 @@ public record JobTemplate(
     @JsonPropertyDescription("More annotations, for example {linkerd.io/inject: disabled}.")
         @Size(max = 64)
         Map<String, @Size(max = 4096) String> annotations) {
-  /** Nothing is set. */
+  /** The template without labels or annotations. */
   public static final JobTemplate NONE = new JobTemplate(null, null);
 
   public JobTemplate {

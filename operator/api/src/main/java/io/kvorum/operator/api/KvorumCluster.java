@@ -36,6 +36,11 @@ import io.fabric8.kubernetes.model.annotation.Version;
 @AdditionalPrinterColumn(name = "Doing", jsonPath = ".status.currentAction.type", type = Type.STRING, priority = 1)
 public final class KvorumCluster extends CustomResource<KvorumClusterSpec, KvorumClusterStatus> implements Namespaced {
 
+  /** Returns the status, or an empty one if the operator has not written one yet. */
+  public KvorumClusterStatus known() {
+    return getStatus() == null ? KvorumClusterStatus.EMPTY : getStatus();
+  }
+
   /** The version that members are started with: the wanted one, or the one before while the wanted one cannot follow it. */
   public String acceptedVersion() {
     boolean known = getStatus() != null && getStatus().version() != null && getStatus().version().target() != null && !getStatus().version().target().isEmpty();

@@ -5,17 +5,17 @@ import io.kvorum.operator.api.CurrentAction.Type;
 import java.util.Arrays;
 
 /**
- * Translates statuses that were written before an action had a cause. Their operator kept what
- * decides in texts for people and read it there again. This happens whenever a status is read, so
- * that a procedure goes on where it was. The texts here belong to those statuses: they stay when
- * today's sentences change.
+ * Reads statuses written by operators that had no {@code cause} field and kept such facts in the
+ * text of a reason or message. The translation runs whenever a status is read, so that a procedure
+ * continues after an upgrade. The texts here are those of the old statuses, and must not follow
+ * changes of today's wording.
  */
 record LegacyStatus(Cause cause, boolean keepVolume, String successor, long revision) {
   private static final String VOLUME_KEPT_SUFFIX = ", volume kept";
   private static final String SUCCESSOR_PREFIX = "to ";
   private static final String REGROWING_MARKER = " and grows again; ";
 
-  /** What the reason of an action says that has no cause. */
+  /** Derives the structured fields from the reason of an action that has no cause. */
   static LegacyStatus of(Type type, String operation, String reason, long term) {
     Cause requested = operation.isEmpty() ? Cause.SPECIFICATION : Cause.OPERATION;
     return switch (type) {
@@ -49,8 +49,8 @@ record LegacyStatus(Cause cause, boolean keepVolume, String successor, long revi
   }
 
   /**
-   * What the message of an operation says to have been reached, while the cluster grows again after
-   * it; empty for any other.
+   * Returns the result that an operation's message reports while the cluster scales up again, or
+   * the empty string for any other message.
    */
   static String reached(String message) {
     int end = message.indexOf(REGROWING_MARKER);

@@ -2,13 +2,13 @@ package io.kvorum.operator.api;
 
 import java.util.Locale;
 
-/** Sizes as statuses show them. */
+/** Formats byte counts for statuses and messages. */
 public final class Sizes {
   private static final String[] UNITS = {"", "Ki", "Mi", "Gi", "Ti", "Pi"};
 
   private Sizes() {}
 
-  /** With a binary unit, rounded as the console rounds, e.g. "312Mi" or "1.5Gi". */
+  /** Returns the size with a binary unit, such as "312Mi" or "1.5Gi", rounded as in the console. */
   public static String text(long bytes) {
     double value = bytes;
     int unit = 0;
@@ -20,7 +20,7 @@ public final class Sizes {
         Locale.ROOT, value < 10 && unit > 0 ? "%.1f%s" : "%.0f%s", value, UNITS[unit]);
   }
 
-  /** The number with its two leading digits kept. */
+  /** Rounds down to two significant digits. */
   public static long coarse(long bytes) {
     long unit = 1;
     while (bytes / unit >= 100) {

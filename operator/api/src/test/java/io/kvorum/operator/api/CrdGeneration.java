@@ -20,11 +20,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Makes the definition of a kind from its class, as the API server keeps it: whoever compares the
- * two finds no difference.
+ * Generates a CRD from its class in the form that the API server stores, so that a diff finds no
+ * difference.
  */
 final class CrdGeneration {
-  /** Every kind, in the order that a reader meets them. */
+  /** All custom resources, in the order of the reference page. */
   static final List<Class<? extends CustomResource<?, ?>>> KINDS =
       List.of(
           KvorumCluster.class,
@@ -34,7 +34,7 @@ final class CrdGeneration {
           KvorumOperation.class,
           KvorumMember.class);
 
-  /** Fields of Kubernetes' own types, and where its own reference of them is. */
+  /** Maps the fields that have Kubernetes' own types to their upstream documentation. */
   private static final Map<String, String> KUBERNETES =
       Map.of(
           "spec.resources", "pod.spec.containers.resources",
@@ -50,7 +50,9 @@ final class CrdGeneration {
   private CrdGeneration() {}
 
   /**
-   * @param folder for the generator's own files
+   * Generates one CRD.
+   *
+   * @param folder a directory for the generator's temporary files
    */
   static CustomResourceDefinition of(Class<? extends CustomResource<?, ?>> kind, Path folder)
       throws IOException {
@@ -95,14 +97,14 @@ final class CrdGeneration {
     return definition;
   }
 
-  /** As YAML, numbers as the API server writes them. */
+  /** Returns the YAML, with numbers formatted as the API server does. */
   @SuppressWarnings("deprecation")
   static String yaml(CustomResourceDefinition definition) {
     return Serialization.asYaml(
         whole(Serialization.jsonMapper().convertValue(definition, Object.class)));
   }
 
-  /** Where Kubernetes explains this field itself; null for one of our own. */
+  /** Returns the upstream documentation of a field, or null for one of Kvorum's own. */
   static String explainedBy(String path) {
     return KUBERNETES.entrySet().stream()
         .filter(entry -> path.startsWith(entry.getKey() + "."))
@@ -112,8 +114,7 @@ final class CrdGeneration {
   }
 
   /**
-   * Each rule of a record's component once; the default in words, since kubectl explain does not
-   * show it.
+   * Removes duplicate rules, and adds defaults to descriptions because kubectl explain omits them.
    */
   private static void finish(String path, JSONSchemaProps schema) {
     if (schema.getXKubernetesValidations() != null) {
@@ -139,7 +140,7 @@ final class CrdGeneration {
     }
   }
 
-  /** Lists that are merged by a key. */
+  /** Marks the lists that are merged by a key. */
   private static void merged(JSONSchemaProps status) {
     Map.of("conditions", "type", "members", "name")
         .forEach(

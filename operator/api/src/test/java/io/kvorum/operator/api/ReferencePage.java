@@ -5,7 +5,7 @@ import io.fabric8.kubernetes.api.model.apiextensions.v1.JSONSchemaProps;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** The page with every field of every kind. */
+/** Generates the reference page with every field of every CRD. */
 final class ReferencePage {
   private static final String HEAD =
       """
@@ -48,7 +48,7 @@ final class ReferencePage {
         .getProperties()
         .forEach(
             (name, field) -> {
-              // Fields of Kubernetes' own types are in its own reference.
+              // The fields of Kubernetes' own types are documented upstream.
               if (CrdGeneration.explainedBy(explained + "." + name) == null) {
                 boolean required =
                     schema.getRequired() != null && schema.getRequired().contains(name);

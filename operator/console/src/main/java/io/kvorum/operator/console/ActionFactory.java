@@ -14,11 +14,14 @@ import java.net.HttpURLConnection;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** What callers ask for, as the objects that the operator follows. Nothing that can lose data. */
+/**
+ * Builds the KvorumOperations and KvorumBackups that console users request. None of them can lose
+ * data.
+ */
 final class ActionFactory {
   private static final String REASON = "asked for in the console";
 
-  /** Letters that tell objects of one cluster apart. */
+  /** Supplies the suffixes that make object names unique. */
   private final Supplier<String> suffixes;
 
   ActionFactory(Supplier<String> suffixes) {
@@ -26,10 +29,10 @@ final class ActionFactory {
   }
 
   /**
-   * An operation.
+   * Builds an operation.
    *
-   * @param body {@code type}, and the {@code member} that it is about if there is one
-   * @throws ConsoleException for one that is not offered here
+   * @param body has {@code type} and, for some types, {@code member}
+   * @throws ConsoleException if the console does not offer this operation
    */
   KvorumOperation operation(KvorumCluster cluster, JsonNode body) {
     String type = body.path("type").asText();
@@ -77,10 +80,10 @@ final class ActionFactory {
   }
 
   /**
-   * A backup to where the cluster has its backups.
+   * Builds a backup to the cluster's own destination.
    *
-   * @param body {@code type} (Full or Delta) and {@code verify}, both optional
-   * @throws ConsoleException for a cluster that has no place for backups
+   * @param body may have {@code type} (Full or Delta) and {@code verify}
+   * @throws ConsoleException if the cluster has no backup destination
    */
   KvorumBackup backup(KvorumCluster cluster, JsonNode body) {
     if (cluster.getSpec().backup() == null || cluster.getSpec().backup().destination() == null) {

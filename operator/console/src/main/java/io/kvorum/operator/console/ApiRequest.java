@@ -10,10 +10,10 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * One request as its answer needs it, apart from the connection.
+ * A request to the console's API, detached from its connection.
  *
- * @param token that the caller shows, empty for none
- * @param path the named parts of the path
+ * @param token the bearer token, or empty
+ * @param path the path parameters
  */
 record ApiRequest(String token, Map<String, String> path, MultiMap query, String body) {
   private static final String BEARER = "Bearer ";
@@ -28,21 +28,21 @@ record ApiRequest(String token, Map<String, String> path, MultiMap query, String
         Objects.requireNonNullElse(context.body().asString(), ""));
   }
 
-  /** Without the token. */
+  /** Omits the token, so that it cannot reach a log. */
   @Override
   public String toString() {
     return "Ask[path=" + path + "]";
   }
 
-  /** The cluster that it is about. */
+  /** Returns the cluster that the path names. */
   ClusterRef cluster() {
     return new ClusterRef(path.get("namespace"), path.get("name"));
   }
 
   /**
-   * A key of the store; empty when it is not there.
+   * Returns a base64url query parameter, or no bytes if it is absent.
    *
-   * @throws ConsoleException when it is no base64
+   * @throws ConsoleException if it is not valid base64url
    */
   ByteString bytes(String name) {
     try {
@@ -55,7 +55,7 @@ record ApiRequest(String token, Map<String, String> path, MultiMap query, String
     }
   }
 
-  /** As {@link #bytes}, and it must be there. */
+  /** Like {@link #bytes}, but the parameter is required. */
   ByteString requiredBytes(String name) {
     ByteString bytes = bytes(name);
     if (bytes.isEmpty()) {
@@ -65,10 +65,9 @@ record ApiRequest(String token, Map<String, String> path, MultiMap query, String
   }
 
   /**
-   * A number.
+   * Returns a numeric query parameter.
    *
-   * @param defaultValue when it is not there
-   * @throws ConsoleException when it is none from 0 to {@code most}
+   * @throws ConsoleException if it is not a number from 0 to {@code max}
    */
   long number(String name, long defaultValue, long max) {
     String text = query.get(name);
@@ -81,7 +80,7 @@ record ApiRequest(String token, Map<String, String> path, MultiMap query, String
         return number;
       }
     } catch (NumberFormatException e) {
-      // Said below, with the range.
+      // The error below names the valid range.
     }
     throw badRequest("\"" + name + "\" must be a number from 0 to " + max);
   }

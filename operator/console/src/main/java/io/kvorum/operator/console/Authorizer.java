@@ -4,17 +4,17 @@ import io.kvorum.operator.workload.Declaration.ClusterRef;
 import java.util.Optional;
 
 /**
- * Knows callers and their rights. It is asked before each answer, and again as long as a stream
- * goes on, so it remembers for a few seconds what it was told. Any thread.
+ * Authenticates and authorizes callers. It is consulted for every request and repeatedly during a
+ * stream, so implementations should cache results for a few seconds. They must be thread-safe.
  */
 public interface Authorizer {
   /**
-   * Who shows this token; empty for nobody.
+   * Returns the token's user, or empty if the token is invalid.
    *
    * @param token never empty
    */
   Optional<Caller> authenticate(String token);
 
-  /** Whether the caller may do this. */
+  /** Whether the caller has this permission for the cluster. */
   boolean may(Caller caller, ConsolePermission permission, ClusterRef cluster);
 }

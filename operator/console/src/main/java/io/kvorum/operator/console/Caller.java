@@ -4,15 +4,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Who asks.
+ * An authenticated user of the console.
  *
- * @param name of the user
- * @param uid of the user, empty for none
- * @param extra what else the authenticator says
+ * @param uid empty if the user has none
+ * @param extra further attributes from the authenticator
  */
 public record Caller(
     String name, String uid, List<String> groups, Map<String, List<String>> extra) {
-  /** Keeps copies. */
+
   public Caller {
     groups = List.copyOf(groups);
     extra = Map.copyOf(extra);

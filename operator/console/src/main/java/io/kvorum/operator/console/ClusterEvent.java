@@ -1,13 +1,13 @@
 package io.kvorum.operator.console;
 
 /**
- * Something that happened to a cluster.
+ * An Event of a cluster or of one of its objects.
  *
  * @param type Normal or Warning
- * @param reason in one word for programs
- * @param object what it is about, as KIND/NAME
- * @param count how often
- * @param last when it last did, as RFC 3339
+ * @param reason the machine-readable reason
+ * @param object the object concerned, as KIND/NAME
+ * @param count the number of occurrences
+ * @param last the time of the last occurrence, in RFC 3339
  */
 public record ClusterEvent(
     String type, String reason, String message, String object, int count, String last) {}

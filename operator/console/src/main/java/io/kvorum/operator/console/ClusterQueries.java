@@ -9,9 +9,9 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 
-/** Clusters as one caller may see them. Any thread. */
+/** Answers queries about clusters with what the caller is allowed to see. Thread-safe. */
 final class ClusterQueries {
-  /** Those who look at the same moment see the same text. */
+  /** Viewers with the same permissions share one rendered response for this long. */
   private static final Duration CACHE_TTL = Duration.ofMillis(900);
 
   private static final int CACHE_SIZE = 256;
@@ -24,13 +24,13 @@ final class ClusterQueries {
   private final Cache<CacheKey, String> responses =
       Caffeine.newBuilder().expireAfterWrite(CACHE_TTL).maximumSize(CACHE_SIZE).build();
 
-  /** A cluster, and which of its parts are shown. */
+  /** A cluster and the permissions that select the parts of its response. */
   private record CacheKey(ClusterRef cluster, Responses.Permissions may, boolean schedules) {}
 
   /**
-   * Shows an estate.
+   * Creates the queries.
    *
-   * @param actions whether callers may change anything here at all
+   * @param actions whether this console allows any changes
    */
   ClusterQueries(
       Authorizer authorizer,
@@ -45,7 +45,7 @@ final class ClusterQueries {
     this.clock = clock;
   }
 
-  /** The clusters that the caller may get. */
+  /** Returns the JSON list of the clusters that the caller may view. */
   String clusters(Caller caller) {
     List<Responses.Summary> visible =
         source.clusters().stream()
@@ -59,9 +59,9 @@ final class ClusterQueries {
   }
 
   /**
-   * One cluster.
+   * Returns the JSON details of one cluster.
    *
-   * @throws ConsoleException when there is none, or the caller may not see it
+   * @throws ConsoleException if it does not exist or the caller may not view it
    */
   String cluster(Caller caller, ClusterRef ref) {
     find(caller, ConsolePermission.VIEW, ref);
@@ -92,9 +92,9 @@ final class ClusterQueries {
   }
 
   /**
-   * A cluster for a caller who has a right; whether it exists is told to those alone.
+   * Checks the permission before the lookup, so that others cannot learn whether a cluster exists.
    *
-   * @throws ConsoleException when there is none, or the caller has not
+   * @throws ConsoleException if the permission is missing or the cluster does not exist
    */
   KvorumCluster find(Caller caller, ConsolePermission permission, ClusterRef ref) {
     if (!authorizer.may(caller, permission, ref)) {

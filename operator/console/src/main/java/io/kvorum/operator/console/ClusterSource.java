@@ -11,45 +11,45 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What the operator knows of its clusters, and its way to their members. It asks nobody whether the
- * caller may see it. All of it is cheap: many look at once. Any thread.
+ * Gives the console its clusters and access to their members. It does no authorization.
+ * Implementations must be thread-safe and cheap, because many viewers poll them.
  */
 public interface ClusterSource {
-  /** All clusters that the operator looks after, each with its namespace. */
+  /** Returns all managed clusters. Each has a namespace. */
   List<KvorumCluster> clusters();
 
-  /** One of them. */
+  /** Returns the cluster with this namespace and name. */
   default Optional<KvorumCluster> cluster(ClusterRef ref) {
     return clusters().stream().filter(cluster -> ref(cluster).equals(ref)).findFirst();
   }
 
-  /** Its backups, in no order. */
+  /** Returns the cluster's backups in any order. */
   List<KvorumBackup> backups(ClusterRef cluster);
 
-  /** Its schedules of backups. */
+  /** Returns the cluster's backup schedules. */
   List<KvorumBackupSchedule> schedules(ClusterRef cluster);
 
-  /** What happened to it, newest first. */
+  /** Returns the cluster's Events, newest first. */
   List<ClusterEvent> events(ClusterRef cluster);
 
-  /** Where its members are, and what they want to be shown. */
+  /** Returns the members' endpoints and the credentials that they require. */
   ConnectionInfo connectionInfo(KvorumCluster cluster);
 
-  /** Makes an operation in the name of a caller who may. */
+  /** Creates an operation on behalf of an authorized caller. */
   void create(ClusterRef cluster, KvorumOperation operation, Caller caller);
 
-  /** Makes a backup in the name of a caller who may. */
+  /** Creates a backup on behalf of an authorized caller. */
   void create(ClusterRef cluster, KvorumBackup backup, Caller caller);
 
-  /** The way to the members. */
+  /** The endpoints and credentials of a cluster. */
   record ConnectionInfo(List<Endpoint> members, StoreAccess access) {
-    /** Keeps a copy. */
+
     public ConnectionInfo {
       members = List.copyOf(members);
     }
   }
 
-  /** Name and namespace of a cluster. */
+  /** Returns the cluster's namespace and name. */
   static ClusterRef ref(KvorumCluster cluster) {
     return new ClusterRef(cluster.getMetadata().getNamespace(), cluster.getMetadata().getName());
   }

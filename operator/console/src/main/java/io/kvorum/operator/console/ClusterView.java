@@ -25,9 +25,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A cluster as people look at it: what the operator has written into its status, and what its
- * members say at this moment. The members count where the two differ, because the operator looks
- * less often. A function of its arguments.
+ * Builds the console's view of a cluster from its status and its members' live responses. The live
+ * responses take precedence, because the status is updated less often. Pure.
  */
 final class ClusterView {
   private static final int BACKUPS_MAX = 50;
@@ -38,9 +37,9 @@ final class ClusterView {
   private final Optional<MemberAnswer> leader;
 
   /**
-   * All that is looked at.
+   * The data from which the view is built.
    *
-   * @param store what the members answered just now
+   * @param store the members' latest responses
    * @param events newest first
    */
   record Inputs(
@@ -54,11 +53,11 @@ final class ClusterView {
 
   private ClusterView(Inputs inputs) {
     this.inputs = inputs;
-    this.status = status(inputs.cluster());
+    this.status = inputs.cluster().known();
     this.leader = leader(inputs.store());
   }
 
-  /** The one that leads in the newest term, if it answers. */
+  /** Returns the leader of the highest term, if it responds. */
   private static Optional<MemberAnswer> leader(StoreState store) {
     return store.answers().stream()
         .filter(answer -> answer.leaderId() != 0)
@@ -70,9 +69,9 @@ final class ClusterView {
                     .findFirst());
   }
 
-  /** A cluster in a list, by its status alone. */
+  /** Returns a row of the cluster list, built from the status alone. */
   static Responses.Summary summary(KvorumCluster cluster) {
-    KvorumClusterStatus status = status(cluster);
+    KvorumClusterStatus status = cluster.known();
     return new Responses.Summary(
         cluster.getMetadata().getNamespace(),
         cluster.getMetadata().getName(),
@@ -85,7 +84,7 @@ final class ClusterView {
         status.version() == null ? null : emptyToNull(status.version().cluster()));
   }
 
-  /** A cluster with all that belongs to it. */
+  /** Returns the details of a cluster. */
   static Responses.Cluster of(Inputs inputs) {
     return new ClusterView(inputs).build();
   }
@@ -109,10 +108,6 @@ final class ClusterView {
         inputs.may());
   }
 
-  private static KvorumClusterStatus status(KvorumCluster cluster) {
-    return cluster.getStatus() == null ? KvorumClusterStatus.EMPTY : cluster.getStatus();
-  }
-
   private static boolean isReady(KvorumClusterStatus status) {
     return status.condition("Ready").map(ClusterView::isTrue).orElse(false);
   }
@@ -121,7 +116,7 @@ final class ClusterView {
     return condition.status() == Condition.Status.TRUE;
   }
 
-  /** What somebody should know first; empty when all is well. */
+  /** Returns the most important problem, or the empty string for a healthy cluster. */
   private static String mainProblem(KvorumClusterStatus status) {
     if (status.conditions().isEmpty()) {
       return "The operator has not looked at this cluster yet.";
@@ -137,7 +132,7 @@ final class ClusterView {
         .orElse("");
   }
 
-  /** The summary with what the members say. */
+  /** Updates the summary with the members' live responses. */
   private Responses.Summary withLiveState(
       Responses.Summary stored, Optional<Responses.Quorum> quorum) {
     if (quorum.isEmpty() || inputs.cluster().getSpec().hibernated()) {
@@ -175,7 +170,7 @@ final class ClusterView {
         stored.version());
   }
 
-  /** Voters that answer and know who leads; empty while the cluster has none. */
+  /** Counts the voters that respond and know a leader. Returns empty if there are no voters. */
   private Optional<Responses.Quorum> quorum() {
     List<KvorumClusterStatus.Member> voters =
         status.members().stream().filter(ClusterView::votes).toList();
@@ -338,11 +333,11 @@ final class ClusterView {
         emptyToNull(status.lastScheduleTime()),
         emptyToNull(status.nextScheduleTime()),
         emptyToNull(status.lastSuccessfulBackup()),
-        // The page says by itself that a schedule is suspended, and shows a message as a warning.
+        // The page marks a suspended schedule itself, and would show a message as a warning.
         schedule.getSpec().suspend() ? "" : status.message());
   }
 
-  /** A word for programs as people write it: RollingUpdate as "Rolling update". */
+  /** Turns an identifier such as RollingUpdate into "Rolling update". */
   private static String humanize(String word) {
     String spaced = word.replaceAll("(?<=[a-z0-9])(?=[A-Z])", " ").replace('_', ' ');
     return spaced.isEmpty() ? "" : spaced.charAt(0) + lower(spaced.substring(1));
@@ -356,7 +351,6 @@ final class ClusterView {
     return number == null ? 0 : number;
   }
 
-  /** Null for what is not known. */
   private static String emptyToNull(String text) {
     return text == null || text.isEmpty() ? null : text;
   }

@@ -1,15 +1,15 @@
 package io.kvorum.operator.console;
 
-/** A request that is not answered as it was asked; its message is for the caller. */
+/** A failed request. The message is sent to the caller. */
 public final class ConsoleException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   private final int status;
 
   /**
-   * Refuses a request.
+   * Creates the error response.
    *
-   * @param status of HTTP
+   * @param status the HTTP status code
    */
   public ConsoleException(int status, String message) {
     super(message);

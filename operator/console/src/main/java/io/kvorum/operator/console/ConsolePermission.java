@@ -1,20 +1,20 @@
 package io.kvorum.operator.console;
 
-/** What somebody may do with one cluster. */
+/** What a caller may do with one cluster. */
 public enum ConsolePermission {
-  /** See how it is doing. */
+  /** View the cluster's status. */
   VIEW("get this KvorumCluster"),
-  /** See its Events. */
+  /** List its Events. */
   EVENTS("list Events in this namespace"),
-  /** See its backups. */
+  /** List its backups. */
   BACKUPS("list KvorumBackups in this namespace"),
-  /** See when backups are taken. */
+  /** List its backup schedules. */
   SCHEDULES("list KvorumBackupSchedules in this namespace"),
   /** Read its keys. */
   KEYS("get kvorumclusters/keys of this cluster"),
-  /** Ask for an operation. */
+  /** Create an operation. */
   OPERATE("create KvorumOperations in this namespace"),
-  /** Ask for a backup. */
+  /** Create a backup. */
   BACK_UP("create KvorumBackups in this namespace");
 
   private final String text;
@@ -23,7 +23,7 @@ public enum ConsolePermission {
     this.text = text;
   }
 
-  /** As a refusal says it, behind "may not". */
+  /** Returns the words that follow "may not" in an error message. */
   String text() {
     return text;
   }

@@ -30,8 +30,8 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /**
- * The console over HTTP: the pages, which anybody who reaches the port may load, and the API behind
- * them, which wants a token and tells each caller no more than it may see.
+ * The console's HTTP server. The static pages are public. The API requires a token, and returns
+ * only what the caller is authorized to see.
  */
 public final class ConsoleServer implements AutoCloseable {
   private static final Logger LOG = Logger.getLogger(ConsoleServer.class.getName());
@@ -39,10 +39,10 @@ public final class ConsoleServer implements AutoCloseable {
   private static final String API = PAGES + "api/v1/";
   private static final String CLUSTER = "clusters/:namespace/:name";
 
-  /** Files of the pages in the class path. */
+  /** The location of the pages in the class path. */
   private static final String RESOURCE_ROOT = "META-INF/console";
 
-  /** Nothing but our own files, and in nobody's frame. */
+  /** These headers allow only same-origin resources and forbid framing. */
   private static final Map<String, String> HEADERS =
       Map.of(
           "Content-Security-Policy",
@@ -56,9 +56,7 @@ public final class ConsoleServer implements AutoCloseable {
           "Cross-Origin-Opener-Policy",
           "same-origin");
 
-  /**
-   * Names by which a machine is itself; another one in its place may be a page's that was led here.
-   */
+  /** The host names of the loopback interface. Any other name may be a DNS rebinding attack. */
   private static final Set<String> LOOPBACK = Set.of("localhost", "127.0.0.1", "[::1]", "::1");
 
   private static final Map<Integer, String> ERROR_MESSAGES =
@@ -72,7 +70,7 @@ public final class ConsoleServer implements AutoCloseable {
   private static final int MISDIRECTED = 421;
   private static final int BODY_BYTES = 16 << 10;
 
-  /** Keys go by the address. */
+  /** Keys are passed in the URL, so the request line can be long. */
   private static final int REQUEST_LINE_BYTES = 16 << 10;
 
   /** Tokens with many groups are long. */
@@ -97,16 +95,16 @@ public final class ConsoleServer implements AutoCloseable {
   private HttpServer server;
 
   /**
-   * How this console is offered.
+   * The configuration of a console.
    *
-   * @param mode kubernetes or local
-   * @param version of the operator
-   * @param actions callers may ask for operations and backups
-   * @param loopback only who calls this machine by a loopback name is answered
+   * @param mode kubernetes, local or endpoints
+   * @param version the operator's version
+   * @param actions whether callers may request operations and backups
+   * @param loopback whether requests must name a loopback host
    */
   public record Options(String mode, String version, boolean actions, boolean loopback) {}
 
-  /** Prepares a console; it listens once it is told where. */
+  /** Creates a server that does not listen until {@link #listen} is called. */
   public ConsoleServer(
       Vertx vertx, Options settings, Authorizer authorizer, ClusterSource source, Clock clock) {
     this.vertx = vertx;
@@ -120,11 +118,11 @@ public final class ConsoleServer implements AutoCloseable {
   }
 
   /**
-   * Begins to listen.
+   * Starts listening.
    *
-   * @param options host, port and certificate
-   * @return the port
-   * @throws IllegalStateException when the port cannot be had
+   * @param options the host, port and certificate
+   * @return the bound port
+   * @throws IllegalStateException if the port cannot be bound
    */
   public int listen(HttpServerOptions options) {
     options
@@ -136,7 +134,7 @@ public final class ConsoleServer implements AutoCloseable {
     return server.actualPort();
   }
 
-  /** Shows the certificate that these files have now to connections from now on. */
+  /** Reloads the TLS certificate for new connections. */
   public void renew(KeyCertOptions files) {
     server
         .updateSSLOptions(new SSLOptions().setKeyCertOptions(files), true)
@@ -160,7 +158,7 @@ public final class ConsoleServer implements AutoCloseable {
       router.get(path).handler(context -> redirectToPages(context, path));
     }
     api(router);
-    // Whatever is not there is no page's either.
+    // Unknown API paths get 404, not a page.
     router.route(API + "*").handler(context -> context.fail(HttpURLConnection.HTTP_NOT_FOUND));
     router
         .get(PAGES + "*")
@@ -255,7 +253,7 @@ public final class ConsoleServer implements AutoCloseable {
         caller.name(), settings.mode(), settings.actions(), settings.version());
   }
 
-  /** For a stream: its token may have ended since it began. */
+  /** Authenticates again for each update, because the token may expire while the stream is open. */
   private String clusters(ApiRequest request) {
     return queries.clusters(dispatcher.caller(request));
   }
@@ -312,7 +310,7 @@ public final class ConsoleServer implements AutoCloseable {
     return Json.text(new Responses.Created(backup.getMetadata().getName()));
   }
 
-  /** Who changes a cluster must see it, too. */
+  /** A caller who changes a cluster must also be allowed to view it. */
   private KvorumCluster changeable(
       Caller caller, ConsolePermission permission, ClusterRef cluster) {
     if (!settings.actions()) {
@@ -323,7 +321,7 @@ public final class ConsoleServer implements AutoCloseable {
     return queries.find(caller, permission, cluster);
   }
 
-  /** Ends all streams, and then listens no more. */
+  /** Closes all streams, and then stops listening. */
   @Override
   public void close() {
     dispatcher.close();

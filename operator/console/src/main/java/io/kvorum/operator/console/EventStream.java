@@ -7,11 +7,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Server-sent events to one page. A write returns when the connection has taken it, so a slow
- * reader holds up its own thread alone, and is let go in the end. Written to by one thread.
+ * A stream of server-sent events to one browser tab. Writes block, so a slow client delays only its
+ * own thread and is disconnected after a timeout. Only one thread may write.
  */
 final class EventStream {
-  /** For a page that reads nothing any more. */
+  /** A client that reads nothing for this long is disconnected. */
   private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(10);
 
   private final HttpServerResponse response;
@@ -19,7 +19,7 @@ final class EventStream {
   private volatile boolean open = true;
   private volatile String stopReason = "";
 
-  /** Begins the answer, on the thread that goes on with it. */
+  /** Sends the response headers. The calling thread becomes the writer. */
   EventStream(HttpServerResponse response) {
     this.response = response;
     response
@@ -31,15 +31,15 @@ final class EventStream {
     comment();
   }
 
-  /** Whether somebody may still read. */
+  /** Whether the client may still be connected. */
   boolean open() {
     return open;
   }
 
   /**
-   * Ends it from another thread.
+   * Stops the stream from another thread.
    *
-   * @param reason for the page
+   * @param reason is sent to the client
    */
   void stop(String reason) {
     if (open) {
@@ -52,7 +52,7 @@ final class EventStream {
   /**
    * Sends an event.
    *
-   * @param json without line breaks
+   * @param json must not contain line breaks
    */
   void send(String event, String json) {
     write(event(event, json));
@@ -62,7 +62,7 @@ final class EventStream {
     return "event: " + event + "\ndata: " + json + "\n\n";
   }
 
-  /** Shows that the connection stands. */
+  /** Sends a comment line as a heartbeat. */
   void comment() {
     write(": \n\n");
   }
@@ -86,7 +86,7 @@ final class EventStream {
     }
   }
 
-  /** Ends it; the page is told the reason, unless {@link #stop} had another one. */
+  /** Ends the response and sends the reason. A reason given to {@link #stop} takes precedence. */
   void end(String reason) {
     open = false;
     if (!response.closed() && !response.ended()) {

@@ -5,13 +5,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.net.HttpURLConnection;
 
-/** Texts to and from the pages. */
+/** Reads and writes the JSON of the console's API. */
 final class Json {
   private static final ObjectMapper MAPPER = new ObjectMapper();
 
   private Json() {}
 
-  /** On one line. */
+  /** Serializes the value without line breaks. */
   static String text(Object value) {
     try {
       return MAPPER.writeValueAsString(value);
@@ -21,9 +21,9 @@ final class Json {
   }
 
   /**
-   * An object that a page has sent.
+   * Parses a request body.
    *
-   * @throws ConsoleException for anything else
+   * @throws ConsoleException if it is not a JSON object
    */
   static JsonNode object(String text) {
     try {
@@ -32,7 +32,7 @@ final class Json {
         return read;
       }
     } catch (JsonProcessingException e) {
-      // Said below.
+      // The error below covers this case too.
     }
     throw new ConsoleException(
         HttpURLConnection.HTTP_BAD_REQUEST, "the request must have a JSON object as its body");

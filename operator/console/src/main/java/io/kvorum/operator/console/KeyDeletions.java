@@ -13,24 +13,24 @@ import java.util.TreeSet;
 import java.util.function.Function;
 
 /**
- * When a key was deleted.
+ * The revisions at which a key was deleted.
  *
- * @param revisions of the newest deletions
- * @param compacted there may have been more before
+ * @param revisions the most recent deletions
+ * @param compacted whether earlier deletions may have been compacted
  */
 record KeyDeletions(NavigableSet<Long> revisions, boolean compacted) {
   private static final int REVISIONS_MAX = 1_000;
 
-  /** A member answers about progress once a watch has caught up, and not before. */
+  /** A member ignores progress requests until the watch has caught up, so they are repeated. */
   private static final Duration PROGRESS_INTERVAL = Duration.ofMillis(100);
 
-  /** Answers and pauses after which what was found has to do. */
+  /** After this many responses or timeouts, the result so far is returned. */
   private static final int POLLS_MAX = 30;
 
-  /** Compactions that may come between. */
+  /** The watch is restarted if a compaction overtakes it. */
   private static final int ATTEMPTS_MAX = 3;
 
-  /** Asks a watch that leaves out all writes. */
+  /** Finds the deletions with a watch that filters out puts. */
   static KeyDeletions read(
       Function<WatchCreateRequest, KeyWatch> watches, ByteString key, long until) {
     TreeSet<Long> found = new TreeSet<>();
@@ -53,7 +53,7 @@ record KeyDeletions(NavigableSet<Long> revisions, boolean compacted) {
     return new KeyDeletions(found, from > 1);
   }
 
-  /** Returns the revision below which nothing is left, when that is why the watch ended; else 0. */
+  /** Returns the compaction revision if a compaction cancelled the watch, and otherwise 0. */
   private static long collect(KeyWatch watch, long until, TreeSet<Long> found) {
     watch.requestProgress();
     for (int round = 0; round < POLLS_MAX; round++) {

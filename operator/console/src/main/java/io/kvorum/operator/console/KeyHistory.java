@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The history of one key, newest first. Etcd's API has no call for it: each pair names the revision
- * that it was written at, so the one before is read just below; behind the first write of a key
- * there may be a deletion, and only a watch knows of those.
+ * Reads the history of one key, newest first. etcd's API has no call for that. Each version has its
+ * modification revision, so the previous version is read at the revision before. A key may have
+ * been deleted before it was created, and only a watch reveals deletions.
  */
 final class KeyHistory {
   private final Reads reads;
@@ -19,16 +19,16 @@ final class KeyHistory {
   private final List<Responses.Change> items = new ArrayList<>();
   private boolean compacted;
 
-  /** Reads of this key. */
+  /** The store requests for one key. */
   interface Reads {
     /**
-     * The key at a revision, 0 for the newest.
+     * Reads the key at a revision, or at the latest one for 0.
      *
-     * @throws StatusRuntimeException also where it was compacted
+     * @throws StatusRuntimeException if the read fails or the revision is compacted
      */
     RangeResponse at(long revision);
 
-    /** All deletions up to a revision. */
+    /** Returns the deletions up to a revision. */
     KeyDeletions deletions(long until);
   }
 
@@ -58,9 +58,9 @@ final class KeyHistory {
   }
 
   /**
-   * From a pair back to where its key was made.
+   * Adds the versions from the given one back to the key's creation.
    *
-   * @return the newest revision that was not looked at
+   * @return the newest revision that has not been examined
    */
   private long generation(Optional<KeyValue> from, long revision) {
     Optional<KeyValue> pair = from;

@@ -18,20 +18,17 @@ import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 
-/**
- * Reads keys for callers whose right to do so was checked; each read is of one page or one key. Any
- * thread.
- */
+/** Reads one key or one page of keys for a caller who is already authorized. Thread-safe. */
 final class KeyReader {
-  /** Keys on a page. */
+  /** The maximum number of keys on a page. */
   static final int PAGE = 1_000;
 
-  /** Of a page; one whose values are larger is read without them. */
+  /** A page that is larger than this is read again without values. */
   private static final int PAGE_BYTES = 2 << 20;
 
   private static final int VALUE_BYTES = 8 << 20;
 
-  /** Reads at once, for all callers: they hold whole values in memory. */
+  /** This limit covers all callers, because each read holds whole values in memory. */
   private static final int CONCURRENT_READS_MAX = 8;
 
   private final StoreConnections connections;
@@ -42,10 +39,10 @@ final class KeyReader {
   }
 
   /**
-   * Keys in their order.
+   * Returns a page of keys in ascending order.
    *
-   * @param prefix of all of them; empty for every key
-   * @param after the last key of the page before; empty for the first page
+   * @param prefix empty for all keys
+   * @param after the last key of the previous page, or empty for the first page
    */
   Responses.Keys page(KvorumCluster cluster, ByteString prefix, ByteString after, int limit) {
     if (!after.isEmpty() && !after.startsWith(prefix)) {
@@ -82,9 +79,9 @@ final class KeyReader {
   }
 
   /**
-   * A key with its value.
+   * Returns a key with its value.
    *
-   * @param revision to read it at, 0 for the newest
+   * @param revision 0 for the latest
    */
   Responses.Pair pair(KvorumCluster cluster, ByteString key, long revision) {
     return reading(cluster, () -> first(at(cluster, key, revision)).map(KeyValues::pair))
@@ -95,7 +92,7 @@ final class KeyReader {
                     "the key does not exist" + (revision == 0 ? "" : " at revision " + revision)));
   }
 
-  /** What was written to a key, and when it was deleted. */
+  /** Returns the puts and deletions of a key. */
   Responses.History history(KvorumCluster cluster, ByteString key, int limit) {
     return reading(
         cluster,
@@ -115,12 +112,12 @@ final class KeyReader {
                 limit));
   }
 
-  /** Begins a watch; the caller closes it. */
+  /** Starts a watch. The caller closes it. */
   KeyWatch follow(KvorumCluster cluster, WatchCreateRequest request) {
     return keys(cluster).follow(connections.members(cluster), request);
   }
 
-  /** Says that the connections of a watch are still in use. */
+  /** Prevents the connections of a quiet watch from being closed as idle. */
   void keepAlive(KvorumCluster cluster) {
     connections.keys(ClusterSource.ref(cluster));
   }
@@ -156,7 +153,7 @@ final class KeyReader {
     }
   }
 
-  /** What a store's refusal means for the one who looks. */
+  /** Translates a gRPC error to an HTTP error. */
   static ConsoleException refusal(String cluster, Status status) {
     String reason = Calls.reason(status);
     if (EtcdError.COMPACTED.is(status)) {

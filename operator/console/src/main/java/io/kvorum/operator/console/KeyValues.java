@@ -5,20 +5,20 @@ import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import java.util.Base64;
 
-/** Keys and values, which may hold anything, in a form that a page can show. */
+/** Converts keys and values, which may be binary, to API responses. */
 final class KeyValues {
-  /** Bytes of a value that is looked at by itself. */
+  /** The size limit of a value that is shown alone. */
   static final int VALUE_BYTES_MAX = 256 << 10;
 
-  /** Bytes of a value among many. */
+  /** The size limit of a value in a history or a watch. */
   static final int PREVIEW_BYTES_MAX = 4 << 10;
 
-  /** The lowest key, and as the end of a range: no end. */
+  /** The lowest key. As a range end it means that the range is unbounded. */
   static final ByteString ALL = ByteString.copyFrom(new byte[1]);
 
   private KeyValues() {}
 
-  /** As text when it is some, else as base64. */
+  /** Returns printable UTF-8 as text, and anything else as base64. */
   static Responses.Bytes bytes(ByteString bytes) {
     if (bytes.isValidUtf8()) {
       String text = bytes.toStringUtf8();
@@ -29,7 +29,7 @@ final class KeyValues {
     return new Responses.Bytes(null, Base64.getEncoder().encodeToString(bytes.toByteArray()));
   }
 
-  /** No control characters, and none that turn the direction of writing for what is beside them. */
+  /** Rejects control characters and those that change the text direction. */
   private static boolean isPrintable(int character) {
     boolean bidiControl =
         character >= 0x202A && character <= 0x202E || character >= 0x2066 && character <= 0x2069;
@@ -38,7 +38,7 @@ final class KeyValues {
         || !Character.isISOControl(character) && !bidiControl;
   }
 
-  /** The beginning of a value, without half a character at its end. */
+  /** Truncates a value without splitting a UTF-8 character. */
   static ByteString truncate(ByteString value, int limit) {
     if (value.size() <= limit) {
       return value;
@@ -50,7 +50,7 @@ final class KeyValues {
     return value.substring(0, end);
   }
 
-  /** The end of a range that has all keys with this prefix. */
+  /** Returns the range end that selects all keys with this prefix. */
   static ByteString prefixEnd(ByteString prefix) {
     for (int last = prefix.size() - 1; last >= 0; last--) {
       if (prefix.byteAt(last) != (byte) 0xFF) {
@@ -62,7 +62,7 @@ final class KeyValues {
     return ALL;
   }
 
-  /** All but the value. */
+  /** Returns a key's metadata without its value. */
   static Responses.Key key(KeyValue pair, boolean sized) {
     return new Responses.Key(
         bytes(pair.getKey()),
@@ -73,7 +73,7 @@ final class KeyValues {
         pair.getLease() == 0 ? null : Long.toHexString(pair.getLease()));
   }
 
-  /** A key with its value. */
+  /** Returns a key with its value. */
   static Responses.Pair pair(KeyValue pair) {
     return new Responses.Pair(
         key(pair, true),
@@ -81,17 +81,17 @@ final class KeyValues {
         pair.getValue().size() > VALUE_BYTES_MAX);
   }
 
-  /** A write in the history of its key. */
+  /** Returns a put as an entry of a key's history. */
   static Responses.Change put(KeyValue pair) {
     return change("put", null, pair);
   }
 
-  /** A deletion in the history of its key. */
+  /** Returns a deletion as an entry of a key's history. */
   static Responses.Change delete(long revision) {
     return new Responses.Change(Long.toString(revision), "delete", null, null, false, null);
   }
 
-  /** What a watch tells. */
+  /** Converts a watch event. */
   static Responses.Change change(Event event) {
     KeyValue pair = event.getKv();
     Responses.Bytes key = bytes(pair.getKey());

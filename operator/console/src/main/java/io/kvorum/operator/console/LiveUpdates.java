@@ -12,21 +12,20 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * What pages are told as it happens. Each stream has a thread of its own; they share what they look
- * at.
+ * The loops that feed event streams. Each stream runs on its own thread and reads shared caches.
  */
 final class LiveUpdates {
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
-  /** Looks without a change after which a sign of life is sent. */
+  /** A heartbeat is sent after this many polls without a change. */
   private static final int POLLS_PER_HEARTBEAT = 5;
 
   private LiveUpdates() {}
 
   /**
-   * Sends a text whenever it is another one.
+   * Polls the text and sends it whenever it changes.
    *
-   * @param text throws when the caller may see it no more
+   * @param text throws if the caller has lost access
    */
   static void changes(EventStream out, String event, Supplier<String> text)
       throws InterruptedException {
@@ -47,10 +46,10 @@ final class LiveUpdates {
   }
 
   /**
-   * Sends the changes of keys.
+   * Forwards the events of a watch.
    *
-   * @param request which ones, and from where on
-   * @param allowed throws when the caller may see them no more
+   * @param request selects the keys and the start revision
+   * @param allowed throws if the caller has lost access
    */
   static void keys(
       EventStream out,

@@ -13,13 +13,13 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /**
- * Carries requests from the event loop to threads that may wait, and their answers back. Callers
- * are identified first, whatever they ask for.
+ * Moves requests from the event loop to virtual threads, which may block. Every request is
+ * authenticated first.
  */
 final class RequestDispatcher implements AutoCloseable {
   private static final Logger LOG = Logger.getLogger(RequestDispatcher.class.getName());
 
-  /** Answers that are worked on at once; a stream has a place of its own. */
+  /** Open streams do not count here. {@link StreamLimiter} limits them. */
   private static final int CONCURRENT_REQUESTS_MAX = 64;
 
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
@@ -31,12 +31,12 @@ final class RequestDispatcher implements AutoCloseable {
   private final Set<EventStream> streams = ConcurrentHashMap.newKeySet();
   private volatile boolean closing;
 
-  /** Makes the JSON that a caller asked for. */
+  /** Returns the JSON response to a request. */
   interface Handler {
     String handle(Caller caller, ApiRequest request);
   }
 
-  /** Checks a caller's rights, and then gives what to tell; a refusal is still a plain answer. */
+  /** Authorizes a stream before it opens, so that a refusal is an ordinary error response. */
   interface StreamHandler {
     StreamWriter handle(Caller caller, ApiRequest request);
   }
@@ -51,9 +51,9 @@ final class RequestDispatcher implements AutoCloseable {
   }
 
   /**
-   * Who asks.
+   * Authenticates the request.
    *
-   * @throws ConsoleException when nobody does whom the gate knows
+   * @throws ConsoleException if the token is missing or invalid
    */
   Caller caller(ApiRequest request) {
     if (request.token().isEmpty()) {
@@ -103,7 +103,7 @@ final class RequestDispatcher implements AutoCloseable {
     } catch (ConsoleException e) {
       reason = e.getMessage();
     } catch (InterruptedException e) {
-      // Its reason is known to the stream.
+      // EventStream.stop has recorded the reason.
     } catch (RuntimeException e) {
       LOG.log(Level.WARNING, "a stream of the console failed", e);
       reason = "the operator failed to go on; see its log";
@@ -113,7 +113,7 @@ final class RequestDispatcher implements AutoCloseable {
     }
   }
 
-  /** Decides how a request is answered, within the room that there is, and leaves the telling. */
+  /** The part of a request that holds a permit. It returns the task that writes the response. */
   private interface Preparation {
     Runnable prepare(ApiRequest request);
   }
@@ -161,7 +161,7 @@ final class RequestDispatcher implements AutoCloseable {
     }
   }
 
-  /** Ends what is under way; pages are told. */
+  /** Stops all streams with a message, and waits briefly for running requests. */
   @Override
   public void close() {
     closing = true;

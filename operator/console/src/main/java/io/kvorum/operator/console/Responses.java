@@ -6,18 +6,18 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * What the pages are sent. Fields without a value are {@code null}; revisions, indexes and ids are
- * texts, because a browser's numbers end at 2^53.
+ * The JSON responses of the console's API. Unknown values are {@code null}. Revisions, indexes and
+ * ids are strings, because JavaScript numbers are exact only up to 2^53.
  */
 final class Responses {
   private Responses() {}
 
-  /** Who asked, and what this console can do. */
+  /** The caller's name and the console's capabilities. */
   record Session(String name, String mode, boolean actions, String version) {}
 
   record Clusters(List<Summary> items) {}
 
-  /** A cluster as one line of a list. */
+  /** A row of the cluster list. */
   record Summary(
       String namespace,
       String name,
@@ -28,12 +28,12 @@ final class Responses {
       String leader,
       String message,
       String version) {
-    /** By namespace, then by name. */
+    /** Sorts by namespace, and then by name. */
     static final Comparator<Summary> ORDER =
         Comparator.comparing(Summary::namespace).thenComparing(Summary::name);
   }
 
-  /** All about one cluster. */
+  /** The details of one cluster. */
   record Cluster(
       @JsonUnwrapped Summary summary,
       List<Member> memberList,
@@ -63,7 +63,7 @@ final class Responses {
 
   record Quorum(int voters, int healthy, int required, int mayFail) {}
 
-  /** What the operator does, or why it waits. */
+  /** The operator's current action, or the reason why it waits. */
   record Activity(String what, String why, String since) {}
 
   /** A condition of the cluster. */
@@ -91,17 +91,17 @@ final class Responses {
       String lastBackup,
       String message) {}
 
-  /** What the caller may see and do with this cluster. */
+  /** The caller's permissions for this cluster. */
   record Permissions(
       boolean events, boolean backups, boolean keys, boolean operate, boolean backUp) {}
 
-  /** Bytes as text where they are some, else as base64: one of the two. */
+  /** Exactly one field is set: text for printable bytes, and base64 for others. */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   record Bytes(String text, String base64) {}
 
   record Keys(String revision, boolean more, List<Key> items) {}
 
-  /** A key without its value; its size is unknown where the values are too large to be read. */
+  /** A key without its value. The size is null if the page was too large to read with values. */
   record Key(
       Bytes key,
       Long size,
@@ -114,7 +114,7 @@ final class Responses {
 
   record History(List<Change> items, boolean more, boolean compacted) {}
 
-  /** A write or a deletion; the key is left out where all are about one. */
+  /** A put or a deletion. The history of a single key omits the key. */
   record Change(
       String revision,
       String type,
@@ -123,9 +123,9 @@ final class Responses {
       boolean truncated,
       Long size) {}
 
-  /** Something was asked for, and has this name. */
+  /** The name of the object that a request created. */
   record Created(String name) {}
 
-  /** Why something is not answered, or a stream ends. */
+  /** The reason why a request failed or a stream ended. */
   record ErrorMessage(String message) {}
 }

@@ -22,18 +22,18 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * Connections to the members of clusters that somebody looks at, and what these members said last:
- * one look at a cluster serves all who watch it, and nobody is asked about a cluster that nobody
- * watches. Any thread.
+ * Caches connections to the clusters that are being viewed, and their members' latest responses.
+ * All viewers of a cluster share one poll, and a cluster without viewers is not polled.
+ * Thread-safe.
  */
 final class StoreConnections implements AutoCloseable {
-  /** Connections that nobody has used for so long are closed. */
+  /** Connections that are unused for this long are closed. */
   private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(1);
 
-  /** An answer this old is given once more while the members are asked again. */
+  /** An older state is still returned while a new one is fetched in the background. */
   private static final Duration REFRESH_AFTER = Duration.ofMillis(1_500);
 
-  /** An older answer is given to nobody. */
+  /** An older state is never returned. */
   private static final Duration EXPIRE_AFTER = Duration.ofSeconds(10);
 
   private static final int CLUSTERS_MAX = 128;
@@ -65,13 +65,13 @@ final class StoreConnections implements AutoCloseable {
             .build(this::observe);
   }
 
-  /** Connections to one cluster. */
+  /** The connections to one cluster. */
   private final class Connection implements AutoCloseable {
     private volatile StoreAccess access = StoreAccess.PLAIN;
     private final GrpcStoreAdmin store = new GrpcStoreAdmin(() -> access, clock);
     private final GrpcKeys keys = new GrpcKeys(store);
 
-    /** The members as they are now, with the credentials that they want now. */
+    /** Returns the current endpoints, and updates the credentials. */
     private List<Endpoint> members(KvorumCluster cluster) {
       ClusterSource.ConnectionInfo info = source.connectionInfo(cluster);
       access = info.access();
@@ -84,7 +84,7 @@ final class StoreConnections implements AutoCloseable {
     }
   }
 
-  /** What the members said, a moment ago; waits for them when nobody has asked lately. */
+  /** Returns the members' recent state. Blocks if none is cached. */
   StoreState state(ClusterRef cluster) {
     return states.get(cluster);
   }
@@ -98,12 +98,12 @@ final class StoreConnections implements AutoCloseable {
         .orElse(StoreState.UNKNOWN);
   }
 
-  /** Reads keys of a cluster; also says that its connections are still in use. */
+  /** Returns the cluster's key reader, and resets the idle timeout of its connections. */
   GrpcKeys keys(ClusterRef cluster) {
     return connections.get(cluster).keys;
   }
 
-  /** Members to ask for keys: the leader first, and last those that did not answer. */
+  /** Returns the endpoints in order of preference: the leader first, unreachable members last. */
   List<Endpoint> members(KvorumCluster cluster) {
     ClusterRef ref = ClusterSource.ref(cluster);
     Map<String, Integer> order = new HashMap<>();

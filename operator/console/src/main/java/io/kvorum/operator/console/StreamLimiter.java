@@ -4,9 +4,9 @@ import java.net.HttpURLConnection;
 import java.util.HashMap;
 import java.util.Map;
 
-/** How many streams there may be at once, for one caller and in all. Any thread. */
+/** Limits the number of open streams for each caller and in total. Thread-safe. */
 final class StreamLimiter {
-  /** One less than the connections that a browser makes to one host. */
+  /** Browsers open six connections to a host, and one must stay free for requests. */
   static final int PER_CALLER_MAX = 5;
 
   static final int TOTAL_MAX = 100;
@@ -16,16 +16,16 @@ final class StreamLimiter {
   private final Map<String, Integer> openByCaller = new HashMap<>();
   private int open;
 
-  /** A stream's place, until it is closed. */
+  /** The permit for one stream. Closing it releases it. */
   interface Permit extends AutoCloseable {
     @Override
     void close();
   }
 
   /**
-   * Takes a place.
+   * Acquires a permit.
    *
-   * @throws ConsoleException when there is none
+   * @throws ConsoleException if a limit is reached
    */
   synchronized Permit acquire(Caller caller) {
     if (open == TOTAL_MAX) {

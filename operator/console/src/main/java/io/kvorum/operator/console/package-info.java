@@ -1,5 +1,5 @@
 /**
- * The server side of the console: what people see in a browser, of clusters on Kubernetes or on one
- * machine. It reads what the operator knows, and never more than its caller may.
+ * The server of the web console, for clusters on Kubernetes or on one machine. It reads the
+ * operator's data, and authorizes every request.
  */
 package io.kvorum.operator.console;

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The console as a browser asks it. */
+/** Tests the console's API over HTTP. */
 @Timeout(60)
 class ConsoleServerTest {
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -264,7 +264,7 @@ class ConsoleServerTest {
     }
   }
 
-  /** A place is free as soon as the server has seen that its page is gone. */
+  /** Retries until the server has noticed a closed stream and released its permit. */
   private Reader freed() throws Exception {
     while (true) {
       Reader reader = new Reader("clusters/stream", "ann-token");
@@ -291,7 +291,7 @@ class ConsoleServerTest {
       lines = new BufferedReader(new InputStreamReader(body, StandardCharsets.UTF_8));
     }
 
-    /** The data of the next event, which must be of this name. */
+    /** Returns the data of the next event, which must have this name. */
     JsonNode next(String event) throws IOException {
       String line = lines.readLine();
       while (line != null && !line.startsWith("event:")) {

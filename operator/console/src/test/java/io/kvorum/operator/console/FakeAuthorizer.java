@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Knows callers by tokens that are their names with "-token", and the rights that a test gives. */
+/** Accepts tokens of the form NAME-token, with the permissions that a test grants. */
 final class FakeAuthorizer implements Authorizer {
   private static final String TOKEN = "-token";
 

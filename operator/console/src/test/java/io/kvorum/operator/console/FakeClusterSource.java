@@ -15,13 +15,13 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Clusters that a test makes up; what is asked for is kept. */
+/** Supplies the clusters that a test adds, and records the objects that are created. */
 final class FakeClusterSource implements ClusterSource {
   final Map<ClusterRef, KvorumCluster> known = new ConcurrentHashMap<>();
   final List<String> made = new CopyOnWriteArrayList<>();
   volatile List<Endpoint> members = List.of();
 
-  /** Adds a cluster of one member, kv-0, or puts another status in its place. */
+  /** Adds a cluster with the single member kv-0, or replaces its status. */
   ClusterRef put(String namespace, String name, String status) {
     KvorumCluster cluster = Examples.cluster("  replicas: 1\n");
     cluster.getMetadata().setNamespace(namespace);

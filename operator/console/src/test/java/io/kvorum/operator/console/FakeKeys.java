@@ -14,7 +14,7 @@ import java.io.IOException;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** A member that answers reads of its pairs, and counts them. */
+/** A fake member that serves range requests and counts them. */
 final class FakeKeys extends KVGrpc.KVImplBase implements AutoCloseable {
   final AtomicInteger reads = new AtomicInteger();
   private final TreeMap<String, ByteString> pairs = new TreeMap<>();

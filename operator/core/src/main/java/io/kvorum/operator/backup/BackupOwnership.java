@@ -76,7 +76,7 @@ public final class BackupOwnership {
     if (!status.clusterUID().isEmpty()) {
       return status.clusterUID().equals(cluster.getMetadata().getUid());
     }
-    // Earlier releases recorded no UID. Neither is there one for what was found in a repository.
+    // Earlier releases recorded no UID, and a backup adopted from a repository has none either.
     String created = cluster.getMetadata().getCreationTimestamp();
     return !StoredStatus.isAdoptedFromRepository(status)
         && Api.time(status.startedAt().isEmpty() ? status.completedAt() : status.startedAt())
@@ -105,8 +105,8 @@ public final class BackupOwnership {
   }
 
   /**
-   * Returns whether a Job has to be told that it may write to the repository. A cluster that was
-   * put back to another cluster's backup does not descend from its own earlier backups.
+   * Returns whether the Job needs explicit permission to write to the repository. A cluster that
+   * was restored from another cluster's backup does not descend from its own earlier backups.
    */
   boolean needsPermission(Destination destination) {
     return isSharingAllowed(destination)

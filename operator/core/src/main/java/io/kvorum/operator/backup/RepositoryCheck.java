@@ -35,7 +35,7 @@ final class RepositoryCheck {
     this.ownership = new BackupOwnership(pass.seen.cluster().orElseThrow(), pass.seen.backups());
   }
 
-  /** Returns true if the backup may go on to wait for its turn, and false if the pass is over. */
+  /** Returns true if the backup may proceed, and false if this reconcile ends here. */
   boolean passed(Destination destination, String key) {
     if (!destination.equals(pass.status.destination()) && pass.status.destination() != null) {
       // The user has changed the cluster's destination, so the old answer and Job do not count.

@@ -30,7 +30,7 @@ final class Sources {
    * @param last the member that the last backup in the same place was read from; empty for none
    */
   static Optional<String> choose(KvorumCluster cluster, String last) {
-    KvorumClusterStatus status = cluster.getStatus() == null ? KvorumClusterStatus.EMPTY : cluster.getStatus();
+    KvorumClusterStatus status = cluster.known();
     boolean quorum = status.condition("QuorumAvailable").map(condition -> condition.status() == Condition.Status.TRUE).orElse(false);
     if (!quorum || status.clusterID().isEmpty()) {
       return Optional.empty();

@@ -79,7 +79,7 @@ public record StoredStatus(String namespace, String name, String uid, KvorumBack
     if (status == null || !isFinished(status) || Api.time(status.completedAt()).isEmpty()) {
       return false;
     }
-    Api.time(status.startedAt()); // Throws if it is no time.
+    Api.time(status.startedAt()); // Throws if the timestamp is invalid.
     if (status.artefact() != null && !Pass.isIdOf(name, status.artefact().id())) {
       // An edited annotation must not let this object delete another backup's data.
       return false;

@@ -29,8 +29,7 @@ public final class AuthAtStart {
 
   /** Whether authentication is wanted, and the data that a member starts with may lack it. */
   public static boolean isRequired(KvorumCluster cluster) {
-    KvorumClusterStatus status =
-        cluster.getStatus() == null ? KvorumClusterStatus.EMPTY : cluster.getStatus();
+    KvorumClusterStatus status = cluster.known();
     CurrentAction action = status.currentAction();
     boolean pending =
         action != null

@@ -14,25 +14,25 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The options that a specification gives by the names of the server's flags. A member reports the
- * hash of what it has understood, so names and values are brought here into the form that it gives
- * them there: without that it would never seem to run as asked.
+ * Validates and normalizes {@code spec.config}, whose keys are the server's flag names. A member
+ * reports the hash of its parsed configuration, so names and values must be normalized as the
+ * server does. Otherwise the hashes would never match.
  */
 public final class ConfigOptions {
   /**
-   * Of each flag the name, the kind and, for a former name, the present one or the feature gate.
-   * The server's tests keep it equal to its own table.
+   * Lists each flag's name, its type and, for a deprecated name, the current name or feature gate.
+   * A test of the server keeps the file equal to the server's own table.
    */
   private static final String RESOURCE = "server-options.txt";
 
   /**
-   * About the command line itself, or about etcd's discovery with a password, which the server does
+   * These flags concern the command line itself, or etcd's discovery login, which the server does
    * not use.
    */
   private static final Set<String> NOT_OPTIONS =
       Set.of("config-file", "version", "discovery-user", "discovery-password");
 
-  /** The server takes them on its command line, and passes over them in a file. */
+  /** The server accepts these as flags, but ignores them in a configuration file. */
   private static final Set<String> COMMAND_LINE_ONLY =
       Set.of("discovery-fallback", "v2-deprecation");
 
@@ -56,7 +56,9 @@ public final class ConfigOptions {
   private ConfigOptions() {}
 
   /**
-   * @param currentName the present name, a gate when it begins with a capital letter
+   * An option of the server.
+   *
+   * @param currentName names a feature gate if it begins with a capital letter
    */
   private record Option(String kind, String currentName) {
     boolean gate() {
@@ -79,7 +81,7 @@ public final class ConfigOptions {
     }
   }
 
-  /** The present name of an option; the name itself when the server has none of it. */
+  /** Returns the current name of an option. An unknown name is returned unchanged. */
   public static String present(String name) {
     Option option = KNOWN.get(name);
     return option == null || option.gate() ? name : option.currentName();
@@ -90,14 +92,14 @@ public final class ConfigOptions {
     return option != null && !option.kind().equals("IGNORED") && !NOT_OPTIONS.contains(name);
   }
 
-  /** Without the names that a member passes over in its file, and so leaves out of its hash. */
+  /** Removes the options that a member ignores in its file and therefore omits from its hash. */
   public static Map<String, String> effective(Map<String, String> config) {
     Map<String, String> left = new TreeMap<>(config);
     left.keySet().removeIf(name -> !isOption(name.strip()) || COMMAND_LINE_ONLY.contains(name));
     return left;
   }
 
-  /** What the server would not take, or take for something else; empty when all is well. */
+  /** Returns why the server would reject or misread the configuration, or empty if it is valid. */
   public static Optional<String> problem(Map<String, String> config) {
     Map<String, String> given = new HashMap<>();
     for (String name : config.keySet().stream().sorted().toList()) {
@@ -125,8 +127,8 @@ public final class ConfigOptions {
   }
 
   /**
-   * The {@link #effective} ones by present names, with values as the server writes them. A wrong
-   * value stays as it is.
+   * Returns the {@link #effective} options with their current names and normalized values. An
+   * invalid value stays unchanged.
    */
   static SortedMap<String, String> canonical(Map<String, String> config) {
     SortedMap<String, String> values = new TreeMap<>();
@@ -157,7 +159,7 @@ public final class ConfigOptions {
     return values;
   }
 
-  /** The gates of a list; empty when it is none. */
+  /** Parses a list of feature gates. Returns empty if it is malformed. */
   private static Optional<Map<String, Boolean>> gates(String list) {
     Map<String, Boolean> gates = new TreeMap<>();
     for (String part : List.of(list.split(","))) {

@@ -2,19 +2,19 @@ package io.kvorum.operator.desired;
 
 import java.util.List;
 
-/** Arguments and variables of containers. */
+/** Escapes the arguments and environment values of containers. */
 public final class ContainerArguments {
   private ContainerArguments() {}
 
   /**
-   * As the process gets it: Kubernetes replaces {@code $(NAME)} by the variable of that name, which
-   * may hold a secret, and {@code $$} by a dollar.
+   * Escapes dollar signs. Kubernetes would otherwise expand {@code $(NAME)} to a variable, which
+   * may hold a secret, and {@code $$} to one dollar sign.
    */
   public static String literal(String text) {
     return text.replace("$", "$$");
   }
 
-  /** All of them so. */
+  /** Escapes each text. */
   static List<String> literal(List<String> texts) {
     return texts.stream().map(ContainerArguments::literal).toList();
   }

@@ -6,21 +6,17 @@ import io.kvorum.operator.api.KvorumCluster;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Where the store's image comes from: what a cluster says, else what the installation says for all
- * of them.
- */
+/** Chooses container images. A cluster's own settings override the operator's defaults. */
 public final class Images {
-  /** Label of nodes. */
+  /** The node label that holds the CPU architecture. */
   public static final String ARCHITECTURE = "kubernetes.io/arch";
 
   private Images() {}
 
-  /** The image of one version, by its digest too where that is known. */
+  /** Returns the image of a version, pinned by its digest if that is known. */
   static String of(ImageSpec wanted, String version, Defaults defaults) {
     boolean own = !wanted.repository().isEmpty();
-    // A digest belongs to the image of one repository and one version: it must not follow a cluster
-    // to another.
+    // The default digests are valid only for the default repository.
     Map<String, String> digests =
         own || !wanted.digests().isEmpty() ? wanted.digests() : defaults.imageDigests();
     String image = (own ? wanted.repository() : defaults.imageRepository()) + ":" + version;
@@ -28,7 +24,7 @@ public final class Images {
     return digest.isEmpty() ? image : image + "@" + digest;
   }
 
-  /** The image of a cluster's agents. */
+  /** Returns the image of a cluster's agents. */
   public static String ofAgents(KvorumCluster cluster, Defaults defaults) {
     ImageSpec wanted = cluster.getSpec().image();
     return of(
@@ -37,7 +33,10 @@ public final class Images {
         defaults);
   }
 
-  /** Whether that image has the native executable. Of the members' image only its name tells. */
+  /**
+   * Whether the agents' image has the native executable. For the members' image, only the name
+   * shows that.
+   */
   public static boolean hasNativeAgents(KvorumCluster cluster, Defaults defaults) {
     ImageSpec wanted = cluster.getSpec().image();
     String members =
@@ -50,15 +49,15 @@ public final class Images {
   }
 
   /**
-   * What a node must have for the image to run on it, unless the cluster itself says which
-   * architecture.
+   * Returns the node selector for the image's architecture. The cluster's own selector takes
+   * precedence.
    */
   public static Map<String, String> nodes(Map<String, String> wanted, Defaults defaults) {
     String architecture = wanted.getOrDefault(ARCHITECTURE, defaults.architecture());
     return architecture.isEmpty() ? Map.of() : Map.of(ARCHITECTURE, architecture);
   }
 
-  /** Secrets that the image is pulled with. */
+  /** Returns the image pull Secrets. */
   public static List<LocalObjectReference> pullSecrets(ImageSpec wanted, Defaults defaults) {
     List<String> names =
         wanted.pullSecrets().isEmpty() ? defaults.pullSecrets() : wanted.pullSecrets();

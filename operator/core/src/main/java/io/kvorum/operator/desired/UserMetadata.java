@@ -10,8 +10,8 @@ public final class UserMetadata {
   private UserMetadata() {}
 
   /**
-   * Returns both, and the operator's value where both have a key. A user's keys with the prefix
-   * {@code kvorum.io/} are left out, because the operator finds and judges its objects by them.
+   * Merges both maps, and the operator's value wins a conflict. The user's keys with the prefix
+   * {@code kvorum.io/} are dropped, because the operator relies on them to identify its objects.
    */
   public static Map<String, String> merge(Map<String, String> user, Map<String, String> own) {
     Map<String, String> merged = new LinkedHashMap<>(new TreeMap<>(user));

@@ -18,7 +18,8 @@ public final class FatalLine {
         .findFirst();
   }
 
-  private static Optional<String> cause(String line) {
+  /** Returns "message: error" if this line is a JSON entry of level fatal. */
+  public static Optional<String> cause(String line) {
     try {
       JsonNode entry = JSON.readTree(line);
       if (!entry.path("level").asText().equals("fatal")) {

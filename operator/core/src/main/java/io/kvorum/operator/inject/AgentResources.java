@@ -17,17 +17,17 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * The agent's resources beside those of the pod's own containers, and within what the namespace's
- * LimitRanges leave them. Where a quota counts limits, a container without one keeps the whole pod
- * from being made; where none does, a limit that nobody asked for only slows the agent. What the
- * other containers all have tells which of the two it is. The limit is the largest of theirs, for
- * that one was admitted, but no more than the agent can use and no less than it needs to start in a
- * few seconds.
+ * Computes the requests and limits of an injected agent, within the namespace's LimitRanges.
+ *
+ * <p>If a ResourceQuota counts limits, one container without a limit blocks the whole pod. Without
+ * such a quota, a limit only slows the agent. So the agent gets a limit only if all other
+ * containers have one. It takes the largest of theirs, which is known to be admitted, clamped to
+ * what the agent needs to start in a few seconds and to what it can use.
  */
 final class AgentResources {
   /**
-   * With less memory it is killed as soon as somebody reads much, with less room for its copy it is
-   * evicted with its pod, and with less of a processor it starts too slowly.
+   * With less memory the agent is OOMKilled by large reads. With less storage for its local copy
+   * the pod is evicted, and with less CPU the agent starts too slowly.
    */
   private static final Map<String, Range> RANGES =
       new TreeMap<>(
@@ -44,7 +44,7 @@ final class AgentResources {
   private final List<String> problems = new ArrayList<>();
   private final List<String> reductions = new ArrayList<>();
 
-  /** Requests or limits. */
+  /** Selects either the requests or the limits. */
   interface Amounts extends Function<ResourceRequirements, Map<String, Quantity>> {}
 
   private AgentResources(ResourceRequirements requestedResources) {
@@ -53,9 +53,11 @@ final class AgentResources {
   }
 
   /**
-   * @param request when nothing is asked for
-   * @param floor limit that it cannot do with less than
-   * @param minimum limit that it is given where it may have as much
+   * The agent's needs for one resource.
+   *
+   * @param request the default request
+   * @param floor the smallest limit with which the agent works
+   * @param minimum the smallest limit that it gets if the LimitRanges allow it
    */
   private record Range(Quantity request, Quantity floor, Quantity minimum, Quantity maximum) {
     Range(String request, String floor, String minimum, String maximum) {
@@ -71,19 +73,19 @@ final class AgentResources {
   }
 
   /**
-   * What became of the wish.
+   * The outcome of the computation.
    *
-   * @param resources of the agent's container
-   * @param problems why no agent can be admitted beside these containers; empty when one can
-   * @param reductions where it has less than was asked for
+   * @param resources those of the agent's container
+   * @param problems why the pod would be rejected with an agent, or empty
+   * @param reductions the resources of which the agent gets less than was requested
    */
   record Result(ResourceRequirements resources, List<String> problems, List<String> reductions) {}
 
   /**
-   * What was asked for, with the limits that the pod's containers all have and it has not, as far
-   * as the namespace admits it.
+   * Adds the limits that all other containers have to the requested resources, and fits the result
+   * into the LimitRanges.
    *
-   * @param ranges of the namespace
+   * @param ranges the namespace's LimitRanges
    */
   static Result of(PodSpec spec, ResourceRequirements requestedResources, List<LimitRange> ranges) {
     AgentResources sizing = new AgentResources(requestedResources);
@@ -122,7 +124,7 @@ final class AgentResources {
     }
   }
 
-  /** The largest amount, if every container has one. */
+  /** Returns the largest amount, or empty unless every container has one. */
   private static Optional<Quantity> largest(PodSpec spec, Amounts selector, String resource) {
     List<Optional<Quantity>> amounts =
         Stream.concat(spec.getContainers().stream(), spec.getInitContainers().stream())
@@ -134,7 +136,9 @@ final class AgentResources {
   }
 
   /**
-   * @param resources null for none
+   * Returns one request or limit.
+   *
+   * @param resources may be null
    */
   static Optional<Quantity> amount(
       ResourceRequirements resources, Amounts selector, String resource) {
@@ -142,8 +146,8 @@ final class AgentResources {
   }
 
   /**
-   * As much of it as there is room for. A smaller limit comes before a larger request, which would
-   * take a node's room for nothing.
+   * Fits one resource into the bounds. To meet a ratio, lowering the limit is preferred to raising
+   * the request, which would reserve node capacity for nothing.
    */
   private void fitInto(LimitRangeBounds bounds, String resource, Range range) {
     Quantity wanted = limits.get(resource);
@@ -209,7 +213,7 @@ final class AgentResources {
     }
   }
 
-  /** The text of an amount that stays is left as it is. */
+  /** Keeps the original notation of an amount that does not change. */
   private static void put(Map<String, Quantity> amounts, String resource, BigDecimal units) {
     Quantity before = amounts.get(resource);
     if (before == null || LimitRangeBounds.units(resource, before).compareTo(units) != 0) {

@@ -8,28 +8,28 @@ import io.kvorum.operator.workload.Workload;
 import java.util.List;
 import java.util.Optional;
 
-/** What has to be known of a pod's surroundings to give it an agent. */
+/** The Kubernetes objects that injecting an agent into a pod depends on. */
 @FunctionalInterface
 public interface InjectionContext {
 
-  /** The cluster, if there is one and this operator looks after it; may fail. */
+  /** Returns the cluster if it exists and this operator manages it. The lookup may throw. */
   Optional<KvorumCluster> cluster(ClusterRef asked);
 
-  /** Those of a namespace, as far as they can be read. */
+  /** Returns the namespace's LimitRanges, or none if they cannot be read. */
   default List<LimitRange> limitRanges(String namespace) {
     return List.of();
   }
 
   /**
-   * The installation's defaults, with the image that the cluster's members last served with: a new
-   * one may not exist.
+   * Returns the defaults with the image that the cluster's members last served with, because a
+   * newly configured image may not exist.
    */
   default Defaults images(KvorumCluster cluster, Defaults installation) {
     return installation;
   }
 
   /**
-   * Whether a Secret that the operator did not create is known to have the name of the workload's.
+   * Whether the name of the workload's Secret is known to be taken by a Secret of another owner.
    */
   default boolean secretTaken(Workload workload) {
     return false;

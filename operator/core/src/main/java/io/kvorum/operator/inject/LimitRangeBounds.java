@@ -18,18 +18,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What the LimitRanges of a namespace leave one more container of a pod, of one resource. The API
- * server applies their defaults before it asks webhooks and once more after one has changed the
- * pod, and holds the pod against them at the end: one container that does not keep to them is the
- * end of the whole pod. Amounts are in thousandths of a processor and in bytes.
+ * The bounds that a namespace's LimitRanges set on one resource of an additional container. The API
+ * server applies their defaults before and after a mutating webhook, and then validates the pod.
+ * One container outside the bounds gets the whole pod rejected. Amounts are in millicores or bytes.
  *
- * @param names of the LimitRanges
- * @param minimum that request and limit have to be
- * @param limit that it may have at most
- * @param request that it may have at most
- * @param ratio of limit to request at most
- * @param limitRequired a container cannot go without a limit
- * @param defaultLimit limit of a container that says none
+ * @param names the LimitRanges, as messages name them
+ * @param minimum the smallest request and limit
+ * @param limit the largest limit
+ * @param request the largest request
+ * @param ratio the largest ratio of limit to request
+ * @param limitRequired whether a container must have a limit
+ * @param defaultLimit the limit of a container that sets none
  */
 record LimitRangeBounds(
     String names,
@@ -50,7 +49,7 @@ record LimitRangeBounds(
   private static final Comparator<Quantity> BY_AMOUNT =
       Comparator.comparing(Quantity::getNumericalAmount);
 
-  /** Empty when none of the ranges says anything about the resource. */
+  /** Returns empty if no LimitRange mentions the resource. */
   static Optional<LimitRangeBounds> of(String resource, PodSpec spec, List<LimitRange> ranges) {
     List<LimitRange> relevant =
         ranges.stream()
@@ -132,8 +131,8 @@ record LimitRangeBounds(
   }
 
   /**
-   * What the pod's containers have together, as Kubernetes counts: init containers run one after
-   * the other, beside the sidecars that began before them.
+   * Returns the pod's total as Kubernetes computes it. Init containers run one at a time, together
+   * with the sidecars that started before them.
    */
   private static BigDecimal total(PodSpec spec, String resource, AgentResources.Amounts selector) {
     Optional<Quantity> podLevel = AgentResources.amount(spec.getResources(), selector, resource);
@@ -169,7 +168,7 @@ record LimitRangeBounds(
         .setScale(0, RoundingMode.CEILING);
   }
 
-  /** As people write it, with the largest unit that tells it exactly. */
+  /** Formats an amount with the largest unit that represents it exactly. */
   static String text(String resource, BigDecimal units) {
     if (resource.equals(CPU)) {
       return units.remainder(BigDecimal.valueOf(1000)).signum() == 0
@@ -181,7 +180,9 @@ record LimitRangeBounds(
     return amount.shiftRight(10 * shift) + List.of("", "Ki", "Mi", "Gi").get(shift);
   }
 
-  /** As the API server computes it, in floating point: an exact ratio can be too large there. */
+  /**
+   * Uses floating point as the API server does, where a ratio exactly at the bound can exceed it.
+   */
   static boolean exceeds(BigDecimal limit, BigDecimal request, BigDecimal ratio) {
     return request.signum() == 0
         || limit.doubleValue() / request.doubleValue() * 1000 > ratio.doubleValue() * 1000;

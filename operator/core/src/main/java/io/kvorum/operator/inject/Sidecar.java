@@ -137,7 +137,7 @@ record Sidecar(
   /** Each voter by its name, so that another one is at hand at once, and the Service for those that will take their places. */
   private List<String> endpoints() {
     List<String> endpoints = new ArrayList<>();
-    KvorumClusterStatus status = cluster.getStatus() == null ? KvorumClusterStatus.EMPTY : cluster.getStatus();
+    KvorumClusterStatus status = cluster.known();
     status.members().stream()
         .filter(member -> member.role() == KvorumMemberStatus.Role.VOTER || member.role() == KvorumMemberStatus.Role.LEADER)
         .forEach(member -> endpoints.add(PodConfig.clientUrl(cluster, member.name())));

@@ -4,18 +4,18 @@ import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.api.CurrentActionBuilder;
 
 /**
- * What the stored fields {@code target}, {@code term} and {@code revision} of a {@link
- * CurrentAction} mean to its procedure. Nothing else reads or writes them.
+ * A typed view of the fields {@code target}, {@code term} and {@code revision} of a {@link
+ * CurrentAction}, whose meaning depends on the procedure. No other code reads or writes them.
  */
 public sealed interface ActionParameters {
 
-  /** The action with these in their stored form. */
+  /** Returns a copy of the action that stores these parameters. */
   CurrentAction into(CurrentAction action);
 
   /**
-   * Those of an action.
+   * Reads the parameters of an action.
    *
-   * @throws ClassCastException when its procedure has another kind, which is a bug of the caller
+   * @throws ClassCastException if the procedure has another type of parameters, which is a bug
    */
   static <T extends ActionParameters> T of(CurrentAction action, Class<T> kind) {
     return kind.cast(
@@ -27,10 +27,10 @@ public sealed interface ActionParameters {
   }
 
   /**
-   * Leadership on its way to another member, as a part of any other procedure.
+   * A leader transfer, which can be a step of any other procedure.
    *
-   * @param to the member that was asked to lead; empty while none is
-   * @param askedInTerm only a higher term confirms it
+   * @param to the member that was asked to lead, or empty before the request
+   * @param askedInTerm the term of the request; only a higher term confirms the transfer
    */
   record Handover(String to, long askedInTerm) implements ActionParameters {
     public static final Handover NONE = new Handover("", 0);
@@ -48,8 +48,8 @@ public sealed interface ActionParameters {
   /**
    * A restore in place.
    *
-   * @param keptMember whose volume is kept; empty for none
-   * @param seenRevision the newest that anybody may have seen before
+   * @param keptMember the member whose volume is kept, or empty
+   * @param seenRevision the highest revision that a client may have seen before the restore
    */
   record Restore(String keptMember, long seenRevision) implements ActionParameters {
     @Override
@@ -66,7 +66,7 @@ public sealed interface ActionParameters {
   /**
    * A compaction.
    *
-   * @param revision those before it go
+   * @param revision older revisions are discarded
    */
   record Compaction(long revision) implements ActionParameters {
     @Override

@@ -8,7 +8,7 @@ import io.kvorum.operator.plan.StorageHealth.State;
 import java.util.Arrays;
 import java.util.Optional;
 
-/** Sends one Event when a fault begins, whichever rung decides the pass. */
+/** Emits one Event when a fault begins, whichever rule decides the reconcile. */
 public final class HealthEvents {
   private HealthEvents() {}
 

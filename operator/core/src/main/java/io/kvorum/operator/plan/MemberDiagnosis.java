@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** Says why a member does not serve. The texts stay the same while their cause does. */
+/** Explains why a member does not serve. A text changes only when its cause changes. */
 public final class MemberDiagnosis {
   /** The member's condition that says whether it answers the operator. */
   public static final String REACHABLE = "Reachable";
@@ -151,7 +151,7 @@ public final class MemberDiagnosis {
             });
   }
 
-  /** As {@link #outOfMemory}, unless the member has been running for ten minutes since. */
+  /** Like {@link #outOfMemory}, but empty once the member has run for ten minutes since. */
   public static Optional<String> recentOutOfMemory(Situation situation, MemberView member) {
     Instant since = situation.at().minus(OUT_OF_MEMORY_SHOWN);
     return outOfMemoryTermination(member)

@@ -3,19 +3,19 @@ package io.kvorum.operator.plan;
 import io.kvorum.operator.api.CurrentAction.Cause;
 import java.util.List;
 
-/** Which members a rolling update has before it. */
+/** Determines which members a rolling update must still restart. */
 public final class Rollout {
-  /** So many clusters are rolled at the same time. */
+  /** The maximum number of clusters in a rolling update at the same time. */
   public static final int CLUSTERS_AT_ONCE = 5;
 
   private Rollout() {}
 
-  /** It is of another template, or its file system grows only at a start. */
+  /** Whether the member's pod template is outdated, or its file system needs a restart to grow. */
   public static boolean needs(Situation situation, MemberView member) {
     return situation.outdated(member) || waitsForFileSystem(member);
   }
 
-  /** Voters that are to be restarted. Those that leave anyway are spared it. */
+  /** Returns the voters to restart, except for those that a scale-down will remove. */
   public static List<MemberView> left(Situation situation) {
     List<MemberView> leaving = VictimChoice.surplus(situation);
     return situation.voters().stream()
@@ -23,7 +23,7 @@ public final class Rollout {
         .toList();
   }
 
-  /** Why this one is restarted. */
+  /** Returns the cause of the member's restart. */
   public static Cause cause(MemberView member) {
     return waitsForFileSystem(member) ? Cause.FILE_SYSTEM_RESIZE_PENDING : Cause.TEMPLATE_CHANGED;
   }

@@ -115,7 +115,7 @@ public final class Situation {
 
   /** The status that was last written. */
   public KvorumClusterStatus status() {
-    return observation.cluster().getStatus() == null ? KvorumClusterStatus.EMPTY : observation.cluster().getStatus();
+    return observation.cluster().known();
   }
 
   public Observation.Facts facts() {

@@ -11,7 +11,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Whether the members have room for more data: the condition StorageHealthy.
+ * Computes the condition StorageHealthy, which says whether the members have space for more data.
  *
  * <p>A full volume and a reached quota raise the same NOSPACE alarm, and the alarm outlasts both.
  * So the cause is derived from the sizes that the members report.
@@ -49,7 +49,7 @@ public record StorageHealth(State state, String message) {
     }
   }
 
-  /** Judges what the members reported in this pass. */
+  /** Evaluates what the members reported in this reconcile. */
   public static StorageHealth of(Situation situation) {
     boolean alarm =
         situation.observation().store().alarms().stream()

@@ -17,7 +17,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
-/** Makes every operation that waits say what it waits for, whichever rung decided the pass. */
+/**
+ * Gives every waiting operation a message with the reason, whichever rule decided the reconcile.
+ */
 public final class OperationStatuses {
   private static final int MESSAGE_BYTES = 1_000;
 
@@ -39,7 +41,7 @@ public final class OperationStatuses {
       if (!statuses.containsKey(name)
           && !name.equals(running)
           && waits(operation.getSpec(), stored)) {
-        // Neither startedAt nor an Event: its deadline begins when it runs.
+        // It gets no startedAt and no Event yet, because its deadline begins when it runs.
         KvorumOperationStatus waiting =
             KvorumOperationStatusBuilder.builder(stored)
                 .observedGeneration(operation.getMetadata().getGeneration())
@@ -58,7 +60,7 @@ public final class OperationStatuses {
     return statuses;
   }
 
-  /** Three tasks also wait between their steps. The others have their own message as they run. */
+  /** Three types of operation also wait between their steps. The others set their own message. */
   private static boolean waits(KvorumOperationSpec spec, KvorumOperationStatus status) {
     return status.phase() == Phase.PENDING
         || (status.phase() == Phase.RUNNING

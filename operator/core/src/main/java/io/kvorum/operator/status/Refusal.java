@@ -4,28 +4,28 @@ import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 
 /**
- * Something that the cluster needs and that could not be written.
+ * An object that the cluster needs and that could not be written.
  *
- * @param object kind and name, e.g. "Service demo-client"
- * @param missing the object is not there, or is somebody else's; false when it is only not as it
- *     should be
- * @param reason of the Event, and of the conditions
- * @param message what is wrong, in the words of whoever refused it
- * @param passing it settles by itself in a moment, and nobody needs an Event of it
+ * @param object its kind and name, such as "Service demo-client"
+ * @param missing true if the object is absent or has another owner, and false if it is only
+ *     outdated
+ * @param reason the reason of the Event and of the conditions
+ * @param message the error as it was returned
+ * @param passing whether the problem resolves itself soon and needs no Event
  */
 public record Refusal(
     String object, boolean missing, EventReason reason, String message, boolean passing) {
-  /** A refusal that stays until somebody does something. */
+  /** Creates a refusal that lasts until a user acts. */
   public Refusal(String object, boolean missing, EventReason reason, String message) {
     this(object, missing, reason, message, false);
   }
 
-  /** As one sentence. */
+  /** Returns the object and the message as one line. */
   public String text() {
     return object + ": " + message;
   }
 
-  /** What the user is told of it. */
+  /** Returns the Event that reports this refusal. */
   public PlannedEvent event() {
     return new PlannedEvent(reason, "", text());
   }

@@ -12,8 +12,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Puts what was refused where people look: behind what Progressing says, and into Ready, which does
- * not hold while something is missing that the cluster needs. Pure.
+ * Adds refused writes to the conditions. They are appended to the message of Progressing, and Ready
+ * is False while a required object is missing. Pure.
  */
 public final class RefusalConditions {
   private static final int MESSAGE_BYTES = 2000;
@@ -21,9 +21,9 @@ public final class RefusalConditions {
   private RefusalConditions() {}
 
   /**
-   * The status with all of them.
+   * Returns the status with these refusals.
    *
-   * @param before as it is stored: a condition that does not change keeps its time
+   * @param before the stored status, from which unchanged conditions keep their transition time
    */
   public static KvorumClusterStatus with(
       List<Refusal> refusals, KvorumClusterStatus status, KvorumClusterStatus before, Instant at) {

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * When credentials are replaced, and when replaced ones end.
+ * Decides when credentials are rotated, and when replaced ones expire.
  *
  * <p>A user in the store has one password, and a certificate cannot be revoked. So a rotation
  * creates a second user with the same permissions, and then writes it to the Secret. The replaced

@@ -37,12 +37,12 @@ public record UserObservation(
     }
   }
 
-  /** The same with these consumers. */
+  /** Returns a copy with these consumers. */
   public UserObservation withConsumers(List<SecretConsumer> found) {
     return new UserObservation(user, secret, cluster, found, proven, entropy, now);
   }
 
-  /** The same, but no credentials can be issued. */
+  /** Returns a copy with which no credentials can be issued. */
   public UserObservation withoutEntropy() {
     return new UserObservation(user, secret, cluster, consumers, proven, Optional.empty(), now);
   }

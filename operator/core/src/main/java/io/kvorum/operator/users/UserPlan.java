@@ -10,13 +10,14 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What one pass does for one KvorumUser, in the order of the components.
+ * What one reconcile does for one KvorumUser, in the order of the components.
  *
  * @param passwords by username, for the changes that need one
- * @param secret the Secret to write; empty if it is as it should be
+ * @param secret the Secret to write, or empty if it is up to date
  * @param marker the value to write to the annotation {@link UserPlanner#SERVED}
- * @param issues the Secret gets new credentials
- * @param repairs neither the object nor a rotation explains the changes, so they undo drift
+ * @param issues whether the Secret gets new credentials
+ * @param repairs whether the changes undo drift, because neither the object nor a rotation explains
+ *     them
  */
 public record UserPlan(
     List<AuthChange> changes,

@@ -64,7 +64,6 @@ public final class UserPlanner {
   private final UserId id;
   private final Rotation rotation;
 
-  /** Plans from this observation. */
   public UserPlanner(UserObservation seen) {
     this.seen = seen;
     this.user = seen.user();
@@ -108,7 +107,7 @@ public final class UserPlanner {
         .map(credentials -> credentials.current().password());
   }
 
-  /** What to do now. */
+  /** Returns the changes to make in this reconcile. */
   public UserPlan plan() {
     Optional<Finding> refusal = refusal();
     if (refusal.isPresent()) {

@@ -63,11 +63,11 @@ public final class UserSecret {
 
   private UserSecret() {}
 
-  /** Whose a Secret with the wanted name is. */
+  /** The owner of an existing Secret with the wanted name. */
   enum Owner {
-    /** This object's. It has no owner reference after a restore or an orphan deletion. */
+    /** This KvorumUser. The Secret has no owner reference after a restore or an orphan deletion. */
     OURS,
-    /** That of a deleted object with this name. Kubernetes deletes it in a moment. */
+    /** A deleted KvorumUser of the same name. The garbage collector will delete the Secret. */
     FORMER,
     OTHERS
   }
@@ -129,7 +129,7 @@ public final class UserSecret {
         new Credentials(current, issuedAt, annotations.getOrDefault(REQUEST, ""), previous));
   }
 
-  /** The Secret as it should be. Labels, annotations and owners of others stay on it. */
+  /** Returns the desired Secret. Labels, annotations and owners that others added are kept. */
   static Secret wanted(
       UserObservation seen, Credentials credentials, Optional<KeyPairPem> certificate) {
     KvorumUser user = seen.user();

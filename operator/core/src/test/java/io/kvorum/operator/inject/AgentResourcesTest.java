@@ -20,10 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Whatever a namespace demands of containers, a pod that it would admit is admitted with its agent,
- * or without one.
- */
+/** Injection never makes a namespace reject a pod: the agent fits, or the pod gets none. */
 class AgentResourcesTest {
   private static final KvorumCluster CLUSTER = Pods.cluster("  auth: {enabled: true}\n");
   private static final long SEED = Long.getLong("kvorum.seed", 7);
@@ -153,7 +150,7 @@ class AgentResourcesTest {
         .containsEntry("cpu", new Quantity("50m"));
   }
 
-  /** The API server refuses containers that ask together for more than their pod does. */
+  /** The API server rejects a pod whose containers request more than the pod-level resources. */
   @Test
   void aPodWithResourcesOfItsOwnGrowsByTheAgent() {
     Pod pod =

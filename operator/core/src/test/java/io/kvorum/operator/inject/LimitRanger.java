@@ -15,10 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/**
- * What an API server does to a pod with the LimitRanges of its namespace: first their defaults, at
- * the end their bounds.
- */
+/** Imitates the LimitRanger admission plugin, which applies defaults and then checks bounds. */
 final class LimitRanger {
   private LimitRanger() {}
 
@@ -40,7 +37,7 @@ final class LimitRanger {
     return range;
   }
 
-  /** An object that was stored has them. */
+  /** Adds the defaults that the API server sets when it stores a LimitRange. */
   private static void complete(LimitRangeItem item) {
     Map<String, Quantity> limits = new HashMap<>(item.getMax());
     limits.putAll(item.getDefault());
@@ -71,7 +68,7 @@ final class LimitRanger {
     return copy;
   }
 
-  /** Why the pod is refused; empty when it is not. */
+  /** Returns the reasons for rejecting the pod, or none if it is admitted. */
   static List<String> refusals(Pod pod, List<LimitRange> ranges) {
     List<String> refusals = new ArrayList<>();
     for (Container container : all(pod)) {

@@ -25,7 +25,7 @@ final class Links {
 
   private Links() {}
 
-  /** Links of this page that lead nowhere, each as {@code PAGE: LINK}. */
+  /** Returns the page's broken links, each as {@code PAGE: LINK}. */
   static List<String> broken(Path page) throws IOException {
     List<String> broken = new ArrayList<>();
     String text =
@@ -56,7 +56,7 @@ final class Links {
         || Files.isRegularFile(file) && headings(Files.readString(file)).contains(parts[1]);
   }
 
-  /** Lower case, without punctuation, hyphens for blanks; a name that is taken gets a number. */
+  /** Returns the anchors as GitHub derives them. A repeated heading gets a number. */
   static Set<String> headings(String text) {
     Set<String> names = new HashSet<>();
     Map<String, Integer> taken = new HashMap<>();

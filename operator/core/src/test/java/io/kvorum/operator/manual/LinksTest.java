@@ -14,11 +14,11 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Links between the pages of the whole repository lead somewhere. */
+/** Checks the relative links of all Markdown files in the repository. */
 class LinksTest {
   private static final Path ROOT = Path.of("../..");
 
-  /** Folders of builds and runs, which may hold pages of others. */
+  /** Generated directories, which may contain third-party Markdown. */
   private static final Set<String> MADE =
       Set.of("target", "bin", "run", "kvorum-data", "node_modules");
 

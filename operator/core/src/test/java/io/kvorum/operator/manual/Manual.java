@@ -19,7 +19,7 @@ public final class Manual {
   private static final Pattern BLOCK = Pattern.compile("(?ms)^ *```yaml\\n(.*?)^ *```$");
   private static final Pattern CODE = Pattern.compile("`([^`\\n]+)`");
 
-  /** What readers have to add to an example that shows a part of a KvorumCluster. */
+  /** Completes an example that shows only a part of a KvorumCluster. */
   private static final String REST =
       """
       apiVersion: kvorum.io/v1alpha1
@@ -32,7 +32,7 @@ public final class Manual {
 
   /** An object on a page. */
   public record Example(String page, ObjectNode object) {
-    /** Whether it is of one of our kinds. */
+    /** Whether it is one of Kvorum's custom resources. */
     public boolean ours() {
       return object.path("apiVersion").asText().startsWith("kvorum.io/");
     }
@@ -42,7 +42,7 @@ public final class Manual {
     }
   }
 
-  /** All objects on all pages; one that begins with {@code spec} is made a whole cluster. */
+  /** Returns the objects of all pages. A fragment that begins with {@code spec} is completed. */
   public static List<Example> examples() throws IOException {
     List<Example> found = new ArrayList<>();
     for (Path page : pages()) {
@@ -60,7 +60,7 @@ public final class Manual {
     return Files.readString(FOLDER.resolve(name));
   }
 
-  /** What stands in backticks. */
+  /** Returns the inline code spans. */
   static List<String> code(String text) {
     return CODE.matcher(text).results().map(found -> found.group(1)).collect(Collectors.toList());
   }

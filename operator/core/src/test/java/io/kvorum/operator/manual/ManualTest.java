@@ -39,7 +39,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the manual shows works, and what the operator reports is explained there. */
+/**
+ * Checks that the manual's examples are valid, and that it explains every reason the operator
+ * reports.
+ */
 @SuppressWarnings("deprecation")
 class ManualTest {
   private static final Map<String, Class<? extends CustomResource<?, ?>>> KINDS =
@@ -116,7 +119,7 @@ class ManualTest {
     assertThat(Manual.page("injection.md")).contains(annotations);
   }
 
-  /** Those of conditions are written out in the class that sets them. */
+  /** The reasons of conditions are string literals, so they are read from the source. */
   @Test
   void everyReasonIsExplained() throws IOException {
     Path conditions = Path.of("src/main/java/io/kvorum/operator/status/Conditions.java");
@@ -160,8 +163,7 @@ class ManualTest {
                 names.add(value.getKey());
               }
             });
-    String table =
-        Manual.page("README.md").split("\n## Helm chart values\n\n")[1].split("\n\n")[0];
+    String table = Manual.page("README.md").split("\n## Helm chart values\n\n")[1].split("\n\n")[0];
     Set<String> explained = new TreeSet<>();
     table.lines().skip(2).forEach(row -> explained.addAll(Manual.code(row.split("\\|")[1])));
 

@@ -5,15 +5,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/**
- * Holds a value against the schema of a definition, as the API server does; without its CEL rules.
- */
+/** Validates a value against a CRD schema as the API server does, except for CEL rules. */
 final class Schema {
   private final List<String> faults = new ArrayList<>();
 
   private Schema() {}
 
-  /** What is wrong, with the path of the field; empty when the value fits. */
+  /** Returns the violations with their field paths, or none for a valid value. */
   static List<String> faults(JsonNode schema, JsonNode value, String path) {
     Schema check = new Schema();
     check.value(schema, value, path);

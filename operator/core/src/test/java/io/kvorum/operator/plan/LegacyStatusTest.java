@@ -28,8 +28,8 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
- * Statuses from before actions had a cause: as the operator wrote them then, in the middle of each
- * procedure. They are read, and what was under way goes on where it was.
+ * Reads statuses that an operator without the cause field wrote in the middle of each procedure,
+ * and checks that the procedure continues.
  */
 class LegacyStatusTest {
   private static final KubernetesSerialization JSON = new KubernetesSerialization();

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What is written for people decides nothing: neither the operator's sentences nor a user's. */
+/** No decision depends on the wording of a message, whether the operator or a user wrote it. */
 class MessageWordingTest {
   private static CurrentAction reworded(Scene scene) {
     CurrentAction action = scene.plan().currentAction().orElseThrow();
@@ -72,7 +72,7 @@ class MessageWordingTest {
     }
   }
 
-  /** As if the status was written in other words. */
+  /** Returns the conditions with different messages. */
   private static List<Condition> reworded(List<Condition> conditions) {
     return conditions.stream()
         .map(

@@ -53,7 +53,7 @@ class RefusalConditionsTest {
   void whileItStaysSoTheStatusIsNotAnotherOneInEachPass() {
     KvorumClusterStatus first =
         RefusalConditions.with(List.of(QUOTA), status("True", "t"), status("True", "t"), NOW);
-    // The reporter takes Ready for turned in each pass, since what is stored says False.
+    // The stored Ready is False, so each reconcile computes a new transition to True.
     KvorumClusterStatus second =
         RefusalConditions.with(List.of(QUOTA), status("True", "later"), first, NOW.plusSeconds(60));
 

@@ -108,7 +108,7 @@ public final class ClusterEngine {
   }
 
   private static KvorumClusterStatus status(KvorumCluster cluster) {
-    return cluster.getStatus() == null ? KvorumClusterStatus.EMPTY : cluster.getStatus();
+    return cluster.known();
   }
 
   private Observation observe() {

@@ -16,9 +16,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The store's root has the password of its Secret, also after somebody has changed or deleted that.
- * As long as a token, the password that was taken last or the operator's certificate is still good,
- * nobody is locked out.
+ * Keeps the root user's password equal to the one in its Secret, also after the Secret was changed
+ * or deleted. That works as long as a token, the last accepted password or the operator's
+ * certificate is still valid.
  */
 final class RootPassword {
   private static final String LOCKED_OUT =
@@ -29,10 +29,7 @@ final class RootPassword {
   private final ClusterRuntime runtime;
   private final StoreAdmin store;
 
-  /**
-   * The store did not take the password of the Secret, and nothing else let the operator in to
-   * change that.
-   */
+  /** The store rejected the Secret's password, and the operator has no other valid credential. */
   private boolean lockedOut;
 
   RootPassword(ClusterRuntime runtime, StoreAdmin store) {
@@ -48,7 +45,7 @@ final class RootPassword {
         || !inForce(seen)) {
       return;
     }
-    // Where nobody answers, somebody may have changed it in the store.
+    // If no member responds, the password may have been changed directly in the store.
     boolean doubtful = lockedOut || seen.store().answers().isEmpty();
     Optional<String> password =
         runtime
@@ -74,7 +71,7 @@ final class RootPassword {
     }
   }
 
-  /** Authentication is enforced; when nobody says, as it was when somebody did. */
+  /** Whether authentication is enabled. If no member reports it, the last known state counts. */
   private static boolean inForce(Observation seen) {
     KvorumCluster cluster = seen.cluster();
     return seen.store()
@@ -83,7 +80,7 @@ final class RootPassword {
             cluster.getStatus() != null && !cluster.getStatus().memory().rootSecret().isEmpty());
   }
 
-  /** A learner logs nobody in. */
+  /** Returns the voters' endpoints, because a learner cannot authenticate users. */
   private List<Endpoint> voters(Observation seen) {
     Set<String> learners =
         seen.members().stream()

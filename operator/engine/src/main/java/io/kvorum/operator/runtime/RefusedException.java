@@ -5,8 +5,8 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /**
- * What runs the members refused an object, or has another one of its name. It is expected, so it
- * carries words for the user and no stack trace.
+ * The runtime rejected an object, or its name is taken. This is expected, so the exception has a
+ * message for the user and no stack trace.
  */
 public final class RefusedException extends RuntimeException {
   private static final Logger LOG = Logger.getLogger(RefusedException.class.getName());
@@ -18,9 +18,7 @@ public final class RefusedException extends RuntimeException {
     this.refusal = refusal;
   }
 
-  /**
-   * Does it; what is refused keeps nothing else from being done, since it was noted for the user.
-   */
+  /** Runs a write and ignores a refusal, which has already been recorded for the status. */
   public static void tolerate(Runnable write) {
     try {
       write.run();

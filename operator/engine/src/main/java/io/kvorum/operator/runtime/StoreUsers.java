@@ -31,7 +31,6 @@ public final class StoreUsers {
   /** The auth revision if nobody else has changed anything since the last read. */
   private long expectedRevision;
 
-  /** Works through this connection to the store. */
   public StoreUsers(UserAdmin store) {
     this.store = store;
   }
@@ -61,7 +60,7 @@ public final class StoreUsers {
         .collect(Collectors.toUnmodifiableSet());
   }
 
-  /** Logs in without changing anything. Afterwards {@link #proven} tells the result. */
+  /** Tries to log in, without changing anything. {@link #proven} then returns the result. */
   public void tryLogin(List<Endpoint> through, String user, String password) throws StoreException {
     if (!proven(user, password) && store.accepts(through, user, password)) {
       proven.put(user, ServerOptions.sha256(password));

@@ -23,7 +23,9 @@ final class BackgroundCalls implements AutoCloseable {
   private FutureTask<Void> task;
 
   /**
-   * @param waitPerPass how long one pass waits for the call
+   * Creates a runner.
+   *
+   * @param waitPerPass how long one reconcile waits for the call
    */
   BackgroundCalls(Duration waitPerPass) {
     this.waitPerPass = waitPerPass;

@@ -5,7 +5,7 @@ import io.kvorum.protocol.v1.DataSizes;
 import io.kvorum.protocol.v1.DescribeResponse;
 import java.util.Optional;
 
-/** Reads from a member's description how much room it has. */
+/** Extracts a member's disk and heap capacity from its Describe response. */
 final class CapacityReader {
   /** The fixed reserve of the releases that do not report theirs. */
   private static final long FORMER_RESERVE_BYTES = 192L << 20;

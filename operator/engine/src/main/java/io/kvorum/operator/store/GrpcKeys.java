@@ -22,11 +22,11 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
 /**
- * Reads keys and follows them with the operator's own credentials, and never writes. A member that
- * cannot be reached is passed over for the next, three at most. Safe for several threads.
+ * Reads and watches keys with the operator's credentials, and never writes. If a member is
+ * unreachable, the next is tried, up to three in all. Thread-safe.
  */
 public final class GrpcKeys {
-  /** A watch that somebody forgot ends by itself. */
+  /** The deadline ends a watch that was never closed. */
   private static final Duration WATCH_DEADLINE = Duration.ofHours(1);
 
   private static final int MEMBERS_TRIED_MAX = 3;
@@ -34,7 +34,7 @@ public final class GrpcKeys {
   private final GrpcStoreAdmin store;
 
   /**
-   * Reads through these connections.
+   * Uses the connections and credentials of the given client.
    *
    * @param store whose connections and credentials are used
    */
@@ -45,8 +45,8 @@ public final class GrpcKeys {
   /**
    * Reads a range.
    *
-   * @param bytesMax of the answer; {@link io.kvorum.client.Calls#isTooLarge} tells of more
-   * @throws StatusRuntimeException as the member refused it, or the last one that was tried
+   * @param bytesMax the size limit of the response; see {@link io.kvorum.client.Calls#isTooLarge}
+   * @throws StatusRuntimeException the error of the last member that was tried
    */
   public RangeResponse range(List<Endpoint> members, RangeRequest request, int bytesMax) {
     return withFailover(
@@ -59,9 +59,9 @@ public final class GrpcKeys {
   }
 
   /**
-   * Begins a watch.
+   * Starts a watch.
    *
-   * @throws StatusRuntimeException as the member refused it, or the last one that was tried
+   * @throws StatusRuntimeException the error of the last member that was tried
    */
   public KeyWatch follow(List<Endpoint> members, WatchCreateRequest create) {
     return withFailover(
@@ -74,7 +74,7 @@ public final class GrpcKeys {
                 stub -> begin(stub.watch(), create)));
   }
 
-  /** Waits for the first answer: that is where a token or a permission is refused. */
+  /** Waits for the first response, which reports an invalid token or a missing permission. */
   private static KeyWatch begin(
       BlockingClientCall<WatchRequest, WatchResponse> call, WatchCreateRequest create) {
     KeyWatch watch = new KeyWatch(call);
@@ -119,7 +119,7 @@ public final class GrpcKeys {
         || status.getCode() == Status.Code.DEADLINE_EXCEEDED;
   }
 
-  /** A watch under way. For one thread. */
+  /** An open watch. Not thread-safe. */
   public static final class KeyWatch implements AutoCloseable {
     private final BlockingClientCall<WatchRequest, WatchResponse> call;
 
@@ -127,7 +127,7 @@ public final class GrpcKeys {
       this.call = call;
     }
 
-    /** Asks up to which revision all was told; the answer comes once there is nothing left. */
+    /** Requests a progress notification. The member sends it once the watch has caught up. */
     public void requestProgress() {
       send(
           WatchRequest.newBuilder()
@@ -136,10 +136,10 @@ public final class GrpcKeys {
     }
 
     /**
-     * What comes next; the member sends no more than is taken.
+     * Returns the next response. Flow control keeps the member from sending ahead.
      *
-     * @return empty when nothing came in time
-     * @throws StatusRuntimeException when the watch has ended
+     * @return empty if nothing arrived in time
+     * @throws StatusRuntimeException if the watch has ended
      */
     public Optional<WatchResponse> next(Duration limit) {
       try {

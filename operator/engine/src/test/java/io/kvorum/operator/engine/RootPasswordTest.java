@@ -28,7 +28,7 @@ class RootPasswordTest {
   private Optional<String> unproven = Optional.of("new");
   private Optional<Reason> failure = Optional.empty();
 
-  /** Of one member, which has an address; whatever else is asked fails the test. */
+  /** Fakes a cluster with one reachable member. Any unexpected call fails the test. */
   private final InvocationHandler world =
       (proxy, method, arguments) ->
           switch (method.getName()) {
@@ -67,7 +67,7 @@ class RootPasswordTest {
                 + remembered
                 + "'}}\n",
             KvorumCluster.class);
-    // Whoever says whether it is enforced has answered.
+    // The auth status is known only if a member has responded.
     MemberAnswer answer =
         new MemberAnswer(
             "c-0",

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a member answers to a promotion, and what it means. */
+/** Tests how a member's responses to a promotion are interpreted. */
 class PromotionTest {
   private volatile Status refusal;
   private Server server;

@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the chart's dashboard and alerts ask for is what the operator tells. */
+/** Every metric that the chart's dashboard and alerts query is exported by the operator. */
 @SuppressWarnings("deprecation") // of the Prometheus client that Quarkus brings
 class DashboardTest {
   private static final Pattern NAME = Pattern.compile("kvorum_operator_\\w+");

@@ -22,7 +22,9 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** {@code kubectl kvorum logs}: the logs of a cluster's members, each line behind its member. */
+/**
+ * {@code kubectl kvorum logs}: prints the members' logs, with the member's name before each line.
+ */
 final class MemberLogs {
   /** How often the pods are listed while following. */
   static final Duration POLL = Duration.ofSeconds(2);

@@ -43,7 +43,7 @@ final class Redactor {
               + " ][^\\s:]{1,256}:)(?:\\\\\"[^\"]*+\"|\"(?:[^\"\\\\]|\\\\.)*+\"|'[^']*+'|(?:bearer"
               + " |basic )?[^\\s\"']++)");
 
-  /** People leave a slash in a password unescaped. The digest of an image is no host. */
+  /** Passwords in URLs often have an unescaped slash. An image digest after "@" is not a host. */
   private static final Pattern URL_USER =
       Pattern.compile("(://)(?:[^\\s/\":]{0,256}:[^\\s\",]{1,1024}|[^\\s/\"]{1,1024})@(?!sha256:)");
 
@@ -93,10 +93,10 @@ final class Redactor {
   }
 
   /**
-   * Copies a value.
+   * Copies a value without its credentials.
    *
-   * @param field the name of the field that has it, or has the list that it is in
-   * @param own it is not part of somebody else's container
+   * @param field the name of the field that holds the value or its list
+   * @param own false within a container that is not Kvorum's
    */
   private JsonNode copy(String field, JsonNode node, boolean own) {
     if (node instanceof ObjectNode object) {

@@ -80,7 +80,7 @@ final class ReportCollector {
     }
     list("/apis/discovery.k8s.io/v1", "endpointslices", own, _ -> true);
     list("/apis/policy/v1", "poddisruptionbudgets", own, _ -> true);
-    // Those of others can be why a pod is not created or not reached.
+    // Other owners' policies and quotas can explain why a pod is missing or unreachable.
     list("/apis/networking.k8s.io/v1", "networkpolicies", "", _ -> true);
     list(CORE, "resourcequotas", "", _ -> true);
     list(CORE, "limitranges", "", _ -> true);
@@ -276,7 +276,7 @@ final class ReportCollector {
             Text.shown(redactor.text(event.path("message").asText())));
   }
 
-  /** The logs of our own containers. Nobody knows what a sidecar writes to its log. */
+  /** Collects only Kvorum's own containers, because a sidecar's log could contain anything. */
   private void logs(String folder, List<JsonNode> pods, int podsMax, Duration since) {
     for (JsonNode pod : newest("logs/" + folder, pods, podsMax)) {
       for (String container : new TreeSet<>(Redactor.OWN_CONTAINERS)) {

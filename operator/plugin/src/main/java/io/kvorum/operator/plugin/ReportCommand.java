@@ -65,7 +65,7 @@ final class ReportCommand {
     out.flush();
   }
 
-  /** Somebody who may not read the cluster still gets the rest. */
+  /** A user who may not read the KvorumCluster still gets the rest of the report. */
   private static void requireCluster(KubernetesApi api, String cluster) {
     try {
       api.get(api.path(KubernetesApi.KVORUM, "kvorumclusters/" + KubernetesApi.encoded(cluster)));

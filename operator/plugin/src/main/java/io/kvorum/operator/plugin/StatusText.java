@@ -20,7 +20,7 @@ final class StatusText {
 
   /** Everything about one cluster: what it is, its members, what is under way, and each condition that is not as it should be. */
   static String render(KvorumCluster cluster) {
-    KvorumClusterStatus status = cluster.getStatus() == null ? KvorumClusterStatus.EMPTY : cluster.getStatus();
+    KvorumClusterStatus status = cluster.known();
     StringBuilder text = new StringBuilder();
     line(text, "Cluster", cluster.getMetadata().getName() + (status.clusterID().isEmpty() ? "" : "  (" + status.clusterID() + ")"));
     line(text, "Phase", word(status.phase()) + "  " + status.summary());

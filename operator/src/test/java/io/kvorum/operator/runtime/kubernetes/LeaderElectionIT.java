@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Operators as processes, of which one acts. */
+/** Runs several operator processes, of which only the leader acts. */
 class LeaderElectionIT extends ApiServerFixture {
   private static final Path PROGRAM = Path.of("target/kvorum-operator/bin/kvorum-operator");
   private static final Path DASHBOARD = Path.of("../charts/kvorum/dashboards/kvorum-operator.json");
@@ -156,8 +156,8 @@ class LeaderElectionIT extends ApiServerFixture {
     one.destroy();
     assertThat(one.waitFor(TAKEN_OVER.toSeconds(), TimeUnit.SECONDS)).as("it ends").isTrue();
     assertThat(log("one")).contains("released its lease").doesNotContain("lost its lease");
-    // Its last renewal was within two seconds of its end: without the release nobody else could act
-    // before thirteen.
+    // The last renewal was at most 2 s before the exit, so without a release the takeover would
+    // need 13 s.
     await(() -> holder().equals("two"), Duration.ofSeconds(8));
     Pod first = pod();
     evicted(first);

@@ -37,10 +37,10 @@ import java.util.Optional;
  * <p>A quorum recovery and a restore in place are possible all along.
  */
 final class Adoption implements Rung {
-  /** How long after the last PVC more are expected, if there are fewer than members. */
+  /** If there are fewer PVCs than members, more are awaited for this long after the last one. */
   static final Duration PVC_ARRIVAL_WAIT = Duration.ofSeconds(30);
 
-  /** How long inspections, and then a set of pods, get to reach their result. */
+  /** The time allowed for the inspections, and then for each set of pods to form a quorum. */
   static final Duration STEP_TIMEOUT = Duration.ofMinutes(2);
 
   @Override

@@ -10,9 +10,9 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * A pod that was evicted, was refused by its node or has finished never runs again, and counts as
- * none: it is deleted at once, whatever else is under way, and whoever misses it starts another on
- * the same volume. Pods that end as soon as they are made are made anew every few seconds only.
+ * Deletes a pod that was evicted, was rejected by its node or has terminated, because it will never
+ * run again. This takes precedence over any running procedure, and another rule then starts a new
+ * pod on the same volume. A pod that terminates immediately is replaced only every few seconds.
  */
 public final class EndedPods implements Rung {
   static final Duration PAUSE = Duration.ofSeconds(10);
@@ -23,6 +23,8 @@ public final class EndedPods implements Rung {
   }
 
   /**
+   * Returns whether this reconcile deletes a pod.
+   *
    * @return whether one is deleted in this pass
    */
   static boolean delete(Situation situation, Draft draft) {

@@ -36,8 +36,7 @@ final class MissingMembers implements Rung {
     if (situation.recovering()) {
       return false;
     }
-    // Without a quorum there is no member list to go by, and the missing member may be what the
-    // quorum lacks.
+    // Without a quorum the member list is unknown, and the missing member may restore the quorum.
     Optional<Volume> needed =
         situation.listed() ? Optional.empty() : ExistingData.withoutMember(situation);
     if (needed.isPresent()) {

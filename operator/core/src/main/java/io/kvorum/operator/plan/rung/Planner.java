@@ -16,24 +16,15 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Decides what one pass does: a pure function from an observation to one action or none.
+ * Decides what one reconcile does. This is a pure function from an observation to at most one
+ * action.
  *
- * <p>The ladder, first match wins:
+ * <p>The rules ({@link Rung}) are evaluated in the priority order of {@code LADDER}, and the first
+ * that acts wins. Lifecycle and quorum come first, then the running procedure, repairs and the
+ * user's operations, changes of the spec, and last maintenance. Scaling up precedes a rolling
+ * update and scaling down follows it, so that the update runs with the most redundancy.
  *
- * <ol>
- *   <li>deleting; paused; lost member objects; identity broken; pods that have ended; verifications
- *       of backups, beside all else; quorum not available; hibernated; not yet adopted or
- *       bootstrapped
- *   <li>what has begun is finished
- *   <li>authentication; corrupt member; full database; unhealthy member; unfinished member; leader
- *       in the wrong place; a user's operation
- *   <li>scale up (more redundancy first); certificates; rolling update; scale down (never fewer
- *       members during a roll); a new storage class
- *   <li>scheduled maintenance; comparison of the members' data; upkeep
- * </ol>
- *
- * A rung whose guard does not hold says so in the plan. No I/O, no clock but the observation's, no
- * randomness.
+ * <p>A rule that a guard blocks records that in the plan.
  */
 public final class Planner {
   private static final List<Rung> LADDER =
@@ -67,7 +58,7 @@ public final class Planner {
           new DataComparison(),
           new Upkeep());
 
-  /** The plan for this observation. */
+  /** Returns the plan for this observation. */
   public Plan plan(Observation observation) {
     Situation situation = new Situation(observation);
     Draft draft = new Draft(situation);
@@ -87,7 +78,7 @@ public final class Planner {
     return draft.finish("Nothing");
   }
 
-  /** Tells the user once of each specification that is refused, and when none is any more. */
+  /** Emits one Event for each rejected spec, and one when the spec is accepted again. */
   private static void reportSpecCheck(Situation situation, Draft draft) {
     Optional<SpecCheck.Refusal> refusal = SpecCheck.check(situation);
     Optional<Condition> refusedBefore =

@@ -31,7 +31,7 @@ final class Preemption {
 
   private Preemption() {}
 
-  /** Returns true if an urgent rung has decided this pass. */
+  /** Returns true if an urgent rule has decided this reconcile. */
   static boolean decide(Situation situation, CurrentAction running, Draft draft) {
     if (!isInterruptible(running)) {
       return false;

@@ -20,11 +20,11 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.Stream;
 
-/** Events about a cluster and what belongs to it: its members' pods, its operations and backups. */
+/** Reads the Events of a cluster and of its pods, operations and backups. */
 final class ClusterEvents {
   private static final Logger LOG = Logger.getLogger(ClusterEvents.class.getName());
 
-  /** Events of a namespace that are looked through, of each kind. */
+  /** The maximum number of Events that each list request returns. */
   private static final long LIST_LIMIT = 1_000;
 
   private static final int EVENTS_MAX = 100;
@@ -40,7 +40,7 @@ final class ClusterEvents {
     this.caches = caches;
   }
 
-  /** The newest ones, newest first; none when they cannot be read. */
+  /** Returns the most recent Events, newest first, or none if they cannot be read. */
   List<ClusterEvent> of(ClusterRef cluster) {
     Set<String> objects = objects(cluster);
     try {
@@ -98,7 +98,7 @@ final class ClusterEvents {
     return event.getRegarding().getKind() + "/" + event.getRegarding().getName();
   }
 
-  /** Components tell the time of an event in one of four places. */
+  /** Returns the last occurrence, which components record in one of four fields. */
   private static Instant last(Event event) {
     return Stream.of(
             event.getSeries() == null || event.getSeries().getLastObservedTime() == null

@@ -27,8 +27,8 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /**
- * Asks the API server who a caller is (TokenReview) and what it may do (SubjectAccessReview). Its
- * answers count for ten seconds, so a right that is taken away is gone soon after. Any thread.
+ * Authenticates callers with TokenReviews and authorizes them with SubjectAccessReviews. Results
+ * are cached for ten seconds, which bounds how long a revoked permission lasts. Thread-safe.
  */
 public final class KubernetesAuthorizer implements Authorizer {
   private static final Logger LOG = Logger.getLogger(KubernetesAuthorizer.class.getName());
@@ -40,18 +40,18 @@ public final class KubernetesAuthorizer implements Authorizer {
 
   private final KubernetesClient client;
 
-  /** By the hash of their token: the token itself is kept by nobody. */
+  /** The key is the token's hash, so that tokens are not kept in memory. */
   private final Cache<String, Optional<Caller>> callers =
       Caffeine.newBuilder().expireAfterWrite(CACHE_TTL).maximumSize(TOKENS_MAX).build();
 
   private final Cache<AccessQuery, Boolean> decisions =
       Caffeine.newBuilder().expireAfterWrite(CACHE_TTL).maximumSize(DECISIONS_MAX).build();
 
-  /** Something that somebody may do or not. */
+  /** The attributes of one SubjectAccessReview. */
   private record AccessQuery(
       Caller caller, String verb, Resource kind, String namespace, String name) {}
 
-  /** Something that the API server has; the subresource is empty for the object itself. */
+  /** An API resource. The subresource is empty for the object itself. */
   private record Resource(String group, String resource, String subresource) {}
 
   private static final Resource CLUSTERS = new Resource(Api.GROUP, "kvorumclusters", "");
@@ -61,7 +61,6 @@ public final class KubernetesAuthorizer implements Authorizer {
   private static final Resource SCHEDULES = new Resource(Api.GROUP, "kvorumbackupschedules", "");
   private static final Resource EVENTS = new Resource("", "events", "");
 
-  /** Asks this API server. */
   public KubernetesAuthorizer(KubernetesClient client) {
     this.client = client;
   }
@@ -91,7 +90,7 @@ public final class KubernetesAuthorizer implements Authorizer {
   public boolean may(Caller caller, ConsolePermission permission, ClusterRef cluster) {
     String namespace = cluster.namespace();
     return switch (permission) {
-      // Whoever may list them is given them whole by the API server, too.
+      // The verb list also returns whole objects, so it implies viewing.
       case VIEW ->
           may(new AccessQuery(caller, "list", CLUSTERS, ALL_NAMESPACES, ANY))
               || may(new AccessQuery(caller, "list", CLUSTERS, namespace, ANY))

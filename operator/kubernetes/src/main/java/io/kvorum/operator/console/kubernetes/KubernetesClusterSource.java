@@ -28,11 +28,11 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Clusters of Kubernetes, out of the caches that the operator has anyway. Events and credentials
- * are read when somebody looks, and shared for some seconds. Any thread.
+ * Supplies clusters from the operator's informer caches. Events and credentials are read on demand
+ * and cached for a few seconds. Thread-safe.
  */
 public final class KubernetesClusterSource implements ClusterSource {
-  /** Annotation that names who asked for an object in the console. */
+  /** The annotation that names the console user who requested an object. */
   static final String REQUESTED_BY = Api.GROUP + "/requested-by";
 
   private static final Duration CREDENTIALS_TTL = Duration.ofSeconds(10);
@@ -44,7 +44,6 @@ public final class KubernetesClusterSource implements ClusterSource {
   private final LoadingCache<ClusterRef, StoreAccess> access;
   private final LoadingCache<ClusterRef, List<ClusterEvent>> events;
 
-  /** Shows what this installation looks after. */
   public KubernetesClusterSource(KubernetesRuntime.Installation installation) {
     this.installation = installation;
     this.caches = installation.caches();
@@ -86,7 +85,7 @@ public final class KubernetesClusterSource implements ClusterSource {
     return events.get(cluster);
   }
 
-  /** Members whose pod has an address. */
+  /** Includes only the members whose pod has an IP address. */
   @Override
   public ConnectionInfo connectionInfo(KvorumCluster cluster) {
     ClusterRef ref = ClusterSource.ref(cluster);

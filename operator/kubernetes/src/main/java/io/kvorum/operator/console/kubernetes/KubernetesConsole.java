@@ -11,8 +11,8 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /**
- * The console of an operator in a pod. Tokens never cross the network in the clear: without a
- * certificate it listens on the pod's loopback alone, where {@code kubectl port-forward} ends.
+ * The console of an operator that runs in a pod. Without a TLS certificate it listens only on
+ * loopback, for {@code kubectl port-forward}, so tokens never cross the network in plain text.
  */
 public final class KubernetesConsole implements AutoCloseable {
   private static final Logger LOG = Logger.getLogger(KubernetesConsole.class.getName());
@@ -23,14 +23,14 @@ public final class KubernetesConsole implements AutoCloseable {
   private long renewals = -1;
 
   /**
-   * How it was installed.
+   * The console's configuration.
    *
-   * @param certificate folder with tls.crt and tls.key, empty for none
+   * @param certificate the directory with tls.crt and tls.key, or empty
    */
   public record Settings(int port, boolean actions, String certificate) {
     /**
-     * From the environment: KVORUM_CONSOLE_PORT (no console without), KVORUM_CONSOLE_ACTIONS,
-     * KVORUM_CONSOLE_CERTIFICATE.
+     * Reads KVORUM_CONSOLE_PORT, KVORUM_CONSOLE_ACTIONS and KVORUM_CONSOLE_CERTIFICATE. Returns
+     * empty if no port is set.
      */
     public static Optional<Settings> of(Map<String, String> environment) {
       return Optional.ofNullable(environment.get("KVORUM_CONSOLE_PORT"))
@@ -62,10 +62,9 @@ public final class KubernetesConsole implements AutoCloseable {
   }
 
   /**
-   * Begins to listen. An operator that cannot offer a console is still an operator: the log says
-   * why.
+   * Starts the console. A failure is logged, and the operator continues without a console.
    *
-   * @param version of the operator
+   * @param version the operator's version
    */
   public static Optional<KubernetesConsole> open(
       Vertx vertx, Settings settings, String version, KubernetesRuntime.Installation installation) {

@@ -1,2 +1,2 @@
-/** The console on Kubernetes: callers and their rights as the API server knows them. */
+/** The console on Kubernetes, where the API server authenticates and authorizes callers. */
 package io.kvorum.operator.console.kubernetes;

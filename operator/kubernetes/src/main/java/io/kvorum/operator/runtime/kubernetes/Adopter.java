@@ -30,8 +30,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Ties objects that have outlived their KvorumCluster to the present one, and records what a later
- * one needs to do the same. Nothing is written when everything is in place.
+ * Adopts objects that have outlived their KvorumCluster, and records what a later adoption needs.
+ * It writes nothing if everything is up to date.
  */
 final class Adopter {
   private static final String ORPHAN_FINALIZER = "orphan";
@@ -65,7 +65,8 @@ final class Adopter {
   }
 
   /**
-   * Whether a restore may still deliver the CAs and root's password, which must not be forestalled.
+   * Whether a restore may still deliver the CAs and the root password. The operator must not create
+   * new ones meanwhile.
    */
   static boolean awaitsRestore(Observation seen) {
     KvorumCluster cluster = seen.cluster();

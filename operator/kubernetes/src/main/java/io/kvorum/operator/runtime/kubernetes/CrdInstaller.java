@@ -28,9 +28,9 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /**
- * Brings the definitions of the operator's kinds up to its own version when it starts, since Helm
- * installs them once and never again. A definition that knows fields that this operator does not is
- * of a newer one and is left alone: the API server would drop those fields from every object.
+ * Installs and updates the CRDs when the operator starts, because Helm never upgrades CRDs. A CRD
+ * with fields that this operator does not know belongs to a newer version and is left alone.
+ * Replacing it would make the API server prune those fields from every object.
  */
 public final class CrdInstaller {
   private static final Logger LOG = Logger.getLogger(CrdInstaller.class.getName());
@@ -44,8 +44,7 @@ public final class CrdInstaller {
           KvorumUser.class);
 
   /**
-   * The first calls of a cold process on a busy node are slow; the kubelet gives the start two
-   * minutes.
+   * The first requests of a cold JVM on a busy node are slow. The startup probe allows two minutes.
    */
   private static final RequestConfig LONG_TIMEOUTS =
       new RequestConfigBuilder().withRequestTimeout(45_000).withRequestRetryBackoffLimit(5).build();
@@ -55,9 +54,8 @@ public final class CrdInstaller {
   private CrdInstaller() {}
 
   /**
-   * Makes what is missing and replaces what is older. What the API server refuses is logged, with
-   * the command for somebody who may; without any answer it throws, and the operator's next start
-   * tries again.
+   * Creates missing CRDs and updates older ones. If the API server refuses, the manual command is
+   * logged. If it does not respond, this throws, and the next start tries again.
    */
   public static void update(KubernetesClient client) {
     try {
@@ -111,7 +109,7 @@ public final class CrdInstaller {
             .anyMatch(one -> one.getType().equals("Established") && one.getStatus().equals("True"));
   }
 
-  /** The definition that this operator was built with. */
+  /** Returns the CRD that was built into this operator. */
   static CustomResourceDefinition bundled(Class<? extends CustomResource<?, ?>> kind) {
     try (InputStream file =
         CrdInstaller.class.getResourceAsStream(
@@ -122,7 +120,7 @@ public final class CrdInstaller {
     }
   }
 
-  /** Every version and field of the other definition is in this one too. */
+  /** Whether the first CRD has every version and field of the other. */
   static boolean hasAllFieldsOf(CustomResourceDefinition one, CustomResourceDefinition other) {
     return fields(one).containsAll(fields(other));
   }

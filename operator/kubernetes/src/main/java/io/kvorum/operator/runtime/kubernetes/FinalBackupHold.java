@@ -24,11 +24,12 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * Keeps what the final backup needs. The garbage collector deletes all that a cluster owns as soon
- * as the cluster itself is deleted in the foreground, whatever finalizers that has; but it spares
- * what has another owner that stays. So members, Secrets and Services get a second one, an empty
- * Secret, as long as a final backup or deletion protection is wanted. It is deleted when the
- * cluster may go, and the garbage collector takes the rest with it.
+ * Protects the objects that a final backup needs from the garbage collector.
+ *
+ * <p>A foreground deletion removes everything that a cluster owns, regardless of its finalizers,
+ * but spares objects that have another live owner. So while a final backup or deletion protection
+ * is configured, members, Secrets and Services get an empty Secret as a second owner. That Secret
+ * is deleted when the cluster may go, and the garbage collector then deletes the rest.
  */
 final class FinalBackupHold {
   private static final Duration RECHECK_INTERVAL = Duration.ofMinutes(1);
@@ -46,8 +47,8 @@ final class FinalBackupHold {
   }
 
   /**
-   * As the specification wants it; looked at again every minute, and when it or the members have
-   * changed.
+   * Creates or removes the hold as the spec requires. It is checked every minute, and when the spec
+   * or the members change.
    */
   void apply(KvorumCluster cluster, List<KvorumMember> members) {
     boolean wanted =
@@ -72,18 +73,18 @@ final class FinalBackupHold {
     }
   }
 
-  /** The cluster, or the wish, is gone. */
+  /** Deletes the holder Secret, which releases the hold. */
   void end(KvorumCluster cluster) {
     Secret wanted = holder(cluster);
     Secret found = client.resource(wanted).get();
     if (found != null && Ownership.of(found, wanted) == Ownership.Owner.OURS) {
-      appliedState = List.of(); // the next pass looks again: this may be refused, or lose a race
+      appliedState = List.of(); // Check again, because the deletion may be refused or conflict.
       writes.noting(found, () -> Writes.deleted(client, found));
     }
   }
 
   /**
-   * Ends the hold without deleting what it is the last owner of, as an orphan deletion needs it.
+   * Ends the hold for an orphan deletion, without deleting the objects that have no other owner.
    */
   void release(KvorumCluster cluster, List<KvorumMember> members) {
     Secret holder = client.resource(holder(cluster)).get();
@@ -167,7 +168,7 @@ final class FinalBackupHold {
       if (e.getCode() != HttpURLConnection.HTTP_CONFLICT) {
         throw e;
       }
-      appliedState = List.of(); // somebody else wrote first: the next pass does it
+      appliedState = List.of(); // The next reconcile retries after the conflict.
     }
   }
 

@@ -16,25 +16,27 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 
 /**
- * Whose an object is that has the name of one that is wanted. Names say nothing: only what is ours
- * is changed or deleted. Pure.
+ * Determines who owns an existing object that has the name of a desired one. A name proves nothing,
+ * and the operator changes or deletes only its own objects. Pure.
  */
 final class Ownership {
   private Ownership() {}
 
-  /** Whose it is. */
+  /** The owner of an object. */
   enum Owner {
-    /** This cluster's, or this member's. */
+    /** This cluster or member. */
     OURS,
-    /** That of a cluster or member that had the same name; Kubernetes deletes it in a moment. */
+    /**
+     * A deleted cluster or member of the same name. The garbage collector will delete the object.
+     */
     FORMER,
     OTHERS
   }
 
   /**
-   * Whose {@code found} is.
+   * Returns the owner of {@code found}.
    *
-   * @param wanted the object as the operator would write it, with its owner
+   * @param wanted the object as the operator would write it, with its owner reference
    */
   static Owner of(HasMetadata found, HasMetadata wanted) {
     List<OwnerReference> owners = found.getMetadata().getOwnerReferences();
@@ -46,7 +48,8 @@ final class Ownership {
     if (owners.stream().anyMatch(owner -> ours.stream().anyMatch(one -> sameName(one, owner)))) {
       return Owner.FORMER;
     }
-    // What is looked for without an owner is known by its labels, whichever of ours owns it.
+    // An object that should have no owner is identified by its labels, even if a Kvorum object owns
+    // it.
     boolean free =
         owners.stream()
             .allMatch(
@@ -64,9 +67,8 @@ final class Ownership {
   }
 
   /**
-   * Whose a member is that carries the cluster's label. One without a controller is the cluster's
-   * if its specification says so: a deletion in the foreground and tools that restore objects take
-   * owner references away.
+   * Returns the owner of a KvorumMember with the cluster's label. Without a controller reference
+   * its spec decides, because foreground deletions and restore tools remove owner references.
    */
   static Owner ofMember(KvorumMember found, KvorumCluster cluster) {
     if (!found.getSpec().clusterName().equals(cluster.getMetadata().getName())
@@ -102,7 +104,7 @@ final class Ownership {
     return owner.getApiVersion().startsWith(Api.GROUP + "/");
   }
 
-  /** It says of itself what the wanted one says: which cluster, which member. */
+  /** Whether both objects have the same cluster and member labels. */
   private static boolean hasSameLabels(HasMetadata found, HasMetadata wanted) {
     Map<String, String> labels = labels(found);
     Map<String, String> expected = labels(wanted);
@@ -121,12 +123,12 @@ final class Ownership {
         .anyMatch(Names.FIELD_MANAGER::equals);
   }
 
-  /** By cert-manager, on the operator's order. */
+  /** Whether cert-manager created the Secret for one of the operator's Certificates. */
   private static boolean issuedByCertManager(HasMetadata found) {
     return found instanceof Secret secret && Secrets.ordered(secret);
   }
 
-  /** Words on whose it is. */
+  /** Describes the object's owners for an error message. */
   static String describeOwner(HasMetadata found) {
     List<OwnerReference> owners = found.getMetadata().getOwnerReferences();
     return owners.isEmpty()

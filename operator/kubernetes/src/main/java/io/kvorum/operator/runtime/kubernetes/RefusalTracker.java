@@ -17,14 +17,14 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
- * What the API server does not take of one cluster: by its own rules, a quota, Pod Security, a
- * LimitRange, an admission webhook, or because the name is taken. Each is kept until the object was
- * written, or nobody has tried to for a while. Not safe for several threads.
+ * Tracks one cluster's writes that the API server rejects: by validation, a quota, Pod Security, a
+ * LimitRange, an admission webhook or a name conflict. An entry is kept until the write succeeds or
+ * has not been attempted for a while. Not thread-safe.
  */
 final class RefusalTracker {
   private static final int UNPROCESSABLE = 422;
 
-  /** Answers that come again however often one asks, until somebody changes something. */
+  /** Retrying does not help with these status codes until a user changes something. */
   private static final Set<Integer> REFUSED =
       Set.of(
           HttpURLConnection.HTTP_BAD_REQUEST,
@@ -32,7 +32,7 @@ final class RefusalTracker {
           HttpURLConnection.HTTP_ENTITY_TOO_LARGE,
           UNPROCESSABLE);
 
-  /** What is still wanted is tried again in each pass, and passes come more often than this. */
+  /** A write that is still needed is retried in each reconcile, which runs more often than this. */
   private static final Duration RETENTION = Duration.ofMinutes(2);
 
   private static final int MESSAGE_BYTES = 1000;
@@ -47,10 +47,10 @@ final class RefusalTracker {
   }
 
   /**
-   * Writes an object.
+   * Runs a write, and clears the object's refusal if it succeeds.
    *
-   * @param missing it is not there yet
-   * @throws RefusedException when it is refused, after it was noted
+   * @param missing whether the object does not exist yet
+   * @throws RefusedException if the write is rejected, after recording that
    */
   <T> T writing(HasMetadata object, boolean missing, Supplier<T> write) {
     T written = asking(object, missing, write);
@@ -58,7 +58,7 @@ final class RefusalTracker {
     return written;
   }
 
-  /** As {@link #writing}, for a call that settles nothing. */
+  /** Like {@link #writing}, but success does not clear an earlier refusal. */
   <T> T asking(HasMetadata object, boolean missing, Supplier<T> call) {
     try {
       return call.get();
@@ -70,10 +70,7 @@ final class RefusalTracker {
     }
   }
 
-  /**
-   * The name is taken: by somebody else, or for a moment still by what a former cluster of this
-   * name has left.
-   */
+  /** Records that the name is taken, by another owner or by a leftover of a deleted cluster. */
   RefusedException taken(HasMetadata wanted, HasMetadata found) {
     boolean former = Ownership.of(found, wanted) == Ownership.Owner.FORMER;
     String why =
@@ -83,13 +80,13 @@ final class RefusalTracker {
     return note(new Refusal(name(wanted), true, EventReason.NAME_TAKEN, why, former));
   }
 
-  /** Keeps it for the status. */
+  /** Records a refusal for the status. */
   RefusedException note(Refusal refusal) {
     byObject.put(refusal.object(), new Entry(refusal, clock.instant()));
     return new RefusedException(refusal);
   }
 
-  /** Those that count now, by object. */
+  /** Returns the current refusals, sorted by object. */
   List<Refusal> present() {
     byObject.values().removeIf(entry -> entry.at().plus(RETENTION).isBefore(clock.instant()));
     return byObject.values().stream().map(Entry::refusal).toList();
@@ -99,10 +96,7 @@ final class RefusalTracker {
     return object.getKind() + " " + object.getMetadata().getName();
   }
 
-  /**
-   * An admission webhook that cannot be reached is an internal error to the API server, and a kind
-   * that it does not have is not found.
-   */
+  /** The API server reports an unreachable webhook as 500, and an unknown kind as 404. */
   private static boolean refused(KubernetesClientException e) {
     return REFUSED.contains(e.getCode())
         || e.getCode() == HttpURLConnection.HTTP_INTERNAL_ERROR && message(e).contains("webhook")
@@ -112,15 +106,12 @@ final class RefusalTracker {
                 || e.getStatus().getDetails().getName() == null);
   }
 
-  /**
-   * A message without the numbers in it, which change while it stays the same: how much of a quota
-   * is used, say.
-   */
+  /** Replaces the numbers in a message, such as quota usage, so that repeats compare as equal. */
   static String pattern(String message) {
     return message.replaceAll("[0-9]+", "0");
   }
 
-  /** The server's own words. */
+  /** Returns the API server's message, sanitized and truncated. */
   static String message(KubernetesClientException e) {
     String text =
         e.getStatus() == null || e.getStatus().getMessage() == null

@@ -9,18 +9,20 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Which clusters are being rolled, also where the informers do not show it yet. Passes over many
- * clusters run at the same time, and one change can be to all of them: each decides from what it
- * saw of the others, and takes its place before it acts. Whoever finds none any more decides again.
+ * Limits how many clusters are in a rolling update at the same time. Clusters are reconciled
+ * concurrently and the informers lag, so one change could start all of them at once. Each cluster
+ * therefore acquires a permit before it acts, and plans again if it gets none.
  */
 final class RolloutLimiter {
-  /** Longer than an informer lags, and longer than two passes are apart. */
+  /** This exceeds both the informers' lag and the interval between reconciles. */
   static final Duration PERMIT_TTL = Duration.ofMinutes(2);
 
   private final Map<String, Instant> permits = new HashMap<>();
 
   /**
-   * @param rolling uids of all that are rolled as far as the informers know
+   * Counts the other clusters that are in a rolling update or hold a permit.
+   *
+   * @param rolling the UIDs of the clusters that the informers show in a rolling update
    */
   synchronized int countOthers(String uid, Set<String> rolling, Instant now) {
     permits.values().removeIf(until -> !until.isAfter(now));
@@ -31,11 +33,11 @@ final class RolloutLimiter {
   }
 
   /**
-   * This cluster begins.
+   * Acquires a permit for a cluster that begins a rolling update.
    *
-   * @param seen how many others there were when that was decided; who begins in spite of too many
-   *     has a reason for it
-   * @return whether it may: others can have been faster
+   * @param seen the number of other rolling updates when the plan was made; a plan that exceeds the
+   *     limit knowingly always gets its permit
+   * @return false if other clusters have taken the last permits since
    */
   synchronized boolean tryAcquire(String uid, int seen, Set<String> rolling, Instant now) {
     if (seen < Rollout.CLUSTERS_AT_ONCE

@@ -24,19 +24,20 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Which image the members of a cluster run that names no repository: the installation's, whose
- * repository or digests one value changes for all clusters at once. So members stay with the one
- * that they last served with until it is their cluster's turn: one cluster alone is the first to
- * run a new image, by name, and while it does not serve with it all others stay as they are; then a
- * few at a time follow. Pure.
+ * Rolls a change of the default image out to the clusters in stages. Pure.
  *
- * @param configured what the installation says now
- * @param clusters all that this operator looks after
- * @param pods the members' of all of them, by {@code NAMESPACE/CLUSTER}
+ * <p>One chart value changes the repository or digests for all clusters that name no repository.
+ * Each of them keeps the image that it last served with until the rollout reaches it. The first
+ * cluster by name is the canary, and all others wait until it serves with the new image. Then they
+ * follow a few at a time.
+ *
+ * @param configured the operator's current defaults
+ * @param clusters all clusters that the operator manages
+ * @param pods the member pods, by {@code NAMESPACE/CLUSTER}
  */
 record StagedImageRollout(
     Defaults configured, List<KvorumCluster> clusters, Map<String, List<Pod>> pods, Instant now) {
-  /** Annotation of KvorumMembers: the image that it last served with. */
+  /** The annotation of a KvorumMember that holds the image it last served with. */
   static final String LAST_IMAGE = Api.GROUP + "/last-image";
 
   private static final Comparator<KvorumCluster> BY_NAME =
@@ -58,15 +59,15 @@ record StagedImageRollout(
   }
 
   /**
-   * What a cluster's pods are made with now.
+   * The defaults with which a cluster's pods are created.
    *
-   * @param waitReason whose turn is first; empty when nothing is waited for
+   * @param waitReason why the cluster keeps its previous image, or empty
    */
   record Choice(Defaults defaults, String waitReason) {}
 
   /**
-   * The image that a cluster's members last served with, when it is not from where the installation
-   * says now; empty when there is nothing to choose.
+   * Returns the image that the members last served with, if its repository or digest differs from
+   * the configured one.
    */
   static Optional<String> previousImage(
       Defaults configured, KvorumCluster cluster, List<KvorumMember> members, List<Pod> pods) {
@@ -86,7 +87,7 @@ record StagedImageRollout(
         .findFirst();
   }
 
-  /** What the installation would say if this image was from where it has them. */
+  /** Returns the defaults with this image's repository and digest. */
   static Defaults defaultsFor(Defaults configured, String image) {
     int at = image.indexOf('@');
     String tagged = at < 0 ? image : image.substring(0, at);
@@ -114,7 +115,7 @@ record StagedImageRollout(
     return tagged.substring(0, Math.max(0, tagged.lastIndexOf(':')));
   }
 
-  /** The image that this member serves with at the moment. */
+  /** Returns the image of the member's pod, if the pod is ready. */
   static Optional<String> servingImage(KvorumMember member, List<Pod> pods) {
     return servingImage(
         pods.stream()
@@ -122,7 +123,7 @@ record StagedImageRollout(
             .toList());
   }
 
-  /** The image of the first of these that serves. */
+  /** Returns the image of the first ready pod. */
   static Optional<String> servingImage(List<Pod> pods) {
     return pods.stream()
         .filter(Surroundings::ready)
@@ -132,12 +133,13 @@ record StagedImageRollout(
   }
 
   /**
-   * @param previous as {@link #previousImage} found it
+   * Chooses between the previous and the configured image.
+   *
+   * @param previous the result of {@link #previousImage}
    * @param own the cluster's pods
    */
   Choice choose(KvorumCluster cluster, String previous, List<Pod> own) {
-    KvorumClusterStatus status =
-        cluster.getStatus() == null ? KvorumClusterStatus.EMPTY : cluster.getStatus();
+    KvorumClusterStatus status = cluster.known();
     boolean begun = status.targetHash().equals(TemplateHash.of(cluster, configured));
     boolean unavailable =
         own.stream()
@@ -190,7 +192,7 @@ record StagedImageRollout(
         .orElse("");
   }
 
-  /** It could be rolled now, and runs another image than the installation's. */
+  /** Whether the cluster still runs another image and could start its rolling update now. */
   private boolean isWaiting(KvorumCluster other) {
     boolean eligible =
         other.getSpec().image().repository().isEmpty()
@@ -210,9 +212,7 @@ record StagedImageRollout(
     return pods.getOrDefault(name(cluster), List.of());
   }
 
-  /**
-   * Members are restarted for a new template: one of them now, or some have it and others do not.
-   */
+  /** Whether a member is being restarted for a new template, or only some members have it. */
   static boolean isRolling(KvorumCluster cluster) {
     KvorumClusterStatus status = cluster.getStatus();
     if (status == null) {

@@ -6,18 +6,16 @@ import io.kvorum.operator.runtime.CertificateKeeper;
 import io.kvorum.operator.store.StoreAccess;
 
 /**
- * What members want to be shown, read anew each time, for those who only look at a cluster. Writes
- * nothing. Any thread.
+ * Reads a cluster's client credentials from its Secrets, without caching or writing. Thread-safe.
  */
 public final class StoreAccessReader {
   private final KubernetesRuntime.Installation installation;
 
-  /** Reads with this installation's rights. */
   public StoreAccessReader(KubernetesRuntime.Installation installation) {
     this.installation = installation;
   }
 
-  /** The authorities, the operator's own certificate, and its login. */
+  /** Returns the CAs, the operator's client certificate and its login. */
   public StoreAccess of(KvorumCluster cluster) {
     Applier unused =
         new Applier(

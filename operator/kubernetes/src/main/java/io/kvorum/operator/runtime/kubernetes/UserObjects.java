@@ -23,7 +23,7 @@ import java.util.Set;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/** Reads and writes KvorumUsers and their Secrets on the API server, past any cache. */
+/** Reads and writes KvorumUsers and their Secrets on the API server, bypassing the caches. */
 public final class UserObjects {
   private static final Logger LOG = Logger.getLogger(UserObjects.class.getName());
   private static final long PODS_PER_PAGE = 100;
@@ -31,7 +31,6 @@ public final class UserObjects {
   private final KubernetesClient client;
   private final EventPublisher events;
 
-  /** Works with this installation's client. */
   public UserObjects(KubernetesRuntime.Installation installation) {
     this.client = installation.client();
     this.events = new EventPublisher(client, installation.clock(), installation.instance());

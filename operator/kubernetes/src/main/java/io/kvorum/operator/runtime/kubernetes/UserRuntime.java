@@ -52,10 +52,10 @@ final class UserRuntime {
   private final EventPublisher events;
 
   /**
-   * The result of a pass.
+   * The result of a reconcile.
    *
-   * @param again something failed, and is tried again after a pause
-   * @param more there is more to do at once
+   * @param again whether something failed and is retried after a delay
+   * @param more whether there is more work to do at once
    */
   record Outcome(boolean again, boolean more) {}
 
@@ -93,7 +93,7 @@ final class UserRuntime {
     }
 
     Outcome run() {
-      // Of two that want one username in a restored store, the one that has published it wins.
+      // If two KvorumUsers want one username, the one that already has a Secret wins.
       List<KvorumUser> users =
           caches.users().stream()
               .filter(this::isLive)
@@ -273,7 +273,7 @@ final class UserRuntime {
       }
     }
 
-    /** After a timeout the rest of the pass does without the store, and waits for no other. */
+    /** After a timeout the rest of the reconcile skips the store, to avoid further timeouts. */
     private StoreException lost(StoreException e) {
       if (e.reason() == StoreException.Reason.UNAVAILABLE) {
         cluster = cluster.withoutStore("the store does not answer: " + e.getMessage());

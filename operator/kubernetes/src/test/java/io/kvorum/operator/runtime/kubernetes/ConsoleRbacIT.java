@@ -32,15 +32,13 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Callers of the console with the roles that the chart has for them. */
+/** Tests the console's authorization with the chart's RBAC roles. */
 class ConsoleRbacIT extends ApiServerFixture {
   private static final Path CHART = Path.of("../../charts/golden/full.yaml");
 
   private final KubernetesAuthorizer authorizer = new KubernetesAuthorizer(client);
 
-  /**
-   * A ServiceAccount with these roles of the chart in the namespace, by the ends of their names.
-   */
+  /** Creates a ServiceAccount that is bound to the chart's roles with these name suffixes. */
   private Caller caller(String name, String... roles) throws IOException {
     ServiceAccount account =
         client
@@ -96,7 +94,7 @@ class ConsoleRbacIT extends ApiServerFixture {
     Caller nobody = caller("nobody");
 
     assertThat(viewer.name()).isEqualTo("system:serviceaccount:" + namespace + ":viewer");
-    // The API server's authorizer follows a new binding a moment later, and the gate remembers.
+    // A new binding takes effect a moment later, and each KubernetesAuthorizer caches its results.
     await(() -> !rights(new KubernetesAuthorizer(client), reader, here).isEmpty());
     assertThat(rights(new KubernetesAuthorizer(client), viewer, here))
         .containsExactly(

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The definitions of the kinds, and the examples made with them, on the API server. */
+/** Tests the CRDs and the examples on a real API server. */
 class CrdsIT extends ApiServerFixture {
   private static final ObjectMapper JSON =
       new ObjectMapper().enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS);
@@ -34,7 +34,7 @@ class CrdsIT extends ApiServerFixture {
     client.resource(CrdInstaller.bundled(KvorumOperation.class)).forceConflicts().serverSideApply();
   }
 
-  /** Argo CD compares the file with what is kept; so does {@code kubectl diff}. */
+  /** Argo CD and {@code kubectl diff} compare the file with the stored object. */
   @Test
   void theApiServerKeepsTheDefinitionsAsTheyAreInTheFiles() throws IOException {
     for (Path file : files("../../crds")) {
@@ -96,7 +96,7 @@ class CrdsIT extends ApiServerFixture {
             "gitops-flux.yaml: KvorumCluster");
   }
 
-  /** Rules in CEL are the API server's to evaluate. */
+  /** Only the API server can evaluate the CEL rules. */
   @Test
   void theApiServerTakesEveryObjectOfTheManual() throws IOException {
     int taken = 0;

@@ -32,12 +32,12 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
- * What a real API server, its quotas and its scheduler refuse, and names that are taken: told in
- * the status and in one Event, and nobody's object is touched.
+ * Rejections by a real API server, its quotas and its scheduler, and name conflicts, appear in the
+ * status and in one Event. Other owners' objects stay unchanged.
  */
 class RefusalsIT extends ApiServerFixture {
 
-  /** Whole passes, as the operator makes them; no member ever answers. */
+  /** Runs complete reconciles in which no member responds. */
   private KvorumClusterStatus passes(int count) {
     try (GrpcStoreAdmin store = new GrpcStoreAdmin(runtime::access, Clock.systemUTC())) {
       ClusterEngine engine =

@@ -13,7 +13,7 @@ class RolloutLimiterTest {
   private final RolloutLimiter limiter = new RolloutLimiter();
   private Instant now = Instant.EPOCH;
 
-  /** All of them look before the first one has decided, and the informers show nothing for long. */
+  /** All clusters observe before any acquires a permit, and the informers lag far behind. */
   @Test
   void ofManyClustersThatAreChangedTogetherAFewBegin() {
     List<String> clusters = IntStream.range(0, 20).mapToObj(i -> "c" + i).toList();

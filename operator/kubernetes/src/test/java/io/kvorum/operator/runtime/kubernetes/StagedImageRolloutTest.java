@@ -16,10 +16,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/**
- * A fleet of clusters of one member that name no image repository, while the installation's
- * changes.
- */
+/** Changes the default image under a fleet of one-member clusters that name no repository. */
 class StagedImageRolloutTest {
   private static final Defaults OLD = new Defaults("old/kvorum", "cluster.local");
   private static final Defaults NEW = new Defaults("new/kvorum", "cluster.local");
@@ -92,7 +89,7 @@ class StagedImageRolloutTest {
             Pod.class));
   }
 
-  /** The repository that this cluster's pods are made from when the installation says this. */
+  /** Returns the choice for this cluster under these defaults. */
   private StagedImageRollout.Choice choice(String name, Defaults installation) {
     List<Pod> own = pods.containsKey(name) ? List.of(pods.get(name)) : List.of();
     return StagedImageRollout.previousImage(

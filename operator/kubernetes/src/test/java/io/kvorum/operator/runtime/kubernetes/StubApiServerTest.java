@@ -43,7 +43,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Against an API server that answers the reads that a test has prepared, and forbids the rest. */
+/** Uses a stub API server that serves the prepared reads and forbids everything else. */
 class StubApiServerTest {
   private static final String CORE = "/api/v1/namespaces/shop/";
   private static final String KVORUM = "/apis/kvorum.io/v1alpha1/namespaces/shop/";

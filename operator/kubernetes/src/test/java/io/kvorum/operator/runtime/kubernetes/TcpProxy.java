@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * Passes connections of a loopback port on to a server, until it stops: then everything stays open
- * and nothing gets through, as with a network that is cut.
+ * Forwards connections from a loopback port to a server. Once stopped, it keeps them open and
+ * forwards nothing, like a network partition.
  */
 final class TcpProxy implements AutoCloseable {
   private final ServerSocket port;
@@ -47,7 +47,7 @@ final class TcpProxy implements AutoCloseable {
           Thread.ofVirtual().start(() -> copy(onward, client));
         }
       }
-    } catch (IOException e) { // closed
+    } catch (IOException e) { // The listener was closed.
       close();
     }
   }
@@ -63,7 +63,7 @@ final class TcpProxy implements AutoCloseable {
         }
       }
       to.close();
-    } catch (IOException e) { // one of the two has ended
+    } catch (IOException e) { // One side has closed its connection.
       return;
     }
   }

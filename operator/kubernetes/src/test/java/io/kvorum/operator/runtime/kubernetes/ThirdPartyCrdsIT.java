@@ -14,8 +14,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Objects of cert-manager's and the Prometheus operator's kinds, with definitions that take
- * anything; the test does what cert-manager does.
+ * Tests the objects for cert-manager and the Prometheus operator, with CRDs that accept any field.
+ * The test acts as cert-manager.
  */
 class ThirdPartyCrdsIT extends ApiServerFixture {
   private static final String CERT_MANAGER = "cert-manager.io/v1";
@@ -65,8 +65,8 @@ class ThirdPartyCrdsIT extends ApiServerFixture {
   }
 
   /**
-   * As cert-manager does it by default: with the labels of the order's template, its own
-   * annotation, and no owner.
+   * Creates the Secret as cert-manager does by default: with the template's labels, its own
+   * annotation and no owner.
    */
   private void issue(String name, String member) {
     client

@@ -5,11 +5,11 @@ import io.kvorum.operator.api.TlsSpec;
 import java.nio.file.Path;
 
 /**
- * What kvorum and etcdctl need beside the endpoints, to be pasted into a shell. The password goes
- * by the environment: arguments are shown to everybody by {@code ps}.
+ * The shell text that kvorum and etcdctl need in addition to the endpoints. The password is passed
+ * in the environment, because {@code ps} shows arguments to every user.
  *
- * @param login a command to run first, empty where nobody has to log in
- * @param flags each with a space before it
+ * @param login a command to run first, or empty without authentication
+ * @param flags the TLS flags, each with a leading space
  */
 record EtcdctlAccess(String login, String flags) {
   static EtcdctlAccess of(Path data, KvorumClusterSpec spec) {

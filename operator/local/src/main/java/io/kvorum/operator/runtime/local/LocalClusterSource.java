@@ -22,11 +22,10 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * The one cluster of this machine, as the last pass left it, and what happened to it since this run
- * began.
+ * Supplies the local cluster as of the last reconcile, and its Events since the process started.
  */
 final class LocalClusterSource implements ClusterSource {
-  /** Stands for the namespace that a cluster on this machine has not. */
+  /** A local cluster has no namespace, so the console shows this one. */
   private static final String NAMESPACE = "local";
 
   private static final int EVENTS_MAX = 100;

@@ -29,7 +29,7 @@ final class LocalConsole implements AutoCloseable {
   private final Vertx vertx;
   private final ConsoleServer server;
 
-  /** Knows one token. */
+  /** Accepts only the token that was generated for this run. */
   private static final class TokenAuthorizer implements Authorizer {
     private static final Caller CALLER =
         new Caller(System.getProperty("user.name", "you"), "", List.of(), Map.of());
@@ -44,7 +44,7 @@ final class LocalConsole implements AutoCloseable {
 
     @Override
     public Optional<Caller> authenticate(String presented) {
-      // Takes as long for a token that is nearly right.
+      // The comparison takes constant time.
       return MessageDigest.isEqual(token, presented.getBytes(StandardCharsets.UTF_8))
           ? Optional.of(CALLER)
           : Optional.empty();
@@ -55,7 +55,7 @@ final class LocalConsole implements AutoCloseable {
       return switch (permission) {
         case VIEW, EVENTS, KEYS -> true;
         case OPERATE -> actions;
-        // There are none on this machine.
+        // A local cluster has no backups.
         case BACKUPS, SCHEDULES, BACK_UP -> false;
       };
     }
@@ -67,10 +67,10 @@ final class LocalConsole implements AutoCloseable {
   }
 
   /**
-   * Begins to listen and prints the address. The cluster does not depend on it: what goes wrong is
-   * told, and there is no console then.
+   * Starts the console and prints its URL. A failure is printed, and the cluster runs without a
+   * console.
    *
-   * @param mode which pages there are: "local" with an operator, "endpoints" without
+   * @param mode selects the pages: "local" with an operator, and "endpoints" without
    */
   static Optional<LocalConsole> open(
       UpOptions.Console wanted,
@@ -105,7 +105,7 @@ final class LocalConsole implements AutoCloseable {
     }
   }
 
-  /** At this port, or at any that is free. */
+  /** Listens on this port, or on any free one if it is taken. */
   private static int listen(ConsoleServer server, int port) {
     try {
       return server.listen(new HttpServerOptions().setHost(HOST).setPort(port));

@@ -2,6 +2,7 @@ package io.kvorum.operator.runtime.local;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.kvorum.operator.event.FatalLine;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -12,6 +13,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Notices members that have exited by themselves, and finds the reason in their logs. */
 final class MemberExits {
@@ -71,12 +73,11 @@ final class MemberExits {
   static String reason(String log) {
     List<String> plain = new ArrayList<>();
     for (String line : log.lines().filter(each -> !each.isBlank()).toList().reversed()) {
-      JsonNode entry = entry(line);
-      if (entry.path("level").asText().equals("fatal") && plain.isEmpty()) {
-        String error = entry.path("error").asText();
-        return printable(entry.path("msg").asText() + (error.isEmpty() ? "" : ": " + error));
+      Optional<String> fatal = FatalLine.cause(line);
+      if (fatal.isPresent() && plain.isEmpty()) {
+        return printable(fatal.get());
       }
-      if (entry.has("level") || plain.size() == PLAIN_LINES_MAX) {
+      if (entry(line).has("level") || plain.size() == PLAIN_LINES_MAX) {
         break;
       }
       plain.addFirst(line.strip());

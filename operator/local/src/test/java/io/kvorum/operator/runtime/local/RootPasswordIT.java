@@ -50,7 +50,7 @@ class RootPasswordIT {
         operator.enableAuth(member, "one");
       }
 
-      // Started anew, so without a token, after the Secret has changed.
+      // The operator has restarted after the Secret changed, so it has no token.
       access.set(access("two", "one"));
       try (GrpcStoreAdmin operator = new GrpcStoreAdmin(access::get, Clock.systemUTC())) {
         assertThat(operator.observe(member).answers())
