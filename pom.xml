@@ -185,6 +185,12 @@
       </dependency>
       <dependency>
         <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-tools</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
         <artifactId>kvorum-operator-api</artifactId>
         <version>${project.version}</version>
       </dependency>

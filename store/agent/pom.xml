@@ -10,6 +10,7 @@
   <artifactId>kvorum-agent</artifactId>
   <name>Kvorum agent</name>
   <properties>
+    <kvorum.quick.forks>2</kvorum.quick.forks>
     <log.manager>org.jboss.logmanager.LogManager</log.manager>
   </properties>
   <dependencies>
@@ -71,6 +72,12 @@
         <dependency>
           <groupId>io.kvorum</groupId>
           <artifactId>kvorum-net</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.kvorum</groupId>
+          <artifactId>kvorum-member</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>

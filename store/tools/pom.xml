@@ -10,6 +10,7 @@
   <artifactId>kvorum-tools</artifactId>
   <name>Kvorum tools</name>
   <properties>
+    <kvorum.quick.forks>2</kvorum.quick.forks>
     <log.manager>org.jboss.logmanager.LogManager</log.manager>
   </properties>
   <dependencies>
@@ -26,6 +27,12 @@
       <artifactId>picocli</artifactId>
     </dependency>
     <dependency>
+      <!-- Certificates of tests. Never in the server: Netty sets it up as a security provider when it is there, which costs each start with TLS most of a second. -->
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcpkix-jdk18on</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
@@ -36,4 +43,45 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>fixtures</id>
+            <phase>${kvorum.jar.phase}</phase>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+  <profiles>
+    <profile>
+      <!-- What tests of several modules use; with -Dmaven.test.skip nobody makes it. -->
+      <id>fixtures</id>
+      <activation>
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>io.kvorum</groupId>
+          <artifactId>kvorum-net</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.kvorum</groupId>
+          <artifactId>kvorum-member</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

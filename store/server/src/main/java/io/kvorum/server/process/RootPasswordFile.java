@@ -2,6 +2,7 @@ package io.kvorum.server.process;
 
 import io.kvorum.server.auth.RequiredAuth;
 import io.kvorum.server.base.TextFile;
+import io.kvorum.server.runtime.StartException;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;

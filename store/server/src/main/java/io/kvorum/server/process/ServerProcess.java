@@ -4,6 +4,8 @@ import io.kvorum.server.base.HeapTrimmer;
 import io.kvorum.server.config.CurrentConfig;
 import io.kvorum.server.front.NotifySocket;
 import io.kvorum.server.logging.Log;
+import io.kvorum.server.runtime.Server;
+import io.kvorum.server.runtime.StartException;
 import jakarta.inject.Singleton;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;

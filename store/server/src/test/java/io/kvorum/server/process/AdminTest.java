@@ -34,6 +34,7 @@ import io.kvorum.server.config.ConfigParser;
 import io.kvorum.server.config.CurrentConfig;
 import io.kvorum.server.config.FlagTable;
 import io.kvorum.server.config.Parsed;
+import io.kvorum.server.runtime.Server;
 import io.kvorum.server.tls.Authority;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;

@@ -11,6 +11,7 @@ import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
+import io.kvorum.server.agent.AgentTest;
 import io.kvorum.server.base.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,6 +2,8 @@ package io.kvorum.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.server.backup.BackupWorld;
+import io.kvorum.server.runtime.LoneMember;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;

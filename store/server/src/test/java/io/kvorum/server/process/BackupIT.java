@@ -7,6 +7,7 @@ import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
+import io.kvorum.server.backup.BackupWorld;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -12,6 +12,8 @@ import io.kvorum.protocol.health.HealthGrpc;
 import io.kvorum.server.cluster.PeerUrls;
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.peer.NettyPeerChannels;
+import io.kvorum.server.runtime.LoneMember;
+import io.kvorum.server.runtime.PeerNetwork;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;

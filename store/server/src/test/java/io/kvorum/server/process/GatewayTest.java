@@ -2,6 +2,7 @@ package io.kvorum.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.server.runtime.LoneMember;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.kvorum.server.agent.copy.CopyRig;
+import io.kvorum.server.backup.BackupWorld;
+import io.kvorum.server.runtime.StagedDirectory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -96,7 +99,7 @@ class HistoryIT {
     Path scratch = Files.createDirectory(temp.resolve("scratch"));
     String[] slowVerify = {
       "verify",
-      "--destination=" + HistoryBackupTest.copyOfMixed("restored", temp),
+      "--destination=" + BackupWorld.copyOfMixed("restored", temp),
       "--id=before",
       "--scratch=" + scratch,
       "--throttle=1"
@@ -127,7 +130,7 @@ class HistoryIT {
     Process stopped =
         start(
             "restore",
-            "--destination=" + HistoryBackupTest.copyOfMixed("restored", temp),
+            "--destination=" + BackupWorld.copyOfMixed("restored", temp),
             "--id=before",
             "--data-dir=" + parent.resolve("data"),
             "--throttle=1");

@@ -23,6 +23,7 @@ import io.kvorum.protocol.mvccpb.KeyValue;
 import io.kvorum.protocol.v1.LeasesGrpc;
 import io.kvorum.protocol.v1.PutWithLeaseRequest;
 import io.kvorum.protocol.v1.PutWithLeaseResponse;
+import io.kvorum.server.runtime.LoneMember;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;

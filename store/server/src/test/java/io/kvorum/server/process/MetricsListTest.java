@@ -21,6 +21,7 @@ import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
+import io.kvorum.server.runtime.LoneMember;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;

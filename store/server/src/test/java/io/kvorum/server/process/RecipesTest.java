@@ -26,6 +26,7 @@ import io.kvorum.protocol.v3lockpb.LockGrpc;
 import io.kvorum.protocol.v3lockpb.LockRequest;
 import io.kvorum.protocol.v3lockpb.LockResponse;
 import io.kvorum.protocol.v3lockpb.UnlockRequest;
+import io.kvorum.server.runtime.LoneMember;
 import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;

@@ -15,6 +15,8 @@ import io.kvorum.protocol.etcdserverpb.Member;
 import io.kvorum.protocol.etcdserverpb.MemberListRequest;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
+import io.kvorum.server.runtime.MemberFlags;
+import io.kvorum.server.runtime.Server;
 import io.kvorum.server.tls.Authority;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;

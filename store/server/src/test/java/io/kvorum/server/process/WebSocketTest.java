@@ -3,6 +3,7 @@ package io.kvorum.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.server.runtime.LoneMember;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;

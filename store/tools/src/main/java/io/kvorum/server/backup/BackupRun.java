@@ -21,6 +21,7 @@ import io.kvorum.server.backup.repository.PublishedBackup;
 import io.kvorum.server.backup.repository.Repository;
 import io.kvorum.server.backup.repository.RepositoryGuard;
 import io.kvorum.server.backup.repository.StoredObject;
+import io.kvorum.server.backup.service.ChainMarks;
 import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.migrate.Progress;
 import java.io.IOException;

@@ -14,6 +14,7 @@ import io.kvorum.protocol.v1.DescribeRequest;
 import io.kvorum.protocol.v1.DescribeResponse;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
+import io.kvorum.server.backup.service.Handles;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Iterator;

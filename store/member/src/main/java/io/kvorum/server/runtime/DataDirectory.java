@@ -1,0 +1,360 @@
+package io.kvorum.server.runtime;
+
+import io.kvorum.raft.log.SegmentedLog;
+import io.kvorum.server.base.PrivateFiles;
+import io.kvorum.server.base.Version;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.LinkOption;
+import java.nio.file.NotDirectoryException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Properties;
+import java.util.stream.Stream;
+
+/**
+ * A member's data directory: {@code member/} with a marker that says whose it is, {@code log/}, {@code store/} and {@code received/}, all of mode 0700 with files of mode 0600;
+ * what an earlier version or somebody else made for it is tightened. While open it is locked against any other process, and against this one.
+ *
+ * <p>Opening, in this order:
+ *
+ * <ol>
+ *   <li>etcd's own data ({@link EtcdDirectoryGuard}) is refused: it is moved in from a snapshot, never taken over.
+ *   <li>The directory is made and locked; a second process is refused.
+ *   <li>A marker of a newer format is refused, and so is a directory with a log or a store but no marker.
+ *   <li>Without a marker one is written, forced, renamed into place, and the directory is forced. A crash before leaves an empty directory.
+ * </ol>
+ */
+public final class DataDirectory implements AutoCloseable {
+  /** The format that this version writes; it opens this one and older ones. */
+  static final int FORMAT = 1;
+
+  /** In the marker: where the log is. */
+  private static final String LOG = "log";
+
+  private static final String INSIDE = "inside";
+  private static final String MARKER = "kvorum";
+  private static final String LOCK = "lock";
+
+  /** At the top of each ext4 volume, a blank one too. */
+  private static final String LOST_AND_FOUND = "lost+found";
+
+  /** Links to all that this process has open. */
+  private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
+
+  private final Path root;
+  private final Path logDirectory;
+  private final FileChannel lockChannel;
+  private final boolean created;
+  private final List<String> warnings;
+
+  private DataDirectory(Path root, Path logDirectory, FileChannel lockChannel, boolean created, List<String> warnings) {
+    this.root = root;
+    this.logDirectory = logDirectory;
+    this.lockChannel = lockChannel;
+    this.created = created;
+    this.warnings = warnings;
+  }
+
+  /** The directory cannot be used; one line for the user. */
+  public static final class RefusedException extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    public RefusedException(String message) {
+      super(message);
+    }
+  }
+
+  /**
+   * Opens or makes the directory.
+   *
+   * @param walDirectory where the log is kept, null for inside
+   * @throws RefusedException when it belongs to something else, is newer, locked or half-initialised
+   */
+  public static DataDirectory open(Path root, Path walDirectory) throws IOException, RefusedException {
+    Path member = root.resolve("member");
+    Path log = walDirectory == null ? member.resolve("log") : walDirectory;
+    if (Files.exists(root) && !Files.isDirectory(root)) {
+      throw new RefusedException(root + " is not a directory");
+    }
+    new EtcdDirectoryGuard(root, log).requireAbsent();
+    make(root);
+    make(member);
+    FileChannel channel = lock(root, member.resolve(LOCK));
+    boolean opened = false;
+    try {
+      boolean created = mark(root, member, log);
+      checkLog(root, member, log);
+      make(log);
+      make(member.resolve("store"));
+      FilePermissionFixer owners = new FilePermissionFixer();
+      owners.restrictAll(member.toRealPath());
+      owners.restrict(log, name -> SegmentedLog.isOwn(name) || name.equals(EtcdDirectoryGuard.WAL_GUARD), member);
+      opened = true;
+      return new DataDirectory(root, log, channel, created, owners.warnings());
+    } finally {
+      if (!opened) {
+        channel.close();
+      }
+    }
+  }
+
+  /** A member that has a log must not begin another one because a volume is not mounted or an option was left out: what was acknowledged would be gone. */
+  private static void checkLog(Path root, Path member, Path log) throws IOException, RefusedException {
+    String known = read(member.resolve(MARKER)).getProperty(LOG);
+    if (known != null && !hasLog(log)) {
+      String found = Files.isDirectory(log) && !isEmpty(log, EtcdDirectoryGuard.WAL_GUARD) ? " has no log files" : " is empty";
+      String place = known.equals(INSIDE) ? member.resolve("log").toString() : known;
+      throw new RefusedException(root + " has its log in " + place + ", but " + log + found + "; mount the missing volume, or set --wal-dir as before");
+    }
+  }
+
+  private static boolean hasLog(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      return false;
+    }
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.anyMatch(file -> SegmentedLog.isOwn(file.getFileName().toString()));
+    }
+  }
+
+  /** Stops etcd from starting here. Call it before the directory gets a member's data, and at each later start. */
+  void guardAgainstEtcd() {
+    new EtcdDirectoryGuard(root, logDirectory).guard();
+  }
+
+  /** Notes where the log is, once it is there. */
+  public void logBegun() throws IOException, RefusedException {
+    Properties content = read(member().resolve(MARKER));
+    boolean inside = logDirectory.equals(member().resolve("log"));
+    String place = inside ? INSIDE : logDirectory.toAbsolutePath().normalize().toString();
+    if (!place.equals(content.getProperty(LOG))) {
+      content.setProperty(LOG, place);
+      write(member(), content);
+    }
+  }
+
+  /** Where a member's log is, as far as it is noted; null for inside of the directory. */
+  public static Path knownLog(Path root) throws IOException, RefusedException {
+    String known = read(root.resolve("member").resolve(MARKER)).getProperty(LOG, INSIDE);
+    try {
+      return known.equals(INSIDE) ? null : Path.of(known);
+    } catch (InvalidPathException e) {
+      throw new RefusedException("damaged marker file " + root.resolve("member").resolve(MARKER));
+    }
+  }
+
+  private static void make(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      try {
+        Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+      } catch (NotDirectoryException e) {
+        throw new IOException("a part of the path " + directory + " is not a directory", e);
+      }
+    }
+  }
+
+  /** One at a time, so that nobody opens the file between another one's look at it and its lock. */
+  private static synchronized FileChannel lock(Path root, Path file) throws IOException, RefusedException {
+    if (isOpenHere(file)) {
+      throw new RefusedException(root + " is in use by another process (" + file + " is locked)");
+    }
+    FileChannel channel = PrivateFiles.open(file);
+    FileLock lock = null;
+    try {
+      lock = channel.tryLock();
+    } catch (OverlappingFileLockException e) {
+      // Held within this process: refused like any other holder.
+    }
+    if (lock == null) {
+      channel.close();
+      throw new RefusedException(root + " is in use by another process (" + file + " is locked)");
+    }
+    return channel;
+  }
+
+  /**
+   * Whether this process has the file open, and so holds its lock. To close it once more would give that lock up: the kernel drops all locks of a process on a file with the first of its
+   * descriptors that is closed.
+   */
+  private static boolean isOpenHere(Path file) throws IOException {
+    if (!Files.exists(file) || !Files.isDirectory(DESCRIPTORS)) {
+      return false;
+    }
+    Path wanted = file.toRealPath();
+    try (Stream<Path> descriptors = Files.list(DESCRIPTORS)) {
+      return descriptors.anyMatch(descriptor -> wanted.equals(target(descriptor)));
+    }
+  }
+
+  private static Path target(Path descriptor) {
+    try {
+      return Files.readSymbolicLink(descriptor);
+    } catch (IOException closedMeanwhile) {
+      return null;
+    }
+  }
+
+  /** Returns whether the directory is new. */
+  private static boolean mark(Path root, Path member, Path log) throws IOException, RefusedException {
+    Path marker = member.resolve(MARKER);
+    if (Files.exists(marker)) {
+      check(marker);
+      return false;
+    }
+    for (Path part : List.of(log, member.resolve("store"), member.resolve("genesis"))) {
+      if (Files.exists(part) && (!Files.isDirectory(part) || !isEmpty(part, EtcdDirectoryGuard.WAL_GUARD))) {
+        throw new RefusedException(root + " is half-initialised: " + part + " exists, but not the marker file " + marker + "; put the whole directory back, or replace this member");
+      }
+    }
+    Properties content = new Properties();
+    content.setProperty("format", Integer.toString(FORMAT));
+    content.setProperty("created-by", "kvorum " + Version.kvorum());
+    write(member, content);
+    try (FileChannel channel = FileChannel.open(root, StandardOpenOption.READ)) {
+      channel.force(true);
+    }
+    return true;
+  }
+
+  /** Replaces the marker, whole or not at all. */
+  private static void write(Path member, Properties content) throws IOException {
+    StringBuilder text = new StringBuilder();
+    content.stringPropertyNames().stream().sorted().forEach(key -> text.append(key).append('=').append(content.getProperty(key)).append('\n'));
+    PrivateFiles.replace(member.resolve(MARKER), text.toString().getBytes(StandardCharsets.UTF_8));
+  }
+
+  /**
+   * Notes in the marker whose data this is; once noted it must stay so.
+   *
+   * @param cluster the cluster's id, hexadecimal
+   * @param id the member's id, hexadecimal
+   * @throws RefusedException when the directory was mixed up with another member's
+   */
+  public void identify(String cluster, String id) throws IOException, RefusedException {
+    Properties content = read(member().resolve(MARKER));
+    String known = content.getProperty("cluster-id", cluster) + " " + content.getProperty("member-id", id);
+    if (!known.equals(cluster + " " + id)) {
+      throw new RefusedException(root + " is marked as data of cluster and member " + known + ", but holds data of " + cluster + " " + id + "; do not mix the files of different members");
+    }
+    if (!content.containsKey("member-id")) {
+      content.setProperty("cluster-id", cluster);
+      content.setProperty("member-id", id);
+      write(member(), content);
+    }
+  }
+
+  /** Notes that the member's data is that of another cluster from now on. */
+  void reidentify(String cluster, String id) throws IOException, RefusedException {
+    Properties content = read(member().resolve(MARKER));
+    content.setProperty("cluster-id", cluster);
+    content.setProperty("member-id", id);
+    write(member(), content);
+  }
+
+  private static Properties read(Path marker) throws IOException, RefusedException {
+    Properties content = new Properties();
+    try (var in = Files.newBufferedReader(marker, StandardCharsets.UTF_8)) {
+      content.load(in);
+      return content;
+    } catch (IllegalArgumentException | CharacterCodingException e) {
+      throw new RefusedException("damaged marker file " + marker);
+    }
+  }
+
+  private static void check(Path marker) throws IOException, RefusedException {
+    Properties content = read(marker);
+    int format;
+    try {
+      format = Integer.parseInt(content.getProperty("format", ""));
+    } catch (NumberFormatException e) {
+      throw new RefusedException("damaged marker file " + marker);
+    }
+    if (format > FORMAT) {
+      throw new RefusedException(
+          marker.getParent().getParent() + " has format " + format + ", written by " + content.getProperty("created-by", "a newer version")
+              + "; this version understands up to " + FORMAT);
+    }
+  }
+
+  /** Whether a directory holds nothing but what a new file system has, and entries of these names. */
+  public static boolean isEmpty(Path directory, String... ignored) throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.map(file -> file.getFileName().toString()).allMatch(name -> name.equals(LOST_AND_FOUND) || List.of(ignored).contains(name));
+    }
+  }
+
+  /** Names of other files in the root, which are left alone. */
+  List<String> strangers() throws IOException {
+    try (Stream<Path> files = Files.list(root)) {
+      return files.map(file -> file.getFileName().toString()).filter(name -> !name.equals("member") && !name.equals("fixtures") && !name.equals(LOST_AND_FOUND)).sorted().toList();
+    }
+  }
+
+  /** What its user should know: who else may read, and whether space is reserved. */
+  List<String> warnings() throws IOException {
+    List<String> all = new ArrayList<>(warnings);
+    Map<String, String> places = new LinkedHashMap<>();
+    place(store(), "the data directory " + root, places);
+    place(logDirectory, "the log in " + logDirectory, places);
+    places.forEach((type, place) -> all.add(PreallocationWarning.warning(type, place)));
+    all.removeIf(Objects::isNull);
+    return all;
+  }
+
+  private static void place(Path directory, String what, Map<String, String> places) {
+    try {
+      places.putIfAbsent(Files.getFileStore(directory).type(), what);
+    } catch (IOException unknown) {
+      // Below a root that is no mount point, as in a chroot, nobody can say what file system it is.
+    }
+  }
+
+  boolean isNew() {
+    return created;
+  }
+
+  public Path member() {
+    return root.resolve("member");
+  }
+
+  public Path log() {
+    return logDirectory;
+  }
+
+  public Path store() {
+    return member().resolve("store");
+  }
+
+  /** Where a warm-up keeps its scratch members. */
+  Path warmUp() {
+    return member().resolve("warm-up");
+  }
+
+  /** Where a received snapshot's files are collected. */
+  Path received() {
+    return member().resolve("received");
+  }
+
+  /** Whether there is a member's data, without opening it. */
+  public static boolean isMember(Path root) {
+    return Files.isRegularFile(root.resolve("member").resolve(MARKER), LinkOption.NOFOLLOW_LINKS);
+  }
+
+  @Override
+  public void close() throws IOException {
+    lockChannel.close();
+  }
+}

@@ -1,0 +1,138 @@
+package io.kvorum.server.runtime;
+
+import java.io.IOException;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Keeps other users out of files that are there already: copied, restored by other tools, or on a
+ * volume whose files were opened to a group. They hold values, hashes of passwords and tokens. What
+ * cannot be changed is told of and stops nobody.
+ */
+final class FilePermissionFixer {
+  private static final Set<PosixFilePermission> OTHERS =
+      PosixFilePermissions.fromString("---rwxrwx");
+
+  private final List<String> warnings = new ArrayList<>();
+
+  /** What stays open, and why. */
+  private final Map<Path, String> open = new LinkedHashMap<>();
+
+  /**
+   * Takes all rights of others from a directory that is the member's own, and from all in it. What
+   * a link leads to is left alone, and so is what this process cannot read itself.
+   */
+  void restrictAll(Path member) throws IOException {
+    Files.walkFileTree(
+        member,
+        new SimpleFileVisitor<>() {
+          @Override
+          public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
+            restrict(directory);
+            return FileVisitResult.CONTINUE;
+          }
+
+          @Override
+          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+            restrict(file);
+            return FileVisitResult.CONTINUE;
+          }
+
+          @Override
+          public FileVisitResult visitFileFailed(Path file, IOException unreadable) {
+            return FileVisitResult.CONTINUE;
+          }
+        });
+  }
+
+  /**
+   * Takes all rights of others from the files of a directory, and from the directory itself when
+   * nothing else is in it and it belongs to whom the member's data belongs to.
+   *
+   * @param own tells a member's files by their names; others are left alone
+   * @param member a directory that the member has made
+   */
+  void restrict(Path directory, Predicate<String> own, Path member) throws IOException {
+    List<Path> files;
+    try (Stream<Path> all = Files.list(directory)) {
+      files = all.toList();
+    }
+    boolean alone = true;
+    for (Path file : files) {
+      if (own.test(file.getFileName().toString())) {
+        restrict(file);
+      } else {
+        alone = false;
+      }
+    }
+    if (!isExposed(directory)) {
+      return;
+    }
+    if (alone && Files.getOwner(directory).equals(Files.getOwner(member))) {
+      restrict(directory);
+    } else {
+      warnings.add(
+          "other users may list "
+              + directory
+              + " (mode "
+              + PosixFilePermissions.toString(Files.getPosixFilePermissions(directory))
+              + "), which contains this member's log. Only their owner can read the log files"
+              + " themselves. The mode of the directory was not changed, because it has another"
+              + " owner or contains other files. Keep the log in a directory of its own with mode"
+              + " 700");
+    }
+  }
+
+  private void restrict(Path path) {
+    try {
+      if (Files.isSymbolicLink(path) || !isExposed(path)) {
+        return;
+      }
+      Set<PosixFilePermission> owners = EnumSet.noneOf(PosixFilePermission.class);
+      owners.addAll(Files.getPosixFilePermissions(path, LinkOption.NOFOLLOW_LINKS));
+      owners.removeAll(OTHERS);
+      Files.setPosixFilePermissions(path, owners);
+    } catch (IOException denied) {
+      open.put(path, denied.getMessage());
+    }
+  }
+
+  private static boolean isExposed(Path path) throws IOException {
+    Set<PosixFilePermission> given = EnumSet.copyOf(OTHERS);
+    given.retainAll(Files.getPosixFilePermissions(path));
+    return !given.isEmpty();
+  }
+
+  /** What stays open to others, for the member's user. */
+  List<String> warnings() {
+    List<String> all = new ArrayList<>(warnings);
+    open.entrySet().stream()
+        .findFirst()
+        .map(
+            first ->
+                "other users may read "
+                    + first.getKey()
+                    + (open.size() > 1
+                        ? " and " + (open.size() - 1) + " more files with"
+                        : ", which contains")
+                    + " data of this member, and their permissions could not be changed ("
+                    + first.getValue()
+                    + "); run chmod go-rwx on them")
+        .ifPresent(all::add);
+    return all;
+  }
+}

@@ -1,0 +1,150 @@
+package io.kvorum.server.runtime;
+
+import io.kvorum.server.base.PrivateFiles;
+import io.kvorum.server.cluster.Genesis;
+import io.kvorum.server.cluster.GenesisFile;
+import io.kvorum.server.cluster.MemberIds;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * A data directory in the making: everything is written to {@code DIR.importing} beside it and renamed when it is whole and durable, so that a member never starts on half of it. What a
+ * killed attempt left behind is removed by the next one.
+ *
+ * <p>A directory that exists may be a mount point, which no rename can replace or reach from outside. Then all is written to {@code DIR/.importing}, and {@code member} is moved up.
+ */
+public final class StagedDirectory implements AutoCloseable {
+  private static final String SUFFIX = ".importing";
+  private static final int DELETE_ATTEMPTS = 5;
+
+  private final Path target;
+  private final Path staging;
+  private final Thread onSignal = new Thread(this::abandon, "staging-cleanup");
+  private DataDirectory directory;
+  private boolean finished;
+  private boolean abandoned;
+
+  private StagedDirectory(Path target, Path staging) {
+    this.target = target;
+    this.staging = staging;
+  }
+
+  /**
+   * Begins.
+   *
+   * @param target must not exist, or be an empty directory
+   * @throws DataDirectory.RefusedException when it is not, or another process is at it
+   */
+  public static StagedDirectory create(Path target) throws IOException, DataDirectory.RefusedException {
+    Path whole = target.toAbsolutePath().normalize();
+    if (Files.exists(whole) && !(Files.isDirectory(whole) && DataDirectory.isEmpty(whole, SUFFIX))) {
+      throw new DataDirectory.RefusedException("data-dir " + target + " is not empty");
+    }
+    Path beside = whole.resolveSibling(whole.getFileName() + SUFFIX);
+    Path inside = whole.resolve(SUFFIX);
+    for (Path left : List.of(beside, inside)) {
+      if (Files.exists(left)) {
+        DataDirectory.open(left, null).close();
+        delete(left);
+      }
+    }
+    Path staging = Files.isWritable(whole) ? inside : beside;
+    StagedDirectory staged = new StagedDirectory(whole, staging);
+    staged.open();
+    return staged;
+  }
+
+  private synchronized void open() throws IOException, DataDirectory.RefusedException {
+    Runtime.getRuntime().addShutdownHook(onSignal);
+    directory = DataDirectory.open(staging, null);
+  }
+
+  /** Runs on SIGINT and SIGTERM, while the command may still create files, which can make an attempt fail. */
+  private synchronized void abandon() {
+    abandoned = true;
+    if (directory == null) {
+      // Opening failed, so what is there may be another process's.
+      return;
+    }
+    for (int attempt = 0; !finished && attempt < DELETE_ATTEMPTS && Files.exists(staging); attempt++) {
+      try {
+        delete(staging);
+      } catch (IOException | UncheckedIOException changed) {
+        // The next run removes what the last attempt leaves.
+      }
+    }
+  }
+
+  public static void delete(Path root) throws IOException {
+    try (Stream<Path> files = Files.walk(root)) {
+      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+        Files.delete(file);
+      }
+    }
+  }
+
+  /** Where the store goes. */
+  public Path store() {
+    return directory.store();
+  }
+
+  /** For files that are fetched; nothing of it may be left at the end. */
+  public Path received() {
+    return directory.received();
+  }
+
+  /** Writes a small file beside the store. */
+  public void note(String name, String text) throws IOException {
+    PrivateFiles.replace(directory.member().resolve(name), text.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** Says whose it is, makes it durable and puts it in its place. */
+  public synchronized void finish(Genesis genesis) throws IOException, DataDirectory.RefusedException {
+    if (abandoned) {
+      throw new IOException("interrupted by a signal");
+    }
+    directory.guardAgainstEtcd();
+    new GenesisFile(directory.member()).write(genesis);
+    directory.identify(MemberIds.hex(genesis.clusterId()), MemberIds.hex(genesis.memberId()));
+    for (Path path : List.of(directory.store(), directory.member(), staging)) {
+      force(path);
+    }
+    if (staging.startsWith(target)) {
+      Files.move(directory.member(), target.resolve(directory.member().getFileName()), StandardCopyOption.ATOMIC_MOVE);
+      Files.delete(staging);
+    } else {
+      Files.move(staging, target, StandardCopyOption.ATOMIC_MOVE);
+    }
+    finished = true;
+    force(staging.getParent());
+  }
+
+  private static void force(Path directory) throws IOException {
+    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+      channel.force(true);
+    }
+  }
+
+  /** Gives the lock back; removes what was not finished. */
+  @Override
+  public void close() throws IOException {
+    directory.close();
+    try {
+      Runtime.getRuntime().removeShutdownHook(onSignal);
+    } catch (IllegalStateException shuttingDown) {
+      return;
+    }
+    if (!finished) {
+      delete(staging);
+    }
+  }
+}

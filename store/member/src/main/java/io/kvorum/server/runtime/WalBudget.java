@@ -1,0 +1,35 @@
+package io.kvorum.server.runtime;
+
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.VolumeBudget;
+import io.kvorum.raft.log.LogOptions;
+import io.kvorum.raft.log.LogVolume;
+import io.kvorum.raft.log.SegmentedLog;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.function.BooleanSupplier;
+
+/** Opens the WAL with files that suit its volume, and that give way before writes are refused. */
+final class WalBudget {
+  /** More than the WAL and the store together allocate between two checkpoints. */
+  private static final int HEADROOM_FILES = 8;
+
+  private WalBudget() {}
+
+  static SegmentedLog open(Path walDir, LogOptions options, Path storeDir, MvccStore store)
+      throws IOException {
+    options.disk().createDirectory(walDir);
+    VolumeBudget volume = VolumeBudget.of(walDir);
+    long headroom = (long) HEADROOM_FILES * volume.fileBytes();
+    // Two volumes of exactly one size are taken for one, which only deletes WAL files earlier.
+    boolean shared = volume.equals(VolumeBudget.of(storeDir));
+    BooleanSupplier nearlyFull =
+        () ->
+            (shared && store.diskSpace().headroomBytes() < headroom)
+                || walDir.toFile().getUsableSpace() < headroom;
+    return SegmentedLog.open(
+        walDir,
+        options.withSegmentBytes(options.firstSegmentBytes(), volume.fileBytes()),
+        new LogVolume(volume.fileBytes(), nearlyFull, store::checkpointIndex));
+  }
+}

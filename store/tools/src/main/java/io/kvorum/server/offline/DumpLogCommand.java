@@ -1,0 +1,88 @@
+package io.kvorum.server.offline;
+
+import io.kvorum.server.runtime.DataDirectory;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code kvorum dump-log}: the committed entries in the logs of members that do not run. */
+@Command(
+    sortOptions = false,
+    description = {
+      "Prints the committed log entries of a stopped member, one in a line, base64.",
+      "With the data directories of several members of one cluster: what they prove together."
+    })
+public final class DumpLogCommand implements Callable<Integer> {
+  @Parameters(
+      paramLabel = "DATADIR",
+      arity = "1..*",
+      description = "a member's data directory; several for a cluster that ended whole")
+  private List<Path> dataDirectories;
+
+  @Option(names = "--index", description = "each entry's index and a space before it")
+  private boolean index;
+
+  @Option(
+      names = "--wal-dir",
+      paramLabel = "DIR",
+      description =
+          "where the log is, if it was moved since the member ran; with several members once for"
+              + " each, in their order")
+  private List<Path> walDirectories = List.of();
+
+  /** Taken since dump-log and inspect had the same options. */
+  @Option(names = "--json", hidden = true)
+  private boolean json;
+
+  @Option(
+      names = {"-h", "--help"},
+      usageHelp = true,
+      description = "this text")
+  private boolean help;
+
+  private final PrintStream out;
+  private final PrintStream err;
+
+  /**
+   * @param out the entries
+   * @param err what is missing among them
+   */
+  public DumpLogCommand(PrintStream out, PrintStream err) {
+    this.out = out;
+    this.err = err;
+  }
+
+  @Override
+  public Integer call() throws IOException, DataDirectory.RefusedException {
+    int members = dataDirectories.size();
+    if (!walDirectories.isEmpty() && walDirectories.size() != members) {
+      throw new DataDirectory.RefusedException(
+          members
+              + " data directories and "
+              + walDirectories.size()
+              + " times --wal-dir: give it"
+              + " once for each data directory, or not at all");
+    }
+    List<ClusterLogDump.Place> places = IntStream.range(0, members).mapToObj(this::place).toList();
+    EntryPrinter lines = new EntryPrinter(out, index);
+    if (members == 1) {
+      new DataReport(places.getFirst().dataDirectory(), places.getFirst().walDirectory(), out)
+          .dump(lines);
+    } else {
+      new ClusterLogDump(places, lines, err).dump();
+    }
+    out.flush();
+    return 0;
+  }
+
+  private ClusterLogDump.Place place(int member) {
+    Path wal = walDirectories.isEmpty() ? null : walDirectories.get(member);
+    return new ClusterLogDump.Place(dataDirectories.get(member), wal);
+  }
+}

@@ -1,0 +1,48 @@
+package io.kvorum.server.offline;
+
+import io.kvorum.raft.Entry;
+import io.kvorum.raft.EntryType;
+import io.kvorum.raft.log.SegmentedLog;
+import java.io.PrintStream;
+import java.util.Base64;
+
+/**
+ * Prints entries of a log, a line for each: base64 of the request, whose fields below 2000 are
+ * those of etcd's InternalRaftRequest. Entries that carry no request (a leader's first entry,
+ * membership changes) have none; a lease granted together with its key has two, the grant and the
+ * put.
+ */
+public final class EntryPrinter {
+  private static final long CHUNK_BYTES = 16L << 20;
+
+  private final PrintStream out;
+  private final boolean withIndex;
+
+  /**
+   * @param withIndex whether the entry's index and a space come first
+   */
+  public EntryPrinter(PrintStream out, boolean withIndex) {
+    this.out = out;
+    this.withIndex = withIndex;
+  }
+
+  /** Prints the entries {@code from} to {@code to}, which the log has. */
+  void print(SegmentedLog log, long from, long to) {
+    for (long next = from; next <= to; ) {
+      for (Entry entry : log.entries(next, to + 1, CHUNK_BYTES)) {
+        print(entry);
+        next = entry.index() + 1;
+      }
+    }
+  }
+
+  private void print(Entry entry) {
+    if (entry.type() != EntryType.NORMAL || entry.data().length == 0) {
+      return;
+    }
+    for (byte[] request : EtcdRequests.of(entry.data())) {
+      String line = Base64.getEncoder().encodeToString(request);
+      out.println(withIndex ? entry.index() + " " + line : line);
+    }
+  }
+}
