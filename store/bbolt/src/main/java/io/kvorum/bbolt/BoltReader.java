@@ -51,7 +51,7 @@ public final class BoltReader {
     Meta meta = meta(source);
     boolean possible = meta.pageSize() >= PAGE_SIZE_MIN && meta.pageSize() <= PAGE_SIZE_MAX && Integer.bitCount(meta.pageSize()) == 1 && meta.pages() > 2;
     if (!possible || meta.pages() > Integer.MAX_VALUE) {
-      throw new BoltFormatException("the meta page tells of " + meta.pages() + " pages of " + meta.pageSize() + " bytes");
+      throw new BoltFormatException("the meta page reports " + meta.pages() + " pages of " + meta.pageSize() + " bytes");
     }
     long length = meta.pages() * meta.pageSize();
     if (source.size() < length) {

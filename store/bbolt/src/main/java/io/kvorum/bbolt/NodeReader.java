@@ -87,7 +87,7 @@ final class NodeReader {
 
   private int checked(long offset, long length) throws BoltFormatException {
     if (offset + length > bytes.capacity()) {
-      throw new BoltFormatException("page " + id + " points behind its end");
+      throw new BoltFormatException("page " + id + " points past its end");
     }
     return (int) offset;
   }

@@ -98,12 +98,12 @@ public record Tls(Optional<Pem> authorities, Optional<Identity> identity, boolea
             factory.generateCertificate(new ByteArrayInputStream(der)));
       }
       if (store.size() == 0) {
-        throw new IOException("the trusted authorities hold no certificate in PEM form");
+        throw new IOException("the CA bundle contains no certificate in PEM form");
       }
       return ServerTrust.of(store);
     } catch (GeneralSecurityException | IllegalArgumentException unreadable) {
       throw new IOException(
-          "cannot read the trusted authorities: " + unreadable.getMessage(), unreadable);
+          "cannot read the CA bundle: " + unreadable.getMessage(), unreadable);
     }
   }
 }

@@ -19,9 +19,9 @@ import picocli.CommandLine.Option;
     name = "agent",
     sortOptions = false,
     description = {
-      "Serves the store on this pod's loopback address and forwards requests to the cluster with the agent's credentials.",
+      "Runs a sidecar proxy. It serves the etcd API on this pod's loopback address and forwards requests to the cluster with the agent's credentials.",
       "`agent deregister` removes the pod's registration; the agent keeps serving.",
-      "Each option can also be set in the environment: --dial-timeout as KVORUM_AGENT_DIAL_TIMEOUT."
+      "Each flag can also be set as an environment variable, such as KVORUM_AGENT_DIAL_TIMEOUT for --dial-timeout."
     })
 public final class AgentCommand implements Callable<Integer> {
   /** Growth of the heap that is never worth a pause. */
@@ -37,10 +37,10 @@ public final class AgentCommand implements Callable<Integer> {
 
   @Mixin private DnsOptions dns;
 
-  @Option(names = "--log-level", paramLabel = "LEVEL", defaultValue = "info", description = "debug, info, warn or error (default: ${DEFAULT-VALUE})")
+  @Option(names = "--log-level", paramLabel = "LEVEL", defaultValue = "info", description = "lowest level that is logged: debug, info, warn or error (default: ${DEFAULT-VALUE})")
   private String logLevel;
 
-  @Option(names = {"-h", "--help"}, usageHelp = true, description = "this text")
+  @Option(names = {"-h", "--help"}, usageHelp = true, description = "print this help")
   private boolean help;
 
   private final Map<String, String> environment;

@@ -14,7 +14,7 @@ final class DnsOptions {
 
   @Option(
       names = "--dns-listen", split = ",", paramLabel = "ADDRESS:PORT",
-      description = "loopback addresses, such as 127.0.0.1:53, that answer DNS queries for registered services (A, AAAA, SRV; UDP and TCP) (default: none)")
+      description = "loopback addresses, such as 127.0.0.1:53, on which to serve A, AAAA and SRV records of the registered services over UDP and TCP (default: none)")
   private List<String> listen = List.of();
 
   @Option(names = "--dns-domain", paramLabel = "DOMAIN", defaultValue = DnsServer.DEFAULT_DOMAIN, description = "DNS domain of the registered services (default: ${DEFAULT-VALUE})")

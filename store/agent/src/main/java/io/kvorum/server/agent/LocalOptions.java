@@ -13,17 +13,17 @@ import picocli.CommandLine.Option;
 final class LocalOptions {
   @Option(
       names = "--listen-client-urls", split = ",", paramLabel = "URL", defaultValue = "http://127.0.0.1:2379",
-      description = "URLs on which local clients are served: http on loopback addresses, or unix sockets (default: ${DEFAULT-VALUE})")
+      description = "URLs to listen on for local clients: http on a loopback address, or a Unix socket (default: ${DEFAULT-VALUE})")
   private List<String> clientUrls;
 
   @Option(
       names = "--listen-metrics-urls", split = ",", paramLabel = "URL",
-      description = "http URLs, on any address, that also serve /livez, /readyz, /health and /metrics, to everyone (default: none)")
+      description = "additional http URLs, on any address, that serve /livez, /readyz, /health and /metrics without authentication (default: none)")
   private List<String> metricsUrls = List.of();
 
   @Option(
       names = "--allowed-uids", split = ",", paramLabel = "UID",
-      description = "user ids whose processes may connect, as numbered in this process's user namespace (default: all that reach the address; for a unix socket, its owner)")
+      description = "UIDs that may connect, as seen in the agent's user namespace (default: any process that can reach the address; for a Unix socket, only its owner)")
   private List<String> uids = List.of();
 
   @Option(

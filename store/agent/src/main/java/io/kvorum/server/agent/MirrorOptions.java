@@ -10,12 +10,12 @@ import picocli.CommandLine.Option;
 final class MirrorOptions {
   @Option(
       names = "--mirror", split = ",", paramLabel = "PREFIX",
-      description = "keep a local copy of the keys with this prefix, and answer serializable reads and watches of them from the copy. Can be repeated, up to 128 times")
+      description = "cache the keys with this prefix in a local copy, which serves serializable reads and watches; can be given up to 128 times")
   private List<String> prefixes = List.of();
 
   @Option(
       names = "--stale-reads", arity = "0..1", fallbackValue = "true", defaultValue = "false", paramLabel = "BOOL",
-      description = "while the cluster cannot be reached, answer serializable reads of mirrored keys from the outdated copy, with the response header kvorum-stale")
+      description = "serve serializable reads from the stale copy while the cluster is unreachable; such responses have the header kvorum-stale")
   private boolean staleReads;
 
   @Option(names = "--data-dir", paramLabel = "DIR", description = "directory for the copy; emptied at each start (default: a new temporary directory)")

@@ -32,10 +32,10 @@ final class RegistrationOptions {
       description = "prefix of the keys of registered services, also for DNS: PREFIX/NAME/POD (default: ${DEFAULT-VALUE})")
   private String prefix;
 
-  @Option(names = "--register-ttl", paramLabel = "SECONDS", defaultValue = "10", description = "how long the entry remains after the pod has died (default: ${DEFAULT-VALUE})")
+  @Option(names = "--register-ttl", paramLabel = "SECONDS", defaultValue = "10", description = "TTL of the registration's lease, which is how long the entry outlives a pod that has crashed (default: ${DEFAULT-VALUE})")
   private long ttlSeconds;
 
-  @Option(names = "--register-metadata", paramLabel = "KEY=VALUE", split = ",", description = "metadata of the instance, such as weight=5,zone=a,version=1.2; empty values are left out")
+  @Option(names = "--register-metadata", paramLabel = "KEY=VALUE", split = ",", description = "metadata of the instance, such as weight=5,zone=a,version=1.2; empty values are omitted")
   private Map<String, String> metadata = new LinkedHashMap<>();
 
   @Option(
@@ -49,7 +49,7 @@ final class RegistrationOptions {
   @Option(names = "--readiness-period", paramLabel = "TIME", defaultValue = "1s", converter = GoDuration.class, description = "time between two readiness checks (default: ${DEFAULT-VALUE})")
   private Duration period;
 
-  @Option(names = "--control-socket", paramLabel = "FILE", description = "unix socket for `agent deregister` (default: kvorum-agent.sock in the folder for temporary files)")
+  @Option(names = "--control-socket", paramLabel = "FILE", description = "Unix socket for `agent deregister` (default: kvorum-agent.sock in the temporary directory)")
   private String controlSocket;
 
   String prefix() {

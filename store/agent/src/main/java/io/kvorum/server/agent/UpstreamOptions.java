@@ -20,10 +20,10 @@ final class UpstreamOptions {
   @Option(names = "--endpoints", required = true, split = ",", paramLabel = "URL", description = "client URLs of the cluster's members: HOST:PORT, http://HOST:PORT or https://HOST:PORT")
   private List<String> endpoints;
 
-  @Option(names = "--cacert", paramLabel = "FILE", defaultValue = "", description = "certificate authorities to trust for https (default: those of the Java runtime)")
+  @Option(names = "--cacert", paramLabel = "FILE", defaultValue = "", description = "CA bundle that verifies the members' certificates (default: the CAs of the Java runtime)")
   private String caCertificate;
 
-  @Option(names = "--cert", paramLabel = "FILE", defaultValue = "", description = "client certificate for https; read again for each connection")
+  @Option(names = "--cert", paramLabel = "FILE", defaultValue = "", description = "client certificate for mTLS; it is read again for each connection")
   private String certificate;
 
   @Option(names = "--key", paramLabel = "FILE", defaultValue = "", description = "private key of the client certificate")
@@ -36,7 +36,7 @@ final class UpstreamOptions {
 
   @Option(
       names = "--insecure-skip-tls-verify", arity = "0..1", fallbackValue = "true", defaultValue = "false", paramLabel = "BOOL",
-      description = "accept any certificate of a member; only for tests")
+      description = "do not verify the members' certificates; only for tests")
   private boolean skipVerify;
 
   @Option(names = "--user", paramLabel = "NAME[:PASSWORD]", defaultValue = "", description = "user to log in to the cluster with")
@@ -48,7 +48,7 @@ final class UpstreamOptions {
   @Option(names = "--password-file", paramLabel = "FILE", description = "file with the user's password; read again for each login")
   private Path passwordFile;
 
-  @Option(names = "--auth-jwt-token", paramLabel = "TOKEN", defaultValue = "", description = "auth token to use instead of a user")
+  @Option(names = "--auth-jwt-token", paramLabel = "TOKEN", defaultValue = "", description = "JWT or other auth token to send instead of logging in")
   private String token;
 
   @Option(
@@ -63,12 +63,12 @@ final class UpstreamOptions {
 
   @Option(
       names = "--keepalive-time", paramLabel = "DURATION", defaultValue = "10s", converter = GoDuration.class,
-      description = "ping a member that has sent nothing for this time while requests are open; at least 10s (default: ${DEFAULT-VALUE})")
+      description = "send a keepalive ping to a member that has been silent for this long while requests are open; at least 10s (default: ${DEFAULT-VALUE})")
   private Duration keepAlive;
 
   @Option(
       names = "--keepalive-timeout", paramLabel = "DURATION", defaultValue = "6s", converter = GoDuration.class,
-      description = "how long the member has to answer the ping (default: ${DEFAULT-VALUE})")
+      description = "time to wait for the response to a keepalive ping (default: ${DEFAULT-VALUE})")
   private Duration keepAliveTimeout;
 
   Duration commandTimeout() {

@@ -251,7 +251,7 @@ public final class CertificateChains {
       if (issuer == null || (issuer.equals(child) && !trusted.contains(child))) {
         String hint =
             issuer == null && !named.isEmpty()
-                ? "; an authority with this name is known, but it has a different key"
+                ? "; a CA with this name is known, but it has a different key"
                 : "";
         return "x509: certificate signed by unknown authority: "
             + name(child)

@@ -75,8 +75,8 @@ public final class FlagTable {
   private void member() {
     add(MEMBER, "name", STRING, "default", ACTIVE, "Human-readable name for this member.");
     add(MEMBER, "data-dir", STRING, "", ACTIVE, "Path to the data directory; '${name}.etcd' when empty.");
-    add(MEMBER, "wal-dir", STRING, "", ACTIVE, "Path to the dedicated log directory.");
-    add(MEMBER, "snapshot-count", UINT, "10000", ACTIVE, "Number of log entries kept for members that have fallen behind.");
+    add(MEMBER, "wal-dir", STRING, "", ACTIVE, "Path to a dedicated directory for the WAL (Raft log).");
+    add(MEMBER, "snapshot-count", UINT, "10000", ACTIVE, "Number of Raft log entries kept for lagging members.");
     add(MEMBER, "heartbeat-interval", UINT, "100", ACTIVE, "Time (in milliseconds) of a heartbeat interval.");
     add(MEMBER, "election-timeout", UINT, "1000", ACTIVE, "Time (in milliseconds) for an election to timeout.");
     add(MEMBER, "initial-election-tick-advance", BOOL, "true", ACTIVE, "Whether to fast-forward initial election ticks on boot for faster election.");
@@ -86,7 +86,7 @@ public final class FlagTable {
     add(MEMBER, "listen-client-http-urls", URLS, "", ACTIVE,
         "List of URLs to listen on for HTTP only client traffic. Removes HTTP from --listen-client-urls.");
     add(MEMBER, "max-snapshots", UINT, "5", NO_EFFECT, "Maximum number of snapshot files to retain.");
-    add(MEMBER, "max-wals", UINT, "5", ACTIVE, "Maximum number of log files to retain behind a checkpoint (0 is unlimited).");
+    add(MEMBER, "max-wals", UINT, "5", ACTIVE, "Maximum number of WAL files to retain once a checkpoint covers them (0 is unlimited).");
     add(MEMBER, "memory-mlock", BOOL, "false", NO_EFFECT, "Keep pages of the database in RAM.");
     add(MEMBER, "quota-backend-bytes", INT, "0", ACTIVE, "Database size above which writes are refused (0 means 2 GiB, negative means no limit).");
     add(MEMBER, "backend-bbolt-freelist-type", STRING, "map", NO_EFFECT, "Freelist type of bbolt.");
@@ -98,12 +98,12 @@ public final class FlagTable {
     add(MEMBER, "enable-grpc-gateway", BOOL, "true", ACTIVE, "Enable the JSON gateway.");
     add(MEMBER, "grpc-keepalive-min-time", DURATION, "5s", ACTIVE, "Minimum interval that a client should wait before pinging the server.");
     add(MEMBER, "grpc-keepalive-interval", DURATION, "2h0m0s", ACTIVE, "Frequency of server-to-client pings (0 to disable).");
-    add(MEMBER, "grpc-keepalive-timeout", DURATION, "20s", ACTIVE, "Wait before closing a connection that does not answer pings (0 to disable).");
+    add(MEMBER, "grpc-keepalive-timeout", DURATION, "20s", ACTIVE, "Time to wait for the response to a ping before the connection is closed (0 to disable).");
     add(MEMBER, "socket-reuse-port", BOOL, "false", ACTIVE, "Set SO_REUSEPORT on listeners.");
     add(MEMBER, "socket-reuse-address", BOOL, "false", ACTIVE, "Set SO_REUSEADDR on listeners.");
     add(MEMBER, "raft-read-timeout", DURATION, "5s", NO_EFFECT, "Read timeout on each connection between members.");
     add(MEMBER, "raft-write-timeout", DURATION, "5s", NO_EFFECT, "Write timeout on each connection between members.");
-    add(MEMBER, "snapshot-catchup-entries", UINT, "5000", NO_EFFECT, "Entries kept for a slow follower behind a snapshot.");
+    add(MEMBER, "snapshot-catchup-entries", UINT, "5000", NO_EFFECT, "Number of entries kept for a slow follower after a snapshot.");
   }
 
   private void clustering() {
@@ -113,9 +113,9 @@ public final class FlagTable {
     add(CLUSTERING, "initial-cluster-state", Kind.CLUSTER_STATE, "new", ACTIVE, "'new' when bootstrapping a cluster, 'existing' when joining one.");
     add(CLUSTERING, "initial-cluster-token", STRING, "etcd-cluster", ACTIVE, "Token of the cluster during bootstrap.");
     add(CLUSTERING, "advertise-client-urls", URLS, "http://localhost:2379", ACTIVE, "List of this member's client URLs to advertise to the public.");
-    add(HIDDEN, "discovery", STRING, "", REMOVED, "Of etcd's v2 discovery; refused.");
-    add(CLUSTERING, "discovery-token", STRING, "", ACTIVE, "V3 discovery: name of the new cluster in the cluster that its members find each other through.");
-    add(CLUSTERING, "discovery-endpoints", STRINGS, "", ACTIVE, "V3 discovery: endpoints of that cluster, comma-separated.");
+    add(HIDDEN, "discovery", STRING, "", REMOVED, "Flag of etcd's v2 discovery, which is not supported.");
+    add(CLUSTERING, "discovery-token", STRING, "", ACTIVE, "V3 discovery: token that identifies the new cluster in the discovery cluster.");
+    add(CLUSTERING, "discovery-endpoints", STRINGS, "", ACTIVE, "V3 discovery: endpoints of the discovery cluster, comma-separated.");
     add(CLUSTERING, "discovery-dial-timeout", DURATION, "2s", ACTIVE, "V3 discovery: dial timeout.");
     add(CLUSTERING, "discovery-request-timeout", DURATION, "5s", ACTIVE, "V3 discovery: timeout of requests.");
     add(CLUSTERING, "discovery-keepalive-time", DURATION, "2s", ACTIVE, "V3 discovery: keepalive time.");
@@ -128,9 +128,9 @@ public final class FlagTable {
     add(CLUSTERING, "discovery-user", STRING, "", ACTIVE, "V3 discovery: username[:password].");
     add(CLUSTERING, "discovery-password", STRING, "", ACTIVE, "V3 discovery: password.");
     add(CLUSTERING, "discovery-fallback", Kind.FALLBACK, "exit", NO_EFFECT, "Behavior when discovery fails; only 'exit' is accepted.");
-    add(HIDDEN, "discovery-proxy", STRING, "", REMOVED, "Of etcd's v2 discovery; refused.");
+    add(HIDDEN, "discovery-proxy", STRING, "", REMOVED, "Flag of etcd's v2 discovery, which is not supported.");
     add(CLUSTERING, "discovery-srv", STRING, "", ACTIVE, "DNS domain whose SRV records name the members of the new cluster.");
-    add(CLUSTERING, "discovery-srv-name", STRING, "", ACTIVE, "What the names of these SRV records have behind 'etcd-server' and a dash.");
+    add(CLUSTERING, "discovery-srv-name", STRING, "", ACTIVE, "Suffix of the SRV service name, as in _etcd-server-SUFFIX._tcp.");
     add(CLUSTERING, "strict-reconfig-check", BOOL, "true", ACTIVE, "Reject reconfiguration requests that would cause quorum loss.");
     add(CLUSTERING, "pre-vote", BOOL, "true", NO_EFFECT, "Run an additional election phase; it is always on.");
     add(CLUSTERING, "auto-compaction-retention", STRING, "0", ACTIVE, "Auto compaction retention length. 0 means disable auto compaction.");
@@ -142,7 +142,7 @@ public final class FlagTable {
   private void security() {
     add(SECURITY, "cert-file", STRING, "", ACTIVE, "Path to the client server TLS cert file.");
     add(SECURITY, "key-file", STRING, "", ACTIVE, "Path to the client server TLS key file.");
-    add(SECURITY, "client-cert-auth", BOOL, "false", ACTIVE, "Enable client cert authentication.");
+    add(SECURITY, "client-cert-auth", BOOL, "false", ACTIVE, "Require client certificates (mTLS).");
     add(SECURITY, "client-cert-file", STRING, "", ACTIVE, "Path to an explicit client cert file of the server.");
     add(SECURITY, "client-key-file", STRING, "", ACTIVE, "Path to an explicit client key file of the server.");
     add(SECURITY, "client-crl-file", STRING, "", ACTIVE, "Path to the client certificate revocation list file.");
@@ -151,7 +151,7 @@ public final class FlagTable {
     add(SECURITY, "auto-tls", BOOL, "false", ACTIVE, "Client TLS using generated certificates.");
     add(SECURITY, "peer-cert-file", STRING, "", ACTIVE, "Path to the peer server TLS cert file.");
     add(SECURITY, "peer-key-file", STRING, "", ACTIVE, "Path to the peer server TLS key file.");
-    add(SECURITY, "peer-client-cert-auth", BOOL, "false", ACTIVE, "Enable peer client cert authentication.");
+    add(SECURITY, "peer-client-cert-auth", BOOL, "false", ACTIVE, "Require client certificates from peers (mTLS).");
     add(SECURITY, "peer-client-cert-file", STRING, "", ACTIVE, "Path to an explicit peer client cert file.");
     add(SECURITY, "peer-client-key-file", STRING, "", ACTIVE, "Path to an explicit peer client key file.");
     add(SECURITY, "peer-trusted-ca-file", STRING, "", ACTIVE, "Path to the peer server TLS trusted CA file.");
@@ -161,14 +161,14 @@ public final class FlagTable {
     add(SECURITY, "peer-crl-file", STRING, "", ACTIVE, "Path to the peer certificate revocation list file.");
     add(SECURITY, "peer-skip-client-san-verification", BOOL, "false", ACTIVE, "Skip verification of SAN field for peer connections.");
     add(SECURITY, "self-signed-cert-validity", UINT, "1", ACTIVE, "Years for which generated certificates are valid.");
-    add(SECURITY, "cipher-suites", STRINGS, "", ACTIVE, "Supported TLS cipher suites (empty: the runtime's).");
+    add(SECURITY, "cipher-suites", STRINGS, "", ACTIVE, "Supported TLS cipher suites (empty means the Java runtime's defaults).");
     add(SECURITY, "cors", Kind.ORIGINS, "*", ACTIVE, "Origins allowed by CORS (empty or * means all).");
     add(SECURITY, "host-whitelist", STRINGS, "*", ACTIVE, "Host names accepted in HTTP requests, if the server is not secure (empty or * means all).");
     add(SECURITY, "tls-min-version", STRING, "TLS1.2", ACTIVE, "Minimum TLS version: TLS1.2, TLS1.3.");
-    add(SECURITY, "tls-max-version", STRING, "", ACTIVE, "Maximum TLS version: TLS1.2, TLS1.3 (empty: the newest).");
+    add(SECURITY, "tls-max-version", STRING, "", ACTIVE, "Maximum TLS version: TLS1.2, TLS1.3 (empty means the newest).");
     add(AUTH, "auth-token", STRING, "simple", ACTIVE, "Type of authentication token and its options ('simple' or 'jwt').");
     add(AUTH, "bcrypt-cost", UINT, "10", ACTIVE, "Cost of the bcrypt algorithm for hashing passwords, 4 to 31.");
-    add(AUTH, "auth-token-ttl", UINT, "300", ACTIVE, "Time (in seconds) that a token lives.");
+    add(AUTH, "auth-token-ttl", UINT, "300", ACTIVE, "TTL (in seconds) of an auth token.");
   }
 
   private void operation() {
@@ -196,13 +196,13 @@ public final class FlagTable {
     add(FEATURES, "compaction-batch-limit", INT, "1000", NO_EFFECT, "Revisions deleted in each compaction batch.");
     add(FEATURES, "compaction-sleep-interval", DURATION, "10ms", NO_EFFECT, "Sleep between compaction batches.");
     add(FEATURES, "watch-progress-notify-interval", DURATION, "10m0s", ACTIVE, "Time between progress notifications of watches.");
-    add(FEATURES, "warm-up-time", DURATION, "0s", ACTIVE, "Time after a start in which Java compiles the paths of requests, and /readyz fails (at most 2m).");
+    add(FEATURES, "warm-up-time", DURATION, "0s", ACTIVE, "Duration of the JIT warm-up after a start, during which /readyz fails (at most 2m).");
     add(FEATURES, "warning-apply-duration", DURATION, "100ms", ACTIVE, "Duration of an apply after which a warning is logged.");
     add(FEATURES, "downgrade-check-time", DURATION, "5s", NO_EFFECT, "Time between checks of the downgrade state.");
     add(FEATURES, "bootstrap-defrag-threshold-megabytes", UINT, "0", NO_EFFECT, "Free space in megabytes above which a start defragments the database.");
     add(UNSAFE, "force-new-cluster", BOOL, "false", ACTIVE, "Start a new one-member cluster from the data of this member.");
     add(UNSAFE, "force-new-cluster-token", STRING, "", ACTIVE, "With --force-new-cluster: a token from which the new cluster gets its own ID.");
-    add(UNSAFE, "unsafe-no-fsync", BOOL, "false", NO_EFFECT, "Disable fsync; Kvorum always calls it.");
+    add(UNSAFE, "unsafe-no-fsync", BOOL, "false", NO_EFFECT, "Disable fsync. Kvorum ignores this flag and always calls fsync.");
     add(HIDDEN, "config-file", STRING, "", ACTIVE, "Path to the configuration file; all other flags and environment variables are then ignored.");
     add(HIDDEN, "version", BOOL, "false", ACTIVE, "Print the version and exit.");
     for (String name : List.of(

@@ -21,7 +21,7 @@ final class Usage {
           Path to the server configuration file. Note that if a configuration file is provided, other command line flags and environment variables will be ignored.
 
         kvorum dump-log DATADIR... [--index]
-          Print the committed log entries of a stopped member, one per line, in base64; given several members, those that they prove to be committed together.
+          Print the committed Raft log entries of one or several stopped members, one per line, in base64.
 
         kvorum inspect DATADIR --json
           Print the state of a stopped member's data directory as JSON.
@@ -36,10 +36,10 @@ final class Usage {
           Copy a running etcd or Kvorum cluster into another cluster and keep the copy up to date.
 
         kvorum backup --endpoints URLS --destination LOCATION [--type full|delta] [flags]
-          Back up a running cluster to a folder or object storage. Also: backup list, backup delete.
+          Back up a running cluster to a directory or object storage. Also: backup list, backup delete.
 
         kvorum verify --destination LOCATION --id ID [flags]
-          Restore a backup into a temporary folder and compare its content hash with the cluster's.
+          Restore a backup into a temporary directory and compare its content hash with the cluster's.
 
         kvorum restore --destination LOCATION --id ID | --latest [--revision N | --time TIME] [flags]
           Create a new member's data directory from backups.

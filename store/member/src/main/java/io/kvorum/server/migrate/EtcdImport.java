@@ -70,7 +70,7 @@ public final class EtcdImport {
     try {
       if (!options.skipHashCheck) {
         if (!file.hasDigest()) {
-          throw new RefusedFileException("no digest at its end, so this is no snapshot; a bare data file is taken with --skip-hash-check");
+          throw new RefusedFileException("no digest at its end, so this is not a snapshot; to import a bare data file, add --skip-hash-check");
         }
         Progress checking = new Progress(progress, "checking", file.size(), nanoTime);
         file.verify(checking);

@@ -71,7 +71,7 @@ record EtcdState(StoredAuth auth, List<StoredLease> leases, long compactRevision
       return -1;
     }
     if (!EtcdBuckets.isRevision(value)) {
-      throw new RefusedFileException("the mark " + text(name) + " is no revision");
+      throw new RefusedFileException("the mark " + text(name) + " is not a revision");
     }
     return EtcdBuckets.main(value);
   }

@@ -30,7 +30,7 @@ final class HistoryImport implements RowSink {
   @Override
   public void row(byte[] key, ByteBuffer value) throws IOException {
     if (!EtcdBuckets.isRevision(key) || EtcdBuckets.sub(key) > Integer.MAX_VALUE) {
-      throw new RefusedFileException("a row of the history has a key that is no revision");
+      throw new RefusedFileException("a row of the history has a key that is not a revision");
     }
     progress.advance(key.length + (long) value.remaining());
     byte[] encoded = new byte[value.remaining()];

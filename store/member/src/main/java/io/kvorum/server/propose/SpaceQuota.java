@@ -90,10 +90,10 @@ public final class SpaceQuota {
     } else if (store.spaceLow() || !diskLow.getAsBoolean()) {
       cause = "free disk space is below the reserve";
     } else {
-      cause = "the disk has no room for the next WAL file";
+      cause = "the disk has no space for the next WAL file";
     }
     LOG.warn(
-        "raising the NOSPACE alarm; writes are refused until you make room (delete keys and compact, or enlarge what is full) and disarm the alarm",
+        "raising the NOSPACE alarm; writes are refused until you free space (delete keys and compact, or raise the quota or volume size) and disarm the alarm",
         "cause", cause,
         "free-bytes", space.freeBytes(),
         "reserve-bytes", space.reserveBytes(),

@@ -97,7 +97,7 @@ final class EtcdDirectoryGuard {
     }
     if (foreignWal) {
       throw new DataDirectory.RefusedException(
-          "--wal-dir " + log + " holds a WAL of etcd; give Kvorum an empty directory for its log");
+          "--wal-dir " + log + " holds a WAL of etcd; give Kvorum an empty directory for its WAL");
     }
   }
 

@@ -90,9 +90,9 @@ final class FilePermissionFixer {
               + directory
               + " (mode "
               + PosixFilePermissions.toString(Files.getPosixFilePermissions(directory))
-              + "), which contains this member's log. Only their owner can read the log files"
+              + "), which contains this member's WAL. Only their owner can read the WAL files"
               + " themselves. The mode of the directory was not changed, because it has another"
-              + " owner or contains other files. Keep the log in a directory of its own with mode"
+              + " owner or contains other files. Keep the WAL in a directory of its own with mode"
               + " 700");
     }
   }

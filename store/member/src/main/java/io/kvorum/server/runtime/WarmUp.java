@@ -68,7 +68,7 @@ final class WarmUp implements AutoCloseable {
 
   private void run(Duration time) {
     long began = System.nanoTime();
-    LOG.info("warming up; this member is not ready meanwhile", "warm-up-time-ms", time.toMillis());
+    LOG.info("warming up; this member is not ready until the warm-up has finished", "warm-up-time-ms", time.toMillis());
     try {
       deleteLeftovers();
       if (Files.getFileStore(directory.getParent()).getUsableSpace() < FREE_BYTES_LEAST) {

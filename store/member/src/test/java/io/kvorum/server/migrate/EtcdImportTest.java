@@ -341,6 +341,6 @@ class EtcdImportTest {
     rows.remove(revision(6, 0, false));
     rows.put(ascii("zzz"), new byte[0]);
     remove(directory.resolve("imported"));
-    refused(file(rows, meta()), false, "no revision");
+    refused(file(rows, meta()), false, "not a revision");
   }
 }

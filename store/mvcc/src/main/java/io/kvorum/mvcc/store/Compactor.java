@@ -126,7 +126,7 @@ final class Compactor implements AutoCloseable {
       pass.complete(null);
     } else {
       if (!closed) {
-        LOGGER.log(System.Logger.Level.WARNING, "compaction pass failed; the next one takes its work", failure);
+        LOGGER.log(System.Logger.Level.WARNING, "compaction pass failed; the next one will do its work", failure);
       }
       pass.completeExceptionally(failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure);
     }

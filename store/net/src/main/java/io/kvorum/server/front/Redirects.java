@@ -50,7 +50,7 @@ public final class Redirects {
     try {
       return new URI(null, null, path, null).toASCIIString();
     } catch (URISyntaxException e) {
-      throw new IllegalArgumentException("the target of a redirect is no absolute path", e);
+      throw new IllegalArgumentException("the target of a redirect is not an absolute path", e);
     }
   }
 }

@@ -107,7 +107,7 @@ final class Contexts {
       factory.init((KeyStore) null);
       return List.of(((X509ExtendedTrustManager) factory.getTrustManagers()[0]).getAcceptedIssuers());
     } catch (GeneralSecurityException e) {
-      throw new TlsException("cannot load this system's certificate authorities: " + e.getMessage(), e);
+      throw new TlsException("cannot load this system's CAs: " + e.getMessage(), e);
     }
   }
 }

@@ -51,7 +51,7 @@ final class RecoveredLog implements LogRecovery.Visitor {
     long first = in.getLong();
     int count = in.getInt();
     if (first != tail.lastIndex() + 1) {
-      throw new LogCorruptException(segment.path(), offset, "entries begin at " + first + " and not behind " + tail.lastIndex());
+      throw new LogCorruptException(segment.path(), offset, "entries begin at " + first + " and not after " + tail.lastIndex());
     }
     index.wrote(segment, offset, first);
     for (int i = 0; i < count; i++) {

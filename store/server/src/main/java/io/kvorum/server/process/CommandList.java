@@ -70,13 +70,13 @@ final class CommandList {
                   new Entry("watch", "Print changes as they happen"),
                   new Entry("status", "Show the members' roles, sizes and alarms"),
                   new Entry("reload", "Make members read their configuration file again"),
-                  new Entry("agent", "Run a local proxy beside an application"))),
+                  new Entry("agent", "Run a sidecar proxy for an application"))),
           new Group(
               "Back up and migrate",
               List.of(
                   new Entry("backup", "Take a backup; also: backup list, backup delete"),
                   new Entry("verify", "Check that a backup can be restored"),
-                  new Entry("restore", "Create a data directory from backups"),
+                  new Entry("restore", "Create a data directory from a backup or a point in time"),
                   new Entry("import", "Create a data directory from an etcd snapshot"),
                   new Entry("export", "Write an etcd snapshot of a stopped member"),
                   new Entry("mirror", "Copy a running cluster into another and follow it"))),

@@ -24,8 +24,8 @@ import picocli.CommandLine.Option;
     name = "backup",
     sortOptions = false,
     description = {
-      "Takes a backup of a running cluster. A full backup uploads the data files that the destination does not have yet, a delta only the log since the newest backup.",
-      "If it was interrupted, run it again with the same --id to continue. See also: backup list, backup delete."
+      "Takes a backup of a running cluster. A full backup uploads the data files that the destination does not have yet. An incremental backup (delta) uploads only the Raft log entries since the newest backup.",
+      "To resume an interrupted backup, run the command again with the same --id. See also: backup list, backup delete."
     })
 public final class BackupCommand extends RepositoryCommand {
   private static final DateTimeFormatter ID = DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
@@ -35,13 +35,13 @@ public final class BackupCommand extends RepositoryCommand {
   private static final String SHARED = "KVORUM_ALLOW_SHARED_REPOSITORY";
 
   @Mixin private SourceOptions source;
-  @Option(names = "--type", defaultValue = "full", description = "full or delta (default: ${DEFAULT-VALUE})")
+  @Option(names = "--type", paramLabel = "TYPE", defaultValue = "full", description = "full, or delta for an incremental backup (default: ${DEFAULT-VALUE})")
   private String type;
 
-  @Option(names = "--id", description = "name of the backup (default: UTC time and type)")
+  @Option(names = "--id", paramLabel = "NAME", description = "name of the backup (default: UTC time and type)")
   private String id;
 
-  @Option(names = "--scratch", description = "folder for temporary files, with room for one data file at a time (default: the system's temporary folder)")
+  @Option(names = "--scratch", paramLabel = "DIR", description = "directory for temporary files, with space for one data file at a time (default: the system's temporary directory)")
   private Path scratch = Path.of(System.getProperty("java.io.tmpdir"));
 
   @Option(

@@ -13,15 +13,15 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code kvorum backup delete}. */
-@Command(name = "delete", sortOptions = false, description = "Deletes a backup, and all files that no backup needs any more and that are older than the grace period.")
+@Command(name = "delete", sortOptions = false, description = "Deletes a backup. It also deletes the files that no backup refers to, once they are older than the grace period.")
 public final class BackupDeleteCommand extends RepositoryCommand {
-  @Option(names = "--id", required = true, description = "name of the backup to delete")
+  @Option(names = "--id", paramLabel = "NAME", required = true, description = "name of the backup to delete")
   private String id;
 
   @Option(names = "--cascade", description = "also delete the backups that depend on it; without this option, a backup that others depend on is not deleted")
   private boolean cascade;
 
-  @Option(names = "--grace", defaultValue = "24h", description = "grace period for files that no backup needs, because a running or interrupted backup may still use them (default: ${DEFAULT-VALUE})")
+  @Option(names = "--grace", paramLabel = "DURATION", defaultValue = "24h", description = "how long to keep files that no backup refers to, because a running or interrupted backup may still need them (default: ${DEFAULT-VALUE})")
   private String grace;
 
   private final FailPoint failPoint;

@@ -15,7 +15,7 @@ import java.util.Optional;
 import picocli.CommandLine.Command;
 
 /** {@code kvorum backup list}. */
-@Command(name = "list", sortOptions = false, description = "Lists the backups in a destination, the oldest first. Needs no encryption key; with one, it also checks that the manifests are genuine.")
+@Command(name = "list", sortOptions = false, description = "Lists the backups in a destination, oldest first. The encryption key is optional; with it, the command also verifies that the manifests are authentic.")
 public final class BackupListCommand extends RepositoryCommand {
   /** @param environment where credentials come from */
   public BackupListCommand(PrintStream out, PrintStream err, Map<String, String> environment) {
@@ -44,7 +44,7 @@ public final class BackupListCommand extends RepositoryCommand {
   }
 
   private void tell(BackupManifest manifest) {
-    String previous = manifest.previous().map(before -> "  behind " + before.id()).orElse("");
+    String previous = manifest.previous().map(before -> "  follows " + before.id()).orElse("");
     String history = manifest.source().history().map(known -> "  history " + known.id()).orElse("");
     tell(
         "%s  %s  %s  revisions %d to %d, %s to %s  %d bytes, %d new  cluster %s%s%s", manifest.id(), manifest.type().word(), manifest.completedAt(), manifest.span().fromRevision(),

@@ -18,10 +18,10 @@ import picocli.CommandLine.Option;
 
 /** The options that say where backups are. Credentials never come from an option. */
 public final class DestinationOptions {
-  @Option(names = "--destination", required = true, paramLabel = "LOCATION", description = "where the backups are kept: a folder, file:///folder, s3://bucket/prefix or gs://bucket/prefix")
+  @Option(names = "--destination", required = true, paramLabel = "LOCATION", description = "the backup repository: a directory, file:///directory, s3://bucket/prefix or gs://bucket/prefix")
   private String destination;
 
-  @Option(names = "--encryption-key-file", description = "file with the encryption key: 32 bytes, 64 hex digits or base64; the first backup decides whether the destination is encrypted, and with which key")
+  @Option(names = "--encryption-key-file", paramLabel = "FILE", description = "file with the encryption key: 32 bytes, 64 hex digits or base64; the first backup decides whether the destination is encrypted, and with which key")
   private Path keyFile;
 
   @Option(names = "--throttle", defaultValue = "0", paramLabel = "BYTES", description = "maximum bytes per second to and from the destination (default: no limit)")
@@ -30,18 +30,18 @@ public final class DestinationOptions {
   @Option(names = "--s3-endpoint", paramLabel = "URL", description = "URL of an S3-compatible server (default: the provider's own)")
   private URI endpoint;
 
-  @Option(names = "--s3-region", description = "region of the bucket (default: AWS_REGION, AWS_DEFAULT_REGION, us-east-1)")
+  @Option(names = "--s3-region", paramLabel = "REGION", description = "region of the bucket (default: AWS_REGION, AWS_DEFAULT_REGION, us-east-1)")
   private String region;
 
-  @Option(names = "--s3-path-style", description = "put the bucket into the URL's path instead of the host name")
+  @Option(names = "--s3-path-style", description = "use path-style URLs, with the bucket in the path instead of the host name")
   private boolean pathStyle;
 
-  @Option(names = "--s3-ca-file", description = "certificate authorities to trust instead of those of the Java runtime")
+  @Option(names = "--s3-ca-file", paramLabel = "FILE", description = "CA bundle that verifies the S3 server's certificate (default: the CAs of the Java runtime)")
   private Path caFile;
 
   @Option(
-      names = "--s3-credentials-file",
-      description = "file in the format of ~/.aws/credentials, of which the section default is used (default: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, else the role of the workload)")
+      names = "--s3-credentials-file", paramLabel = "FILE",
+      description = "file in the format of ~/.aws/credentials; its default profile is used (default: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN, or else the workload's IAM role)")
   private Path credentialsFile;
 
   /**

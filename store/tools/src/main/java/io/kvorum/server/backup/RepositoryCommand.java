@@ -23,7 +23,7 @@ public abstract class RepositoryCommand implements Callable<Integer> {
   /** Where credentials come from. */
   protected final Map<String, String> environment;
 
-  @Option(names = {"-h", "--help"}, usageHelp = true, description = "this text")
+  @Option(names = {"-h", "--help"}, usageHelp = true, description = "print this help")
   private boolean help;
 
   private final String name;

@@ -27,7 +27,7 @@ public final class ResultOptions {
   @Option(names = "--json", description = "print the result as a JSON object on the last line")
   private boolean json;
 
-  @Option(names = "--result-file", description = "write the same JSON object to this file, also on failure")
+  @Option(names = "--result-file", paramLabel = "FILE", description = "write the result as a JSON object to this file, even if the command fails")
   private Path file;
 
   /** What a command does. */
@@ -62,7 +62,7 @@ public final class ResultOptions {
       fail(result, command, Reason.FAILED, usage.getMessage());
     } catch (NoSuchFileException missing) {
       code = FAILED;
-      fail(result, command, Reason.FAILED, "no such file or folder: " + missing.getMessage());
+      fail(result, command, Reason.FAILED, "no such file or directory: " + missing.getMessage());
     } catch (IOException | RuntimeException failed) {
       code = FAILED;
       fail(result, command, Reason.FAILED, failed.getMessage() == null ? failed.toString() : failed.getMessage());

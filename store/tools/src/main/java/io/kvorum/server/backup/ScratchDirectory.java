@@ -109,7 +109,7 @@ final class ScratchDirectory implements AutoCloseable {
         delete(directory);
       } catch (IOException failed) {
         if (attempt >= DELETE_ATTEMPTS) {
-          err.println("warning: cannot remove the temporary folder " + directory + ": " + failed);
+          err.println("warning: cannot remove the temporary directory " + directory + ": " + failed);
           return;
         }
       }

@@ -11,28 +11,28 @@ import picocli.CommandLine.Option;
 
 /** The options that say which cluster a backup is taken from, and who asks. */
 public final class SourceOptions {
-  @Option(names = "--endpoints", split = ",", description = "client URLs of the cluster's members; of several, the most up-to-date follower is read")
+  @Option(names = "--endpoints", paramLabel = "URL", split = ",", description = "client URLs of the cluster's members; if there are several, the backup reads from the most up-to-date follower")
   private List<String> endpoints = List.of();
 
-  @Option(names = "--cacert", description = "certificate authorities to trust instead of those of the Java runtime")
+  @Option(names = "--cacert", paramLabel = "FILE", description = "CA bundle that verifies the members' certificates (default: the CAs of the Java runtime)")
   private Path caCertificate;
 
-  @Option(names = "--cert", description = "client certificate")
+  @Option(names = "--cert", paramLabel = "FILE", description = "client certificate for mTLS")
   private Path certificate;
 
-  @Option(names = "--key", description = "private key of the client certificate")
+  @Option(names = "--key", paramLabel = "FILE", description = "private key of the client certificate")
   private Path key;
 
-  @Option(names = "--insecure-skip-tls-verify", description = "accept any certificate of a member; only for tests")
+  @Option(names = "--insecure-skip-tls-verify", description = "do not verify the members' certificates; only for tests")
   private boolean anyServer;
 
-  @Option(names = "--user", description = "user with the root role, as name or name:password")
+  @Option(names = "--user", paramLabel = "NAME[:PASSWORD]", description = "user to log in as; it needs the root role")
   private String user;
 
-  @Option(names = "--password-file", description = "file with the user's password")
+  @Option(names = "--password-file", paramLabel = "FILE", description = "file with the user's password")
   private Path passwordFile;
 
-  @Option(names = "--token", description = "auth token of such a user, instead of name and password; when it expires, the backup fails")
+  @Option(names = "--token", paramLabel = "TOKEN", description = "auth token of a user with the root role, instead of --user; the backup fails if the token expires")
   private String token;
 
   /** @throws IllegalArgumentException when the options do not fit together */

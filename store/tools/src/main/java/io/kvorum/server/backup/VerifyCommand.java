@@ -22,14 +22,14 @@ import picocli.CommandLine.Option;
 @Command(
     name = "verify",
     sortOptions = false,
-    description = "Restores a backup into a temporary folder and compares its content with the member's at that time. Exit code 4 if it differs or a file is damaged.")
+    description = "Restores a backup into a temporary directory and compares its content hash with the one that the member computed during the backup. The exit code is 4 if they differ or a file is damaged.")
 public final class VerifyCommand extends RepositoryCommand {
   private static final double NANOS = 1e9;
 
-  @Option(names = "--id", description = "name of the backup; the backups that it depends on are checked too")
+  @Option(names = "--id", paramLabel = "NAME", description = "name of the backup; the backups that it depends on are checked too")
   private String id;
 
-  @Option(names = "--latest", description = "verify the backup that restore --latest would take")
+  @Option(names = "--latest", description = "verify the backup that restore --latest would choose")
   private boolean latest;
 
   @Option(names = "--cluster", paramLabel = "ID", description = "cluster id or history id, as backup list shows it; needed with --latest if the destination holds several clusters' backups")
@@ -38,7 +38,7 @@ public final class VerifyCommand extends RepositoryCommand {
   @Option(names = "--checksums-only", description = "only read all files and compare their checksums, without restoring")
   private boolean checksumsOnly;
 
-  @Option(names = "--scratch", description = "folder for temporary files, with room for twice the data files (default: the system's temporary folder)")
+  @Option(names = "--scratch", paramLabel = "DIR", description = "directory for temporary files, with space for twice the data files (default: the system's temporary directory)")
   private Path scratch = Path.of(System.getProperty("java.io.tmpdir"));
 
   /** @param environment where credentials come from */

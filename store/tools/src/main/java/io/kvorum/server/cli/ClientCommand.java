@@ -31,7 +31,7 @@ public abstract class ClientCommand implements Callable<Integer> {
   @Option(
       names = {"-w", "--write-out"},
       paramLabel = "FORMAT",
-      description = "simple (default) or json")
+      description = "output format: simple (default) or json")
   private String format = "simple";
 
   @Option(
@@ -71,7 +71,7 @@ public abstract class ClientCommand implements Callable<Integer> {
         .abbreviateSynopsis(true)
         .sortOptions(false)
         .footer(
-            "%nThe connection flags can also be set as variables: ETCDCTL_ENDPOINTS, ETCDCTL_USER"
+            "%nThe connection flags can also be set as environment variables: ETCDCTL_ENDPOINTS, ETCDCTL_USER"
                 + " and so on.");
     return line;
   }

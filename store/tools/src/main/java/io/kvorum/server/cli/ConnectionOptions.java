@@ -32,24 +32,24 @@ final class ConnectionOptions {
       order = AFTER_OWN,
       names = "--cacert",
       paramLabel = "FILE",
-      description = "CA bundle to trust")
+      description = "CA bundle that verifies the members' certificates")
   private Path ca;
 
   @Option(
       order = AFTER_OWN,
       names = "--cert",
       paramLabel = "FILE",
-      description = "client certificate")
+      description = "client certificate for mTLS")
   private Path certificate;
 
-  @Option(order = AFTER_OWN, names = "--key", paramLabel = "FILE", description = "its private key")
+  @Option(order = AFTER_OWN, names = "--key", paramLabel = "FILE", description = "private key of the client certificate")
   private Path key;
 
   @Option(
       order = AFTER_OWN,
       names = "--insecure-skip-tls-verify",
       fallbackValue = "true",
-      description = "accept any server certificate; only for tests")
+      description = "do not verify the members' certificates; only for tests")
   private boolean anyServer;
 
   @Option(
@@ -63,7 +63,7 @@ final class ConnectionOptions {
       order = AFTER_OWN,
       names = "--user",
       paramLabel = "NAME[:PASSWORD]",
-      description = "user to log in as; without a password, it is asked for")
+      description = "user to log in as; prompts for the password if none is given")
   private String user;
 
   @Option(
@@ -84,7 +84,7 @@ final class ConnectionOptions {
       order = AFTER_OWN,
       names = "--auth-jwt-token",
       paramLabel = "TOKEN",
-      description = "token to send instead of logging in")
+      description = "JWT or other auth token to send instead of logging in")
   private String token;
 
   @Option(

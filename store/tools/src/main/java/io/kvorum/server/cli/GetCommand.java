@@ -28,10 +28,10 @@ public final class GetCommand extends ClientCommand {
   @Option(names = "--from-key", description = "read KEY and all keys after it")
   private boolean fromKey;
 
-  @Option(names = "--keys-only", description = "read no values")
+  @Option(names = "--keys-only", description = "read only the keys, without values")
   private boolean keysOnly;
 
-  @Option(names = "--print-value-only", description = "print no keys")
+  @Option(names = "--print-value-only", description = "print only the values")
   private boolean valuesOnly;
 
   @Option(names = "--count-only", description = "print the number of keys")
@@ -43,31 +43,31 @@ public final class GetCommand extends ClientCommand {
   @Option(names = "--rev", paramLabel = "REVISION", description = "read as of this revision")
   private long revision;
 
-  @Option(names = "--order", paramLabel = "ORDER", description = "ASCEND or DESCEND")
+  @Option(names = "--order", paramLabel = "ORDER", description = "sort order: ASCEND or DESCEND")
   private RangeRequest.SortOrder order = RangeRequest.SortOrder.NONE;
 
   @Option(
       names = "--sort-by",
       paramLabel = "FIELD",
-      description = "KEY, VALUE, VERSION, CREATE or MODIFY")
+      description = "field to sort by: KEY, VALUE, VERSION, CREATE or MODIFY")
   private SortField sortBy = SortField.KEY;
 
   @Option(
       names = "--consistency",
       paramLabel = "l|s",
-      description = "linearizable (default), or serializable: also without a leader, maybe stale")
+      description = "l for linearizable (default); s for serializable, which needs no leader but may be stale")
   private String consistency = "l";
 
-  @Option(names = "--min-create-rev", paramLabel = "REVISION", description = "skip older keys")
+  @Option(names = "--min-create-rev", paramLabel = "REVISION", description = "skip keys created before this revision")
   private long minCreateRevision;
 
-  @Option(names = "--max-create-rev", paramLabel = "REVISION", description = "skip newer keys")
+  @Option(names = "--max-create-rev", paramLabel = "REVISION", description = "skip keys created after this revision")
   private long maxCreateRevision;
 
-  @Option(names = "--min-mod-rev", paramLabel = "REVISION", description = "skip older changes")
+  @Option(names = "--min-mod-rev", paramLabel = "REVISION", description = "skip keys last modified before this revision")
   private long minModRevision;
 
-  @Option(names = "--max-mod-rev", paramLabel = "REVISION", description = "skip newer changes")
+  @Option(names = "--max-mod-rev", paramLabel = "REVISION", description = "skip keys last modified after this revision")
   private long maxModRevision;
 
   /** etcdctl's names for the API's sort targets. */

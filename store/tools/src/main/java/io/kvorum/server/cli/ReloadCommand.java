@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
     name = "reload",
     description = {
       "Makes the member at each endpoint read its configuration file and TLS files again.",
-      "A member that finds a mistake keeps its configuration, and the exit code is 1."
+      "If a file is invalid, the member keeps its configuration and the exit code is 1."
     })
 public final class ReloadCommand extends EachMemberCommand {
   public ReloadCommand(CommandContext shell) {

@@ -60,7 +60,7 @@ public final class WatchCommand extends ClientCommand {
   @Option(names = "--prev-kv", description = "also print the previous key and value")
   private boolean previous;
 
-  @Option(names = "--progress-notify", description = "print the revision from time to time")
+  @Option(names = "--progress-notify", description = "print periodic progress notifications")
   private boolean progress;
 
   private List<String> program = List.of();

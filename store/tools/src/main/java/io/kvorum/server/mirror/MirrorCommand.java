@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "mirror",
     sortOptions = false,
-    description = "Copies a running etcd or Kvorum cluster into another one and keeps the copy up to date. It can also continue after an import or an earlier run. If it would miss a change, it fails.")
+    description = "Copies a running etcd or Kvorum cluster into another one and keeps the copy up to date. It can resume after an import or an earlier run. It fails instead of skipping a change.")
 public final class MirrorCommand implements Callable<Integer> {
   @ArgGroup(exclusive = false, multiplicity = "1")
   private Source source;
@@ -26,63 +26,63 @@ public final class MirrorCommand implements Callable<Integer> {
   @ArgGroup(exclusive = false, multiplicity = "1")
   private Target destination;
 
-  @Option(names = "--prefix", defaultValue = "", description = "mirror only keys with this prefix (default: all)")
+  @Option(names = "--prefix", paramLabel = "PREFIX", defaultValue = "", description = "mirror only keys with this prefix (default: all)")
   private String prefix;
 
-  @Option(names = "--from-revision", defaultValue = "0", description = "revision of the source's snapshot from which the destination was imported")
+  @Option(names = "--from-revision", paramLabel = "REVISION", defaultValue = "0", description = "revision of the source's snapshot from which the destination was imported")
   private long fromRevision;
 
   @Option(names = "--until-caught-up", description = "exit once the destination has everything that the source had when the mirror started")
   private boolean untilCaughtUp;
 
   @Option(
-      names = "--position-key", defaultValue = "kvorum.io/mirror",
+      names = "--position-key", paramLabel = "KEY", defaultValue = "kvorum.io/mirror",
       description = "key in the destination that stores the progress of the mirror (default: ${DEFAULT-VALUE}); delete it after the migration")
   private String positionKey;
 
-  @Option(names = {"-h", "--help"}, usageHelp = true, description = "this text")
+  @Option(names = {"-h", "--help"}, usageHelp = true, description = "print this help")
   private boolean help;
 
   private final PrintStream out;
   private final PrintStream err;
 
   private static final class Source {
-    @Option(names = "--source", required = true, split = ",", description = "endpoints of the source: HOST:PORT,... or https://HOST:PORT,...")
+    @Option(names = "--source", paramLabel = "URL", required = true, split = ",", description = "endpoints of the source: HOST:PORT,... or https://HOST:PORT,...")
     private List<String> endpoints;
 
-    @Option(names = "--source-cacert", description = "certificate authorities to trust")
+    @Option(names = "--source-cacert", paramLabel = "FILE", description = "CA bundle that verifies this cluster's certificates")
     private Path caCertificate;
 
-    @Option(names = "--source-cert", description = "client certificate")
+    @Option(names = "--source-cert", paramLabel = "FILE", description = "client certificate for mTLS")
     private Path certificate;
 
-    @Option(names = "--source-key", description = "private key of the client certificate")
+    @Option(names = "--source-key", paramLabel = "FILE", description = "private key of the client certificate")
     private Path key;
 
-    @Option(names = "--source-user", description = "user with the root role, or with permission to read the mirrored keys")
+    @Option(names = "--source-user", paramLabel = "NAME", description = "user with the root role, or with permission to read the mirrored keys")
     private String user;
 
-    @Option(names = "--source-password-file", description = "file with the user's password")
+    @Option(names = "--source-password-file", paramLabel = "FILE", description = "file with the user's password")
     private Path passwordFile;
   }
 
   private static final class Target {
-    @Option(names = "--destination", required = true, split = ",", description = "endpoints of the destination")
+    @Option(names = "--destination", paramLabel = "URL", required = true, split = ",", description = "endpoints of the destination")
     private List<String> endpoints;
 
-    @Option(names = "--destination-cacert", description = "certificate authorities to trust")
+    @Option(names = "--destination-cacert", paramLabel = "FILE", description = "CA bundle that verifies this cluster's certificates")
     private Path caCertificate;
 
-    @Option(names = "--destination-cert", description = "client certificate")
+    @Option(names = "--destination-cert", paramLabel = "FILE", description = "client certificate for mTLS")
     private Path certificate;
 
-    @Option(names = "--destination-key", description = "private key of the client certificate")
+    @Option(names = "--destination-key", paramLabel = "FILE", description = "private key of the client certificate")
     private Path key;
 
-    @Option(names = "--destination-user", description = "user with permission to write the mirrored keys and the position key")
+    @Option(names = "--destination-user", paramLabel = "NAME", description = "user with permission to write the mirrored keys and the position key")
     private String user;
 
-    @Option(names = "--destination-password-file", description = "file with the user's password")
+    @Option(names = "--destination-password-file", paramLabel = "FILE", description = "file with the user's password")
     private Path passwordFile;
   }
 

@@ -94,8 +94,8 @@ final class ClusterLogDump {
     if (next.summary().contradicts(other.summary())) {
       throw new DataDirectory.RefusedException(
           both
-              + " have different committed entries under one index: one of them has gone on"
-              + " without the other's cluster, so look at each alone");
+              + " have different committed entries under one index: one of them has continued"
+              + " without the other's cluster, so dump each one separately");
     }
   }
 
@@ -115,7 +115,7 @@ final class ClusterLogDump {
     }
     if (shared.undecided() > 0 && !shared.absent().isEmpty()) {
       List<String> absent = shared.absent().stream().map(MemberIds::hex).toList();
-      String behind = shared.undecided() + " entries behind entry " + shared.committed();
+      String behind = shared.undecided() + " entries after entry " + shared.committed();
       warn(
           "up to "
               + behind

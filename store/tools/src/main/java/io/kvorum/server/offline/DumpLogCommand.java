@@ -15,25 +15,26 @@ import picocli.CommandLine.Parameters;
 @Command(
     sortOptions = false,
     description = {
-      "Prints the committed log entries of a stopped member, one in a line, base64.",
-      "With the data directories of several members of one cluster: what they prove together."
+      "Prints the committed Raft log entries of a stopped member, one per line, in base64.",
+      "Given several members of one cluster, it prints the entries that their logs together"
+ + " prove to be committed."
     })
 public final class DumpLogCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "DATADIR",
       arity = "1..*",
-      description = "a member's data directory; several for a cluster that ended whole")
+      description = "a member's data directory; name several if all members stopped at once")
   private List<Path> dataDirectories;
 
-  @Option(names = "--index", description = "each entry's index and a space before it")
+  @Option(names = "--index", description = "begin each line with the entry's index and a space")
   private boolean index;
 
   @Option(
       names = "--wal-dir",
       paramLabel = "DIR",
       description =
-          "where the log is, if it was moved since the member ran; with several members once for"
-              + " each, in their order")
+          "the WAL directory, if it was moved after the member stopped; repeat the flag for each"
+              + " member, in the order of the data directories")
   private List<Path> walDirectories = List.of();
 
   /** Taken since dump-log and inspect had the same options. */
@@ -43,7 +44,7 @@ public final class DumpLogCommand implements Callable<Integer> {
   @Option(
       names = {"-h", "--help"},
       usageHelp = true,
-      description = "this text")
+      description = "print this help")
   private boolean help;
 
   private final PrintStream out;

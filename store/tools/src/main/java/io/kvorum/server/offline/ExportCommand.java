@@ -23,13 +23,13 @@ public final class ExportCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "DATADIR", description = "the member's data directory")
   private Path dataDir;
 
-  @Parameters(index = "1", paramLabel = "FILE", description = "where to write; readable by its owner alone")
+  @Parameters(index = "1", paramLabel = "FILE", description = "the snapshot file to create; only its owner can read it")
   private Path file;
 
-  @Option(names = "--wal-dir", description = "where the member keeps its log, when it was started with this flag")
+  @Option(names = "--wal-dir", paramLabel = "DIR", description = "the member's WAL directory, if it was started with --wal-dir")
   private Path walDir;
 
-  @Option(names = {"-h", "--help"}, usageHelp = true, description = "this text")
+  @Option(names = {"-h", "--help"}, usageHelp = true, description = "print this help")
   private boolean help;
 
   private final PrintStream out;

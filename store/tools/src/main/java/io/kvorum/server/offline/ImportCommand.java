@@ -30,21 +30,21 @@ import picocli.CommandLine.Parameters;
     sortOptions = false,
     description = "Creates a new member's data directory from an etcd snapshot, with its history, leases, users and roles. Run it for each member, with the same file.")
 public final class ImportCommand implements Callable<Integer> {
-  @Parameters(paramLabel = "FILE", description = "a snapshot that \"etcdctl snapshot save\" wrote")
+  @Parameters(paramLabel = "FILE", description = "a snapshot from \"etcdctl snapshot save\"")
   private Path file;
 
   @Mixin private NewMemberOptions member;
 
-  @Option(names = "--skip-hash-check", description = "accept a file without a digest (member/snap/db of an etcd that was stopped cleanly) or with a wrong one")
+  @Option(names = "--skip-hash-check", description = "accept a file whose integrity hash is wrong or missing, such as member/snap/db of a cleanly stopped etcd")
   private boolean skipHashCheck;
 
-  @Option(names = "--bump-revision", defaultValue = "0", description = "number of revisions to skip, so that watchers of the old cluster notice the change; needs --mark-compacted")
+  @Option(names = {"--bump-revision", "--revision-bump"}, paramLabel = "N", defaultValue = "0", description = "number of revisions to skip, so that watchers of the old cluster notice the change; needs --mark-compacted")
   private long bumpRevision;
 
   @Option(names = "--mark-compacted", description = "treat all revisions before the skipped ones as compacted; needs --bump-revision")
   private boolean markCompacted;
 
-  @Option(names = {"-h", "--help"}, usageHelp = true, description = "this text")
+  @Option(names = {"-h", "--help"}, usageHelp = true, description = "print this help")
   private boolean help;
 
   private final PrintStream out;

@@ -8,7 +8,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code kvorum inspect}: says who a member that does not run is, and how far it came. */
-@Command(sortOptions = false)
+@Command(sortOptions = false, description = "Prints the identity and the Raft state of a stopped member as JSON.")
 public final class InspectCommand implements Callable<Integer> {
   @Parameters(paramLabel = "DATADIR", description = "the member's data directory")
   private Path dataDirectory;
@@ -16,16 +16,16 @@ public final class InspectCommand implements Callable<Integer> {
   @Option(
       names = "--wal-dir",
       paramLabel = "DIR",
-      description = "where the log is, if it was moved since the member ran")
+      description = "the WAL directory, if it was moved after the member stopped")
   private Path walDirectory;
 
-  @Option(names = "--json", description = "one JSON object, which is printed anyway")
+  @Option(names = "--json", description = "has no effect; the output is always JSON")
   private boolean json;
 
   @Option(
       names = {"-h", "--help"},
       usageHelp = true,
-      description = "this text")
+      description = "print this help")
   private boolean help;
 
   private final PrintStream out;

@@ -18,19 +18,19 @@ import picocli.CommandLine.Option;
 
 /** Who a member is whose data directory is made: the options of {@code etcdutl snapshot restore}, read and checked as the server does. */
 final class NewMemberOptions {
-  @Option(names = "--name", defaultValue = "default", description = "this member's name (default: ${DEFAULT-VALUE})")
+  @Option(names = "--name", paramLabel = "NAME", defaultValue = "default", description = "this member's name (default: ${DEFAULT-VALUE})")
   private String name;
 
-  @Option(names = "--data-dir", description = "the directory to create (default: NAME.etcd)")
+  @Option(names = "--data-dir", paramLabel = "DIR", description = "the directory to create (default: NAME.etcd)")
   private String dataDir;
 
-  @Option(names = "--initial-cluster", description = "all members of the new cluster: NAME=PEERURL,... (default: only this member)")
+  @Option(names = "--initial-cluster", paramLabel = "MEMBERS", description = "all members of the new cluster: NAME=PEERURL,... (default: only this member)")
   private String initialCluster;
 
-  @Option(names = "--initial-cluster-token", description = "distinguishes this cluster from others with the same URLs (default: etcd-cluster)")
+  @Option(names = "--initial-cluster-token", paramLabel = "TOKEN", description = "distinguishes this cluster from others with the same URLs (default: etcd-cluster)")
   private String token;
 
-  @Option(names = "--initial-advertise-peer-urls", description = "this member's peer URLs (default: http://localhost:2380)")
+  @Option(names = "--initial-advertise-peer-urls", paramLabel = "URLS", description = "this member's peer URLs (default: http://localhost:2380)")
   private String peerUrls;
 
   /** @throws IllegalArgumentException with the server's refusal */

@@ -34,29 +34,29 @@ import picocli.CommandLine.Option;
     name = "restore",
     sortOptions = false,
     description = {
-      "Creates a new member's data directory from backups: as of a backup, a revision or a time. Run it for each member of the new cluster with the same arguments",
-      "except --name and --initial-advertise-peer-urls; or run it for one member, and let the others join."
+      "Creates a new member's data directory from a backup. For point-in-time recovery, add --revision or --time.",
+      "Run it for each member of the new cluster with the same arguments except --name and --initial-advertise-peer-urls, or run it for one member and let the others join."
     })
 public final class RestoreCommand extends RepositoryCommand {
   private static final String NOTE = "restored";
 
-  @Option(names = "--id", description = "the backup to restore; the backups that it depends on are read too")
+  @Option(names = "--id", paramLabel = "NAME", description = "the backup to restore; the backups that it depends on are read too")
   private String id;
 
-  @Option(names = "--latest", description = "restore the newest backup; with --revision or --time, which imply it, the newest backups that contain that state")
+  @Option(names = "--latest", description = "restore the newest backup; --revision and --time imply this flag, and choose the newest backups that contain that state")
   private boolean latest;
 
   @Option(names = "--cluster", paramLabel = "ID", description = "cluster id or history id, as backup list shows it; needed without --id if the destination holds several clusters' backups")
   private String cluster;
 
-  @Option(names = "--revision", defaultValue = "0", description = "restore the state as of this revision")
+  @Option(names = "--revision", paramLabel = "REVISION", defaultValue = "0", description = "restore the state as of this revision")
   private long revision;
 
-  @Option(names = "--time", description = "restore the state as of this time (RFC 3339), by the leader's clock")
+  @Option(names = "--time", paramLabel = "TIME", description = "restore the state as of this time (RFC 3339), by the leader's clock")
   private String time;
 
   @Option(
-      names = "--revision-bump", defaultValue = "1000000000",
+      names = {"--bump-revision", "--revision-bump"}, paramLabel = "N", defaultValue = "1000000000",
       description = "number of revisions to skip, so that no client mistakes a new revision for one it has already seen (default: ${DEFAULT-VALUE})")
   private long bump;
 
@@ -67,10 +67,10 @@ public final class RestoreCommand extends RepositoryCommand {
 
   @Mixin private NewMemberOptions member;
 
-  @Option(names = "--root-password-file", description = "file with a new password for the user root, if the backup has this user (default: keep the password)")
+  @Option(names = "--root-password-file", paramLabel = "FILE", description = "file with a new password for the user root, if the backup has this user (default: keep the password)")
   private Path rootPasswordFile;
 
-  @Option(names = "--wal-dir", description = "where the member will keep its log; the directory must be empty")
+  @Option(names = "--wal-dir", paramLabel = "DIR", description = "the new member's WAL directory, which must be empty")
   private Path walDir;
 
   /** @param environment where credentials come from */
@@ -81,7 +81,7 @@ public final class RestoreCommand extends RepositoryCommand {
   @Override
   protected JsonObject run() throws IOException {
     if (bump < 0) {
-      throw new IllegalArgumentException("--revision-bump must not be negative");
+      throw new IllegalArgumentException("--bump-revision must not be negative");
     }
     ServerConfig config = member.config();
     try {

@@ -107,7 +107,7 @@ class DumpLogCommandTest {
     assertThat(dump("--index", third, first)).isZero();
     assertThat(lines()).containsExactly("1 t1e1", "2 t1e2");
     assertThat(err.toString(UTF_8))
-        .contains("up to 2 entries behind entry 2 are left out")
+        .contains("up to 2 entries after entry 2 are left out")
         .endsWith("without the data of 2" + System.lineSeparator());
   }
 

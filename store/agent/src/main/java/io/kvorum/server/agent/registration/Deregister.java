@@ -27,7 +27,7 @@ public final class Deregister {
   private static final String USAGE =
       "Usage: kvorum agent deregister [--control-socket=PATH]\n"
           + "Removes the agent's registration and waits until the cluster has confirmed it; the agent keeps serving.\n"
-          + "      --control-socket=PATH   the agent's control socket (default: $" + VARIABLE + ", else kvorum-agent.sock in the folder for temporary files)\n";
+          + "      --control-socket=PATH   the agent's control socket (default: $" + VARIABLE + ", else kvorum-agent.sock in the temporary directory)\n";
 
   private Deregister() {}
 

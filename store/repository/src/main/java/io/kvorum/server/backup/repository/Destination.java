@@ -37,7 +37,7 @@ public final class Destination {
     return switch (uri.getScheme() == null ? "" : uri.getScheme().toLowerCase(Locale.ROOT)) {
       case "file" -> new FolderStore(folder(uri, location), failPoint);
       case "s3", "gs" -> bucket(uri, location, options);
-      default -> throw wrong(location, "must be /folder, file:///folder, s3://bucket/prefix or gs://bucket/prefix");
+      default -> throw wrong(location, "must be /directory, file:///directory, s3://bucket/prefix or gs://bucket/prefix");
     };
   }
 
@@ -56,7 +56,7 @@ public final class Destination {
   private static Path folder(URI uri, String location) {
     boolean local = uri.getAuthority() == null || uri.getAuthority().isEmpty();
     if (!local || uri.getPath() == null || !uri.getPath().startsWith("/")) {
-      throw wrong(location, "a folder must be written as file:///folder, with three slashes");
+      throw wrong(location, "a directory must be written as file:///directory, with three slashes");
     }
     return Path.of(uri.getPath());
   }
