@@ -34,7 +34,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** Where the agent listens: gRPC and the gateway for callers of this machine, health and metrics for everybody. */
@@ -168,14 +167,7 @@ final class AgentPorts implements AutoCloseable {
   @Override
   public void close() {
     http.forEach(HttpPort::close);
-    List<Thread> closing = grpc.stream().map(port -> Thread.ofPlatform().daemon().start(() -> port.close(GRACE_MILLIS))).toList();
-    for (Thread thread : closing) {
-      try {
-        thread.join(TimeUnit.SECONDS.toMillis(2));
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-      }
-    }
+    GrpcPort.closeAll(grpc, GRACE_MILLIS);
     inside.close();
   }
 }

@@ -1,5 +1,6 @@
 package io.kvorum.server.agent;
 
+import io.kvorum.server.base.FileTrees;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -8,8 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.List;
-import java.util.stream.Stream;
 
 /** The directory of the copy: locked against a second agent, and, when it is a temporary one, gone with its agent. */
 final class CopyDirectory implements AutoCloseable {
@@ -64,13 +63,7 @@ final class CopyDirectory implements AutoCloseable {
   public void close() throws IOException {
     lock.close();
     if (temporary) {
-      List<Path> left;
-      try (Stream<Path> all = Files.walk(path)) {
-        left = all.toList();
-      }
-      for (Path each : left.reversed()) {
-        Files.deleteIfExists(each);
-      }
+      FileTrees.delete(path);
     }
   }
 }

@@ -1,15 +1,14 @@
 package io.kvorum.server.agent;
 
-import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import io.grpc.Status;
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.etcdserverpb.AuthGrpc;
 import io.kvorum.server.auth.AccessInterceptor;
+import io.kvorum.server.front.CloseOnceCall;
 import io.kvorum.server.front.ConnectionCheck;
 import io.kvorum.server.front.HttpHandler;
 import io.kvorum.server.front.HttpRequest;
@@ -99,34 +98,11 @@ final class LocalAccess implements ServerInterceptor, MetricSource {
   }
 
   /** A call that may be ended from outside while its answers are being sent. */
-  private static final class Held<Q, R> extends SimpleForwardingServerCall<Q, R> {
+  private static final class Held<Q, R> extends CloseOnceCall<Q, R> {
     private volatile HeldListener<Q> listener;
-    private boolean closed;
 
     Held(ServerCall<Q, R> call) {
       super(call);
-    }
-
-    @Override
-    public synchronized void sendHeaders(Metadata headers) {
-      if (!closed) {
-        super.sendHeaders(headers);
-      }
-    }
-
-    @Override
-    public synchronized void sendMessage(R message) {
-      if (!closed) {
-        super.sendMessage(message);
-      }
-    }
-
-    @Override
-    public synchronized void close(Status status, Metadata trailers) {
-      if (!closed) {
-        closed = true;
-        super.close(status, trailers);
-      }
     }
 
     void end() {

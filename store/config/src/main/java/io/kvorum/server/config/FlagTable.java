@@ -45,7 +45,7 @@ public final class FlagTable {
     deprecated();
   }
 
-  public static FlagTable etcd36() {
+  public static FlagTable create() {
     return new FlagTable();
   }
 

@@ -16,7 +16,7 @@ public record Reload(ServerConfig config, List<Options.Change> changed, List<Opt
    * @throws IllegalArgumentException when the new values do not go with those that stay
    */
   public static Reload of(ServerConfig running, ServerConfig fresh) {
-    FlagTable table = FlagTable.etcd36();
+    FlagTable table = FlagTable.create();
     List<Options.Change> all = running.options().changesTo(fresh.options());
     List<Options.Change> changed = all.stream().filter(change -> Options.isReloadable(table.get(change.name()))).toList();
     List<Options.Change> waiting = all.stream().filter(change -> !changed.contains(change)).toList();

@@ -34,7 +34,7 @@ public final class StartupLogFields {
 
   /** The given keys and values of a log line, followed by those of the options. */
   public static Object[] appendTo(ServerConfig config, Object... keysAndValues) {
-    FlagTable table = FlagTable.etcd36();
+    FlagTable table = FlagTable.create();
     FlagValues values = new FlagValues(table, true);
     config.options().given().forEach((name, value) -> values.set(table.get(name), value));
     List<Object> line = new ArrayList<>(Arrays.asList(keysAndValues));

@@ -39,7 +39,7 @@ class ConfigKeysTest {
 
   private static Parsed.Serve parse(String yaml) {
     Parsed parsed =
-        new ConfigParser(FlagTable.etcd36(), _ -> yaml).parse(List.of("--config-file=f"), Map.of());
+        new ConfigParser(FlagTable.create(), _ -> yaml).parse(List.of("--config-file=f"), Map.of());
     assertThat(parsed).isInstanceOf(Parsed.Serve.class);
     return (Parsed.Serve) parsed;
   }

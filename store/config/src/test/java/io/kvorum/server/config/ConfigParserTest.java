@@ -22,13 +22,13 @@ class ConfigParserTest {
         file -> {
           throw new NoSuchFileException(file.toString());
         };
-    return new ConfigParser(FlagTable.etcd36(), noFiles).parse(Arrays.asList(arguments), environment);
+    return new ConfigParser(FlagTable.create(), noFiles).parse(Arrays.asList(arguments), environment);
   }
 
   private static Parsed parseYaml(String yaml, String... more) {
     String[] arguments = Arrays.copyOf(more, more.length + 1);
     arguments[more.length] = "--config-file=etcd.yml";
-    return new ConfigParser(FlagTable.etcd36(), file -> yaml).parse(Arrays.asList(arguments), Map.of("ETCD_NAME", "ignored"));
+    return new ConfigParser(FlagTable.create(), file -> yaml).parse(Arrays.asList(arguments), Map.of("ETCD_NAME", "ignored"));
   }
 
   private static ServerConfig serve(String... arguments) {
@@ -396,7 +396,7 @@ class ConfigParserTest {
         file -> {
           throw new FileSystemException(file.toString(), null, "why");
         };
-    assertThat(refusal(new ConfigParser(FlagTable.etcd36(), refusing).parse(List.of("--config-file=etcd.yml"), Map.of()))).contains("open etcd.yml: why]");
+    assertThat(refusal(new ConfigParser(FlagTable.create(), refusing).parse(List.of("--config-file=etcd.yml"), Map.of()))).contains("open etcd.yml: why]");
   }
 
   @Test
@@ -407,9 +407,9 @@ class ConfigParserTest {
   @Test
   void every_default_fits_its_own_flag_and_every_flag_has_its_variable() {
     Map<String, String> seen = new LinkedHashMap<>();
-    for (Flag flag : FlagTable.etcd36().all().values()) {
+    for (Flag flag : FlagTable.create().all().values()) {
       if (flag.kind() != Flag.Kind.IGNORED) {
-        new FlagValues(FlagTable.etcd36()).set(flag, flag.defaultValue());
+        new FlagValues(FlagTable.create()).set(flag, flag.defaultValue());
       }
       assertThat(seen.put(flag.environment(), flag.name())).as(flag.name()).isNull();
       assertThat(flag.environment()).matches("ETCD_[A-Z0-9_.]+");

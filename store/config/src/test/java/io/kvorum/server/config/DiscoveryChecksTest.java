@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class DiscoveryChecksTest {
   private static Parsed parse(String yaml, String... arguments) {
-    return new ConfigParser(FlagTable.etcd36(), file -> yaml).parse(List.of(arguments), Map.of());
+    return new ConfigParser(FlagTable.create(), file -> yaml).parse(List.of(arguments), Map.of());
   }
 
   private static ServerConfig.Cluster cluster(String yaml, String... arguments) {

@@ -17,7 +17,7 @@ class EtcdAnswersTest {
   private static final String BETWEEN = " => ";
 
   private static String answer(String arguments) {
-    return switch (new ConfigParser(FlagTable.etcd36(), file -> "")
+    return switch (new ConfigParser(FlagTable.create(), file -> "")
         .parse(List.of(arguments.split(" ")), Map.of())) {
       case Parsed.Serve serve -> "0";
       case Parsed.Refused refused -> "1 " + refused.reason();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** Our flags beside etcd's. */
 class FlagListTest {
-  private static final FlagTable TABLE = FlagTable.etcd36();
+  private static final FlagTable TABLE = FlagTable.create();
 
   /** The help shows something else than a value, or the value depends on others. */
   private static final List<String> DEFAULT_IN_WORDS = List.of("data-dir", "max-concurrent-streams", "backend-batch-interval");

@@ -19,7 +19,7 @@ class OperatorOptionsTest {
   @Test
   void theOperatorKnowsEachFlag() throws IOException {
     String flags =
-        FlagTable.etcd36().all().values().stream()
+        FlagTable.create().all().values().stream()
             .map(
                 flag ->
                     flag.name()

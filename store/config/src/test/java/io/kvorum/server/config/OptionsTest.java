@@ -9,13 +9,13 @@ import org.junit.jupiter.api.Test;
 
 class OptionsTest {
   private static ServerConfig serve(Map<String, String> environment, String... arguments) {
-    Parsed parsed = new ConfigParser(FlagTable.etcd36(), file -> "").parse(List.of(arguments), environment);
+    Parsed parsed = new ConfigParser(FlagTable.create(), file -> "").parse(List.of(arguments), environment);
     assertThat(parsed).isInstanceOf(Parsed.Serve.class);
     return ((Parsed.Serve) parsed).config();
   }
 
   private static Options file(String yaml) {
-    Parsed parsed = new ConfigParser(FlagTable.etcd36(), file -> yaml).parse(List.of("--config-file=x"), Map.of());
+    Parsed parsed = new ConfigParser(FlagTable.create(), file -> yaml).parse(List.of("--config-file=x"), Map.of());
     assertThat(parsed).isInstanceOf(Parsed.Serve.class);
     return ((Parsed.Serve) parsed).config().options();
   }
@@ -80,7 +80,7 @@ class OptionsTest {
   @Test
   void what_would_refuse_a_start_refuses_a_reload() {
     ServerConfig running = serve(Map.of(), "--name=a");
-    CurrentConfig wrong = new CurrentConfig(running, () -> new ConfigParser(FlagTable.etcd36(), file -> "").parse(List.of("--heartbeat-interval=0"), Map.of()));
+    CurrentConfig wrong = new CurrentConfig(running, () -> new ConfigParser(FlagTable.create(), file -> "").parse(List.of("--heartbeat-interval=0"), Map.of()));
     assertThatThrownBy(wrong::read).isInstanceOf(IllegalArgumentException.class).hasMessage("--heartbeat-interval must be >0 (set to 0ms)");
     assertThat(wrong.get()).isSameAs(running);
   }

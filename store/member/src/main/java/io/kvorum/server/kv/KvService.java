@@ -21,6 +21,7 @@ import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.PutResponse;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
+import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.protocol.etcdserverpb.TxnResponse;
 import io.kvorum.protocol.internal.LogRequest;
@@ -39,6 +40,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * The KV service. Writes are checked here as far as they can be without the store, and go through the log. Reads go to the newest published view: serializable ones at once
@@ -212,11 +214,7 @@ public final class KvService {
       Reply.fail(observer, refusal);
       return;
     }
-    kernel
-        .proposals()
-        .propose(
-            LogRequest.newBuilder().setPut(request),
-            new Reply<PutResponse>(observer, answer -> answer.toBuilder().setHeader(kernel.header(answer.getHeader().getRevision())).build()));
+    write(LogRequest.newBuilder().setPut(request), observer, answer -> answer.toBuilder().setHeader(completed(answer.getHeader())).build());
   }
 
   /** DeleteRange. */
@@ -229,11 +227,7 @@ public final class KvService {
     if (request.getPrevKv() && !responseFits(access.caller(), TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestDeleteRange(request)).build(), observer)) {
       return;
     }
-    kernel
-        .proposals()
-        .propose(
-            LogRequest.newBuilder().setDeleteRange(request),
-            new Reply<DeleteRangeResponse>(observer, answer -> answer.toBuilder().setHeader(kernel.header(answer.getHeader().getRevision())).build()));
+    write(LogRequest.newBuilder().setDeleteRange(request), observer, answer -> answer.toBuilder().setHeader(completed(answer.getHeader())).build());
   }
 
   /** Txn. */
@@ -247,16 +241,21 @@ public final class KvService {
     switch (TxnKind.of(request)) {
       case WRITE -> {
         if (responseFits(caller, request, observer)) {
-          kernel
-              .proposals()
-              .propose(
-                  LogRequest.newBuilder().setTxn(request),
-                  new Reply<TxnResponse>(observer, answer -> answer.toBuilder().setHeader(kernel.header(answer.getHeader().getRevision())).build()));
+          write(LogRequest.newBuilder().setTxn(request), observer, answer -> answer.toBuilder().setHeader(completed(answer.getHeader())).build());
         }
       }
       case LINEARIZABLE_READ -> kernel.reads().await(new WhenReadable(observer, TxnKind.isSmall(request), () -> readTxn(caller, request, observer, false)));
       case SERIALIZABLE_READ -> readTxn(caller, request, observer, true);
     }
+  }
+
+  private <T> void write(LogRequest.Builder request, StreamObserver<T> observer, UnaryOperator<T> withHeader) {
+    kernel.proposals().propose(request, new Reply<>(observer, withHeader));
+  }
+
+  /** Apply sets only the revision of a header. This adds the cluster, the member and the term. */
+  private ResponseHeader completed(ResponseHeader applied) {
+    return kernel.header(applied.getRevision());
   }
 
   /** Fails the call and returns false if the response to a write would be too large. A caller without permission learns nothing of the size: apply refuses it. */
@@ -303,7 +302,7 @@ public final class KvService {
   /** Compact; a physical one answers when this member has really removed the old versions. */
   public void compact(CompactionRequest request, StreamObserver<CompactionResponse> observer) {
     Reply<CompactionResponse> reply =
-        new Reply<>(observer, answer -> answer.toBuilder().setHeader(kernel.header(answer.getHeader().getRevision())).build());
+        new Reply<>(observer, answer -> answer.toBuilder().setHeader(completed(answer.getHeader())).build());
     kernel
         .proposals()
         .propose(

@@ -1,12 +1,12 @@
 package io.kvorum.server.kv;
 
-import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.kvorum.client.EtcdError;
 import io.kvorum.raft.RaftStatus;
+import io.kvorum.server.front.CloseOnceCall;
 import java.lang.System.Logger.Level;
 import java.util.Queue;
 import java.util.Set;
@@ -74,11 +74,10 @@ public final class LeaderlessStreams {
   }
 
   /** One stream: what its service sends and our own closing exclude each other, and its callbacks keep their order although we add one. */
-  private final class Guarded<Q, R> extends SimpleForwardingServerCall<Q, R> {
+  private final class Guarded<Q, R> extends CloseOnceCall<Q, R> {
     private final Queue<Runnable> callbacks = new ConcurrentLinkedQueue<>();
     private final AtomicInteger queued = new AtomicInteger();
     private ServerCall.Listener<Q> listener;
-    private boolean closed;
     private boolean ended;
     /** Set before our own closing: gRPC reports that as an ordinary end, perhaps sooner than we do, but for the service it is a cancellation. */
     private volatile boolean cancelled;
@@ -88,30 +87,13 @@ public final class LeaderlessStreams {
     }
 
     @Override
-    public synchronized void sendHeaders(Metadata headers) {
-      if (!closed) {
-        super.sendHeaders(headers);
-      }
-    }
-
-    @Override
-    public synchronized void sendMessage(R message) {
-      if (!closed) {
-        super.sendMessage(message);
-      }
-    }
-
-    @Override
     public synchronized void close(Status status, Metadata trailers) {
-      if (!closed) {
-        closed = true;
-        open.remove(this);
-        super.close(status, trailers);
-      }
+      open.remove(this);
+      super.close(status, trailers);
     }
 
     synchronized void opened() {
-      if (!closed) {
+      if (!isClosed()) {
         open.add(this);
       }
     }

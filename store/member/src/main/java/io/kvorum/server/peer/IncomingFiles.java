@@ -2,8 +2,8 @@ package io.kvorum.server.peer;
 
 import io.kvorum.mvcc.SnapshotFiles;
 import io.kvorum.raft.FailPoint;
+import io.kvorum.server.base.FileTrees;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -12,7 +12,6 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -148,25 +147,8 @@ final class IncomingFiles {
   static void deleteLeftovers(Path parent) throws IOException {
     try (Stream<Path> entries = Files.list(parent)) {
       for (Path path : entries.filter(p -> p.getFileName().toString().startsWith("incoming-")).toList()) {
-        delete(path);
+        FileTrees.delete(path);
       }
-    }
-  }
-
-  private static void delete(Path tree) throws IOException {
-    try (Stream<Path> paths = Files.walk(tree)) {
-      paths
-          .sorted(Comparator.reverseOrder())
-          .forEach(
-              path -> {
-                try {
-                  Files.delete(path);
-                } catch (IOException e) {
-                  throw new UncheckedIOException(e);
-                }
-              });
-    } catch (UncheckedIOException e) {
-      throw e.getCause();
     }
   }
 }

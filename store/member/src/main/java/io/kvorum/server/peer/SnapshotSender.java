@@ -36,7 +36,6 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
@@ -47,7 +46,7 @@ import java.util.function.Consumer;
  *   <li>Pin the newest checkpoint. It may be newer than what consensus announced: the message that is sent along names what is really shipped.
  *       None, or an older one: give up.
  *   <li>Offer its files; the follower answers with those that it lacks.
- *   <li>Send them in chunks, no faster than the follower takes them and than the throttle allows.
+ *   <li>Send them in chunks, no faster than the follower takes them.
  *   <li>Say done, wait for the answer, report the outcome to consensus.
  * </ol>
  */
@@ -63,14 +62,12 @@ public final class SnapshotSender implements Consumer<Message>, AutoCloseable {
   private final PeerChannels channels;
   private final MvccStore store;
   private final RaftNode node;
-  private final long bytesPerSecond;
   private final FailPoint failPoint;
   private final Map<Long, Thread> underWay = new ConcurrentHashMap<>();
   private volatile boolean closed;
 
   /**
    * @param transport knows where members are
-   * @param bytesPerSecond of one transfer; 0 for as fast as it goes
    * @param failPoint reached with {@code peer.snapshot.offered}, {@code .chunk-sent} and {@code .all-sent}
    */
   public SnapshotSender(
@@ -79,14 +76,12 @@ public final class SnapshotSender implements Consumer<Message>, AutoCloseable {
       PeerChannels channels,
       MvccStore store,
       RaftNode node,
-      long bytesPerSecond,
       FailPoint failPoint) {
     this.self = self;
     this.transport = transport;
     this.channels = channels;
     this.store = store;
     this.node = node;
-    this.bytesPerSecond = bytesPerSecond;
     this.failPoint = failPoint;
   }
 
@@ -181,9 +176,8 @@ public final class SnapshotSender implements Consumer<Message>, AutoCloseable {
     List<SnapshotFiles.Entry> wanted = files.entries().stream().filter(e -> answer.getWantedList().contains(e.name())).toList();
     long bytes = wanted.stream().mapToLong(SnapshotFiles.Entry::length).sum();
     LOG.info("sending database snapshot", "snapshot-index", message.snapshot().index(), "remote-peer-id", peer, "files", wanted.size(), "bytes", bytes);
-    Throttle throttle = new Throttle(bytesPerSecond);
     for (SnapshotFiles.Entry entry : wanted) {
-      sendFile(call, files, entry, throttle);
+      sendFile(call, files, entry);
     }
     failPoint.reached("peer.snapshot.all-sent");
     write(call, SnapshotPart.newBuilder().setDone(SnapshotDone.getDefaultInstance()).build());
@@ -193,7 +187,7 @@ public final class SnapshotSender implements Consumer<Message>, AutoCloseable {
   }
 
   private void sendFile(
-      BlockingClientCall<SnapshotPart, SnapshotReply> call, SnapshotFiles files, SnapshotFiles.Entry entry, Throttle throttle)
+      BlockingClientCall<SnapshotPart, SnapshotReply> call, SnapshotFiles files, SnapshotFiles.Entry entry)
       throws IOException, StatusException, InterruptedException, TimeoutException {
     long offset = 0;
     while (offset < entry.length()) {
@@ -206,7 +200,6 @@ public final class SnapshotSender implements Consumer<Message>, AutoCloseable {
       ByteString data = UnsafeByteOperations.unsafeWrap(buffer.flip());
       write(call, SnapshotPart.newBuilder().setChunk(SnapshotChunk.newBuilder().setName(entry.name()).setOffset(offset).setData(data)).build());
       offset += data.size();
-      throttle.sent(data.size());
       failPoint.reached("peer.snapshot.chunk-sent");
     }
   }
@@ -225,27 +218,5 @@ public final class SnapshotSender implements Consumer<Message>, AutoCloseable {
       throw new IOException("the receiver ended the transfer, its log may say why");
     }
     return reply;
-  }
-
-  /** Keeps the average rate since the start of the transfer below a bound. */
-  private static final class Throttle {
-    private final long bytesPerSecond;
-    private final long startNanos = System.nanoTime();
-    private long sent;
-
-    Throttle(long bytesPerSecond) {
-      this.bytesPerSecond = bytesPerSecond;
-    }
-
-    void sent(long bytes) {
-      sent += bytes;
-      if (bytesPerSecond > 0) {
-        long dueNanos = (long) (sent * 1e9 / bytesPerSecond);
-        long ahead = dueNanos - (System.nanoTime() - startNanos);
-        if (ahead > 0) {
-          LockSupport.parkNanos(ahead);
-        }
-      }
-    }
   }
 }

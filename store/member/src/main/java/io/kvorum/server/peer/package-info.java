@@ -24,7 +24,7 @@
  * PeerService peers = new PeerService(self, members, transport, node, receiver, leases, promotion, hash, chains);
  * // the server of the peer port: peers.definition(), maxInboundMessageSize(PeerService.MESSAGE_BYTES_MAX),
  * // permitKeepAliveTime(5 s), permitKeepAliveWithoutCalls(true), no maximum connection age
- * transport.start(node, genesis.contacts(), new SnapshotSender(self, transport, channels, store, node, 0, failPoint));
+ * transport.start(node, genesis.contacts(), new SnapshotSender(self, transport, channels, store, node, failPoint));
  * members.listen(transport);
  * node.start();
  * new Publisher(proposals, timer).publish(genesis.memberId(), name, advertisedClientUrls, HistoryId.forNewHistory(random));

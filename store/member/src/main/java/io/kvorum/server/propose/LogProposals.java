@@ -26,9 +26,18 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 
 /**
- * The way into the log. A proposal is refused at once, in this order, when the server stops (SERVER_STOPPED), when there is no room (NO_SPACE, after the alarm was
- * raised through the log; see also {@link DiskAdmission}), when it is too large, when apply lags by more than 5,000 entries or too many calls wait (TOO_MANY_REQUESTS). It is serialized once, on
- * the calling thread, and then belongs to consensus; this member recognises it by its id when it is applied, or gives up after the request limit.
+ * Proposes requests to the Raft log. A request is rejected at once by the first of these checks that fails:
+ *
+ * <ol>
+ *   <li>The server is stopping (SERVER_STOPPED).
+ *   <li>The space quota is exceeded (NO_SPACE, after the alarm was raised through the log; TOO_MANY_REQUESTS if a checkpoint is about to free space).
+ *   <li>Apply lags by more than 5,000 entries (TOO_MANY_REQUESTS).
+ *   <li>The disk cannot take the request; see {@link DiskAdmission}.
+ *   <li>Too many calls are waiting (TOO_MANY_REQUESTS).
+ *   <li>The request is too large (REQUEST_IS_TOO_LARGE).
+ * </ol>
+ *
+ * <p>A request is serialized once, on the calling thread. This member recognizes it by its id when it is applied, or gives up after the request timeout.
  */
 public final class LogProposals implements Proposals, MetricSource, AutoCloseable {
   private static final long APPLY_LAG_MAX = 5_000;

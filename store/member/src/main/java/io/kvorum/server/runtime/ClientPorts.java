@@ -27,7 +27,6 @@ import io.kvorum.server.tls.IncomingTls;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** The ports for clients and for metrics, all that the configuration names. */
@@ -165,14 +164,7 @@ final class ClientPorts implements AutoCloseable {
   @Override
   public void close() {
     http.forEach(HttpPort::close);
-    List<Thread> closing = grpc.stream().map(port -> Thread.ofPlatform().daemon().start(() -> port.close(GRACE_MILLIS))).toList();
-    for (Thread thread : closing) {
-      try {
-        thread.join(TimeUnit.SECONDS.toMillis(2));
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-      }
-    }
+    GrpcPort.closeAll(grpc, GRACE_MILLIS);
     local.close();
     loops.close();
   }

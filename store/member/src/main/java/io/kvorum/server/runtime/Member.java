@@ -135,7 +135,7 @@ final class Member implements AutoCloseable {
     this.kernel = new Kernel(genesis.clusterId(), genesis.memberId(), opened.store, node::status, proposals, reads, () -> current.get().limits());
     replica.kernel().set(kernel);
     this.services = new Services(current, kernel, tokens, replica, threads, transport);
-    this.snapshots = new SnapshotSender(identity, transport, network.channels(), opened.store, node, 0, opened.failPoint);
+    this.snapshots = new SnapshotSender(identity, transport, network.channels(), opened.store, node, opened.failPoint);
     this.received = new SnapshotReceiver(directory.member(), opened.store, node, opened.failPoint);
     this.etcdPeers = new EtcdPeerGuard(network.etcdProbe(), replica.members(), genesis.memberId(), () -> isFounding(opened.log), id -> transport.connectedMillis(id) >= 0);
     this.damage = new DamageAlarm(genesis.memberId(), opened::damage, new OwnProposals(proposals), replica.alarms(), node);

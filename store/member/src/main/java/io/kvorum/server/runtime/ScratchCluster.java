@@ -3,6 +3,7 @@ package io.kvorum.server.runtime;
 import io.grpc.ManagedChannel;
 import io.kvorum.client.Address;
 import io.kvorum.client.Tls;
+import io.kvorum.server.base.FileTrees;
 import io.kvorum.server.base.TextFile;
 import io.kvorum.server.config.ConfigParser;
 import io.kvorum.server.config.FlagTable;
@@ -59,10 +60,10 @@ final class ScratchCluster implements AutoCloseable {
       // A crash may have left any part of the note, and a part names some other folder.
       if (path.matches("/[^\\x00]*" + SOCKETS_PREFIX + "[0-9]+")
           && Files.isDirectory(Path.of(path), LinkOption.NOFOLLOW_LINKS)) {
-        StagedDirectory.delete(Path.of(path));
+        FileTrees.delete(Path.of(path));
       }
     }
-    StagedDirectory.delete(data);
+    FileTrees.delete(data);
   }
 
   /** Starts member 0 or 1; the caller closes the connection to it. */
@@ -80,7 +81,7 @@ final class ScratchCluster implements AutoCloseable {
             "--auto-tls=" + clientTls,
             "--peer-auto-tls=" + peerTls,
             "--max-wals=1");
-    Parsed parsed = new ConfigParser(FlagTable.etcd36(), TextFile::read).parse(flags, Map.of());
+    Parsed parsed = new ConfigParser(FlagTable.create(), TextFile::read).parse(flags, Map.of());
     if (!(parsed instanceof Parsed.Serve serve)) {
       throw new IOException("no socket can be in " + sockets + "; set java.io.tmpdir to another");
     }
@@ -99,6 +100,6 @@ final class ScratchCluster implements AutoCloseable {
   @Override
   public void close() throws IOException {
     members.forEach(Server::close);
-    StagedDirectory.delete(sockets);
+    FileTrees.delete(sockets);
   }
 }

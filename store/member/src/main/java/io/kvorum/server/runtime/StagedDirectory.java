@@ -1,20 +1,18 @@
 package io.kvorum.server.runtime;
 
+import io.kvorum.server.base.FileTrees;
 import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.GenesisFile;
 import io.kvorum.server.cluster.MemberIds;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * A data directory in the making: everything is written to {@code DIR.importing} beside it and renamed when it is whole and durable, so that a member never starts on half of it. What a
@@ -54,7 +52,7 @@ public final class StagedDirectory implements AutoCloseable {
     for (Path left : List.of(beside, inside)) {
       if (Files.exists(left)) {
         DataDirectory.open(left, null).close();
-        delete(left);
+        FileTrees.delete(left);
       }
     }
     Path staging = Files.isWritable(whole) ? inside : beside;
@@ -77,17 +75,9 @@ public final class StagedDirectory implements AutoCloseable {
     }
     for (int attempt = 0; !finished && attempt < DELETE_ATTEMPTS && Files.exists(staging); attempt++) {
       try {
-        delete(staging);
-      } catch (IOException | UncheckedIOException changed) {
+        FileTrees.delete(staging);
+      } catch (IOException changed) {
         // The next run removes what the last attempt leaves.
-      }
-    }
-  }
-
-  public static void delete(Path root) throws IOException {
-    try (Stream<Path> files = Files.walk(root)) {
-      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(file);
       }
     }
   }
@@ -144,7 +134,7 @@ public final class StagedDirectory implements AutoCloseable {
       return;
     }
     if (!finished) {
-      delete(staging);
+      FileTrees.delete(staging);
     }
   }
 }

@@ -99,7 +99,7 @@ final class RealMember implements AutoCloseable {
             .addService(service.definition())
             .build()
             .start();
-    sender = new SnapshotSender(self, transport, channels, store, node, 0, FailPoint.NONE);
+    sender = new SnapshotSender(self, transport, channels, store, node, FailPoint.NONE);
     members.listen(transport);
     transport.start(node, genesis.contacts(), sender);
     node.start();

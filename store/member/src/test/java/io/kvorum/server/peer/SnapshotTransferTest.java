@@ -42,19 +42,19 @@ class SnapshotTransferTest {
   private TestPeer one;
   private TestPeer two;
 
-  private void start(long bytesPerSecond) throws Exception {
+  private void start() throws Exception {
     List<Member> members = List.of(member(1, FreePorts.one()), member(2, FreePorts.one()));
     Files.createDirectories(directory.resolve("one"));
     Files.createDirectories(directory.resolve("two"));
-    one = peer(1, members, source, "one", senderPoint, bytesPerSecond);
-    two = peer(2, members, target, "two", receiverPoint, 0);
+    one = peer(1, members, source, "one", senderPoint);
+    two = peer(2, members, target, "two", receiverPoint);
     await("connected", () -> one.isConnected(two));
   }
 
-  private TestPeer peer(long id, List<Member> members, StubStore store, String name, AtomicReference<FailPoint> point, long bytesPerSecond)
+  private TestPeer peer(long id, List<Member> members, StubStore store, String name, AtomicReference<FailPoint> point)
       throws IOException {
     int port = Integer.parseInt(members.get((int) id - 1).peerUrls().getFirst().replaceAll(".*:", ""));
-    return new TestPeer(CLUSTER, id, port, members, store.store(), directory.resolve(name), p -> point.get().reached(p), bytesPerSecond);
+    return new TestPeer(CLUSTER, id, port, members, store.store(), directory.resolve(name), p -> point.get().reached(p));
   }
 
   @AfterEach
@@ -93,7 +93,7 @@ class SnapshotTransferTest {
     source.files.put("segment-empty", new byte[0]);
     source.files.put("segment-known", random(4, MEBIBYTE));
     target.present.add("segment-known");
-    start(0);
+    start();
 
     announce();
     awaitReports(1);
@@ -117,7 +117,7 @@ class SnapshotTransferTest {
   void anInterruptedTransferGoesOnWithTheFilesThatAreMissingStill() throws Exception {
     source.files.put("a-first", random(1, 2 * MEBIBYTE));
     source.files.put("b-second", random(2, 2 * MEBIBYTE));
-    start(0);
+    start();
     AtomicInteger chunks = new AtomicInteger();
     senderPoint.set(
         point -> {
@@ -166,7 +166,7 @@ class SnapshotTransferTest {
   @Test
   void aReceiverThatGoesAwayEndsTheTransfer() throws Exception {
     source.files.put("a", random(1, 8 * MEBIBYTE));
-    start(0);
+    start();
     CountDownLatch gone = new CountDownLatch(1);
     senderPoint.set(afterTheFirstChunk(gone));
     announce();
@@ -188,7 +188,7 @@ class SnapshotTransferTest {
   void damagedBytesAreNotInstalled() throws Exception {
     source.files.put("a", random(1, MEBIBYTE));
     source.damaged = true;
-    start(0);
+    start();
 
     announce();
     awaitReports(1);
@@ -204,7 +204,7 @@ class SnapshotTransferTest {
   @Test
   void aRefusedInstallationIsReported() throws Exception {
     source.files.put("a", random(1, 10));
-    start(0);
+    start();
     two.node.installation = CompletableFuture.completedFuture(false);
     announce();
     awaitReports(1);
@@ -221,7 +221,7 @@ class SnapshotTransferTest {
   void anOldCheckpointIsNotSent() throws Exception {
     source.files.put("a", random(1, 10));
     source.index = 5;
-    start(0);
+    start();
 
     announce();
     awaitReports(1);
@@ -233,7 +233,7 @@ class SnapshotTransferTest {
   @Test
   void filesCannotLeaveTheirDirectory() throws Exception {
     source.files.put("../escaped", random(1, 10));
-    start(0);
+    start();
 
     announce();
     awaitReports(1);
@@ -244,12 +244,11 @@ class SnapshotTransferTest {
   }
 
   @Test
-  void oneTransferAtATimeAndNoFasterThanAllowed() throws Exception {
+  void oneTransferAtATime() throws Exception {
     source.files.put("a", random(1, 2 * MEBIBYTE));
-    start(4L * MEBIBYTE);
+    start();
     CountDownLatch announced = new CountDownLatch(1);
     senderPoint.set(afterTheFirstChunk(announced));
-    long start = System.nanoTime();
     List<Integer> opened = new ArrayList<>();
 
     for (int i = 0; i < 5; i++) {
@@ -259,7 +258,6 @@ class SnapshotTransferTest {
     announced.countDown();
     awaitReports(1);
 
-    assertThat(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start)).as("2 MiB at 4 MiB/s").isGreaterThanOrEqualTo(450L);
     assertThat(opened).allMatch(n -> n <= 1);
     assertThat(two.node.snapshotMessages).hasSize(1);
   }
@@ -267,7 +265,8 @@ class SnapshotTransferTest {
   @Test
   void closingEndsATransferAndUnpinsTheFiles() throws Exception {
     source.files.put("a", random(1, 8 * MEBIBYTE));
-    start(MEBIBYTE);
+    start();
+    senderPoint.set(afterTheFirstChunk(new CountDownLatch(1)));
     announce();
     await("under way", () -> Files.exists(directory.resolve("two/incoming-1/a")));
 
@@ -282,7 +281,7 @@ class SnapshotTransferTest {
     Files.write(leftover.resolve("file"), new byte[9]);
     Files.write(Files.createDirectories(directory.resolve("two")).resolve("kept"), new byte[1]);
 
-    start(0);
+    start();
 
     assertThat(namesIn(directory.resolve("two"))).containsExactly("kept");
   }

@@ -40,7 +40,7 @@ final class TestPeer implements AutoCloseable {
   private final SnapshotSender sender;
   private Server server;
 
-  TestPeer(long cluster, long id, int port, List<Member> members, MvccStore store, Path directory, FailPoint failPoint, long bytesPerSecond)
+  TestPeer(long cluster, long id, int port, List<Member> members, MvccStore store, Path directory, FailPoint failPoint)
       throws IOException {
     this.id = id;
     this.port = port;
@@ -50,13 +50,13 @@ final class TestPeer implements AutoCloseable {
     transport = new PeerTransport(identity, channels, loop, removals::incrementAndGet);
     receiver = directory == null ? null : new SnapshotReceiver(directory, store, node, failPoint);
     serve();
-    sender = new SnapshotSender(identity, transport, channels, store, node, bytesPerSecond, failPoint);
+    sender = new SnapshotSender(identity, transport, channels, store, node, failPoint);
     transport.start(node, List.of(), sender);
     this.members.listen(transport);
   }
 
   TestPeer(long cluster, long id, int port, List<Member> members) throws IOException {
-    this(cluster, id, port, members, null, null, FailPoint.NONE, 0);
+    this(cluster, id, port, members, null, null, FailPoint.NONE);
   }
 
   static Member member(long id, int port) {

@@ -27,7 +27,7 @@ public final class MemberFlags {
                 "--name=" + name, "--data-dir=" + directory, "--listen-client-urls=" + clientUrl, "--advertise-client-urls=" + clientUrl,
                 "--listen-peer-urls=" + peerUrl, "--initial-advertise-peer-urls=" + peerUrl, "--initial-cluster=" + cluster));
     arguments.addAll(List.of(more));
-    Parsed parsed = new ConfigParser(FlagTable.etcd36(), Files::readString).parse(arguments, Map.of());
+    Parsed parsed = new ConfigParser(FlagTable.create(), Files::readString).parse(arguments, Map.of());
     assertThat(parsed).isInstanceOf(Parsed.Serve.class);
     return ((Parsed.Serve) parsed).config();
   }

@@ -135,6 +135,18 @@ public final class GrpcPort implements AutoCloseable {
     return (InetSocketAddress) server.getListenSockets().getFirst();
   }
 
+  /** Closes the ports concurrently, as by {@link #close(long)}, and waits at most two seconds for each. */
+  public static void closeAll(List<GrpcPort> ports, long graceMillis) {
+    List<Thread> closing = ports.stream().map(port -> Thread.ofPlatform().daemon().start(() -> port.close(graceMillis))).toList();
+    for (Thread thread : closing) {
+      try {
+        thread.join(TimeUnit.SECONDS.toMillis(2));
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
   /** Takes no new connections and calls; those under way may end within the time, then they are cut. */
   public void close(long graceMillis) {
     server.shutdown();

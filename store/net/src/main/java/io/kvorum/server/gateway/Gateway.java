@@ -1,5 +1,6 @@
 package io.kvorum.server.gateway;
 
+import com.google.common.base.Suppliers;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.grpc.CallOptions;
@@ -56,7 +57,7 @@ public final class Gateway implements HttpHandler {
     this.maxMessageBytes = maxMessageBytes;
     this.services = services;
     this.threads = threads;
-    this.parts = StableSupplier.of(() -> new Parts(GatewayMethod.byPath(services()), new JsonForms()));
+    this.parts = Suppliers.memoize(() -> new Parts(GatewayMethod.byPath(services()), new JsonForms()));
   }
 
   private static List<ServiceDescriptor> services() {

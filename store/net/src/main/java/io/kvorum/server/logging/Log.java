@@ -31,10 +31,6 @@ public final class Log {
     return new Log(name);
   }
 
-  public boolean isDebug() {
-    return logger.isLoggable(Level.FINE);
-  }
-
   public void debug(String event, Object... keysAndValues) {
     write(Level.FINE, event, null, keysAndValues);
   }

@@ -175,8 +175,8 @@ class ChainsTest {
         new Recipe("CN=leaf").by(stranger));
     TestCertificate sameName = new Recipe("CN=root").authority(-1).selfSigned();
     refused(
-        "x509: certificate signed by unknown authority: \"CN=leaf\" was issued by \"CN=root\"; an"
-            + " authority with this name is known, but it has a different key",
+        "x509: certificate signed by unknown authority: \"CN=leaf\" was issued by \"CN=root\"; a"
+            + " CA with this name is known, but it has a different key",
         List.of(root),
         new Recipe("CN=leaf").by(sameName));
     refused(

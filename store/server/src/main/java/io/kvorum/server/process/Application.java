@@ -21,7 +21,7 @@ public final class Application implements QuarkusApplication {
 
   @Override
   public int run(String... args) throws Exception {
-    ConfigParser parser = new ConfigParser(FlagTable.etcd36(), TextFile::read);
+    ConfigParser parser = new ConfigParser(FlagTable.create(), TextFile::read);
     Supplier<Parsed> source = () -> parser.parse(List.of(args), System.getenv());
     return source.get() instanceof Parsed.Serve serve ? process.run(new CurrentConfig(serve.config(), source)) : 1;
   }

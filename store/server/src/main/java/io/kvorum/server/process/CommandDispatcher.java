@@ -191,7 +191,7 @@ final class CommandDispatcher {
       return USAGE;
     }
     CommandSpec program = CommandSpec.create().name(name);
-    for (Flag flag : FlagTable.etcd36().all().values()) {
+    for (Flag flag : FlagTable.create().all().values()) {
       if (flag.effect() == Flag.Effect.ACTIVE && flag.section() != Flag.Section.HIDDEN) {
         program.addOption(OptionSpec.builder("--" + flag.name()).build());
       }

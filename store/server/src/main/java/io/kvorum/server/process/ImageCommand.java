@@ -61,10 +61,10 @@ final class ImageCommand {
   static List<String> withDefaults(
       List<String> flags, Map<String, String> environment, BooleanSupplier dataInWorkingDirectory) {
     String dataDir = environment.getOrDefault(DATA_DIR, "");
-    if (dataDir.isEmpty() || isSet(FlagTable.etcd36().get("config-file"), flags, environment)) {
+    if (dataDir.isEmpty() || isSet(FlagTable.create().get("config-file"), flags, environment)) {
       return flags;
     }
-    Map<String, Flag> table = FlagTable.etcd36().all();
+    Map<String, Flag> table = FlagTable.create().all();
     if (isSet(table.get("data-dir"), flags, environment) || dataInWorkingDirectory.getAsBoolean()) {
       return flags;
     }

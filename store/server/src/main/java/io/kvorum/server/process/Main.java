@@ -60,7 +60,7 @@ public final class Main {
       System.exit(verbs.run(command));
     }
     arguments = ImageCommand.withDefaults(arguments, System.getenv(), ImageCommand::hasDataInWorkingDirectory);
-    switch (new ConfigParser(FlagTable.etcd36(), TextFile::read).parse(arguments, System.getenv())) {
+    switch (new ConfigParser(FlagTable.create(), TextFile::read).parse(arguments, System.getenv())) {
       case Parsed.Print print when print.isHelp() && !name.equals("etcd") -> {
         write(FileDescriptor.out, CommandList.help(name) + "\nThe flags of a member follow.\n" + print.out());
         System.exit(0);

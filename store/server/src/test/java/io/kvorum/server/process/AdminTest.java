@@ -87,7 +87,7 @@ class AdminTest {
               side + "client-cert-auth", "true"));
     }
     writeConfig();
-    Supplier<Parsed> source = () -> new ConfigParser(FlagTable.etcd36(), Files::readString).parse(List.of("--config-file=" + file("conf")), Map.of());
+    Supplier<Parsed> source = () -> new ConfigParser(FlagTable.create(), Files::readString).parse(List.of("--config-file=" + file("conf")), Map.of());
     assertThat(source.get()).isInstanceOf(Parsed.Serve.class);
     server = Server.start(new CurrentConfig(((Parsed.Serve) source.get()).config(), source), Optional.empty());
     kv("root").range(range("ready"));

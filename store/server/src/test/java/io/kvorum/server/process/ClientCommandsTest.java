@@ -264,7 +264,7 @@ class ClientCommandsTest {
         """
             .formatted(temp.resolve("m"), url, peer);
     Path file = Files.writeString(temp.resolve("m.yaml"), base);
-    ConfigParser parser = new ConfigParser(FlagTable.etcd36(), TextFile::read);
+    ConfigParser parser = new ConfigParser(FlagTable.create(), TextFile::read);
     Supplier<Parsed> source = () -> parser.parse(List.of("--config-file=" + file), Map.of());
     try (Server server =
         Server.start(

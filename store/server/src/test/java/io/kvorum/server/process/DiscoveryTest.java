@@ -67,7 +67,7 @@ class DiscoveryTest {
             "--discovery-endpoints=" + endpoints);
     List<String> arguments = Stream.concat(own.stream(), Stream.of(more)).toList();
     Parsed parsed =
-        new ConfigParser(FlagTable.etcd36(), Files::readString).parse(arguments, Map.of());
+        new ConfigParser(FlagTable.create(), Files::readString).parse(arguments, Map.of());
     assertThat(parsed).isInstanceOf(Parsed.Serve.class);
     return ((Parsed.Serve) parsed).config();
   }

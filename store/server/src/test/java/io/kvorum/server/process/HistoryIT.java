@@ -6,7 +6,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.kvorum.server.agent.copy.CopyRig;
 import io.kvorum.server.backup.BackupWorld;
-import io.kvorum.server.runtime.StagedDirectory;
+import io.kvorum.server.base.FileTrees;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -66,7 +66,7 @@ class HistoryIT {
       put(member, "old", 30);
       run(0, "backup", destination, endpoints, "--id=before");
       member.stop(0);
-      StagedDirectory.delete(member.dataDirectory(0));
+      FileTrees.delete(member.dataDirectory(0));
       run(
           0,
           "restore",

@@ -19,6 +19,7 @@ import io.kvorum.server.backup.repository.Kind;
 import io.kvorum.server.backup.repository.PublishedBackup;
 import io.kvorum.server.backup.repository.Repository;
 import io.kvorum.server.backup.repository.Target;
+import io.kvorum.server.base.FileTrees;
 import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.Members;
@@ -96,7 +97,7 @@ public final class Restoring {
       try {
         new Restoring(repository, chain, new Target.Latest(), err).run(received.resolve("store"), received.resolve("received"));
       } finally {
-        ScratchDirectory.delete(received);
+        FileTrees.delete(received);
       }
     }
     BackupState state = state();
@@ -107,7 +108,7 @@ public final class Restoring {
           fetch(state, received);
           opened.install(received);
         } finally {
-          ScratchDirectory.delete(received);
+          FileTrees.delete(received);
         }
       }
       return replay(opened, io.kvorum.protocol.internal.Genesis.parseFrom(state.getGenesis()));

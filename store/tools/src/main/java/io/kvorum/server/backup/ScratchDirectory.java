@@ -1,8 +1,8 @@
 package io.kvorum.server.backup;
 
+import io.kvorum.server.base.FileTrees;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.DirectoryStream;
@@ -13,8 +13,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Comparator;
-import java.util.stream.Stream;
 
 /**
  * A private temporary directory for one run. It holds the store's data unencrypted, so it is
@@ -75,7 +73,7 @@ final class ScratchDirectory implements AutoCloseable {
       for (Path other : others) {
         try {
           if (!other.equals(directory) && isAbandoned(other)) {
-            delete(other);
+            FileTrees.delete(other);
           }
         } catch (NoSuchFileException gone) {
           // Its own run, or another one, was removing it at the same time.
@@ -106,24 +104,13 @@ final class ScratchDirectory implements AutoCloseable {
   private void remove() {
     for (int attempt = 1; Files.exists(directory); attempt++) {
       try {
-        delete(directory);
+        FileTrees.delete(directory);
       } catch (IOException failed) {
         if (attempt >= DELETE_ATTEMPTS) {
           err.println("warning: cannot remove the temporary directory " + directory + ": " + failed);
           return;
         }
       }
-    }
-  }
-
-  /** Deletes a directory with all that is in it. Symbolic links are not followed. */
-  static void delete(Path root) throws IOException {
-    try (Stream<Path> files = Files.walk(root)) {
-      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.deleteIfExists(file);
-      }
-    } catch (UncheckedIOException failed) {
-      throw failed.getCause();
     }
   }
 

@@ -41,7 +41,7 @@ final class NewMemberOptions {
     add(flags, "--initial-cluster", initialCluster);
     add(flags, "--initial-cluster-token", token);
     add(flags, "--initial-advertise-peer-urls", peerUrls);
-    return switch (new ConfigParser(FlagTable.etcd36(), TextFile::read).parse(flags, Map.of())) {
+    return switch (new ConfigParser(FlagTable.create(), TextFile::read).parse(flags, Map.of())) {
       case Parsed.Serve serve -> serve.config();
       case Parsed.Refused refused -> throw new IllegalArgumentException(refused.reason());
       case Parsed.Print print -> throw new IllegalArgumentException(print.err().strip());

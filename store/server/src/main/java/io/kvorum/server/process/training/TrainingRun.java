@@ -5,11 +5,11 @@ import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.protocol.etcdserverpb.StatusRequest;
+import io.kvorum.server.base.FileTrees;
 import io.kvorum.server.runtime.TrainingLoad;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -18,7 +18,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
@@ -65,7 +64,7 @@ public final class TrainingRun {
     try {
       new TrainingRun(dist, data).run();
     } finally {
-      delete(data);
+      FileTrees.delete(data);
     }
   }
 
@@ -159,19 +158,5 @@ public final class TrainingRun {
     builder.environment().replaceAll((name, value) -> name.contains("JAVA_") ? value.replaceAll("-XX:\\+Use\\w+GC\\b", "") : value);
     builder.environment().put("KVORUM_JVM_OPTIONS", options);
     return builder.start();
-  }
-
-  private static void delete(Path directory) throws IOException {
-    try (var files = Files.walk(directory)) {
-      files.sorted(Comparator.reverseOrder()).forEach(TrainingRun::deleteOne);
-    }
-  }
-
-  private static void deleteOne(Path file) {
-    try {
-      Files.delete(file);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 }
