@@ -10,17 +10,17 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Where a member listens for clients.
+ * The client endpoint of a member.
  *
- * @param text as the user wrote it
- * @param authority HOST:PORT, an IPv6 address in brackets; of a Unix socket {@code unix:PATH} or
- *     {@code unix:///PATH}
- * @param secure whether connections are encrypted
+ * @param text the endpoint as the user wrote it
+ * @param authority HOST:PORT, with an IPv6 address in brackets; for a Unix socket, {@code
+ *     unix:PATH} or {@code unix:///PATH}
+ * @param secure whether connections use TLS
  */
 public record Address(String text, String authority, boolean secure) {
   private static final String SOCKET = "unix:";
 
-  /** A path behind {@code //} may be relative, as for etcd. */
+  /** As in etcd, the path after {@code //} may be relative. */
   private static final Pattern SOCKET_FORM =
       Pattern.compile("(?<scheme>unixs?):(?://)?(?<path>\\S+)");
 
@@ -32,18 +32,18 @@ public record Address(String text, String authority, boolean secure) {
               + "(?::(?<port>\\d{1,5}))?)/?");
 
   /**
-   * Reads {@code HOST:PORT}, {@code http://HOST:PORT}, {@code https://HOST:PORT}, {@code
-   * unix:///PATH} or, with TLS, {@code unixs:///PATH}. A scheme decides whether the connection is
-   * encrypted, whatever else is set.
+   * Parses {@code HOST:PORT}, {@code http://HOST:PORT}, {@code https://HOST:PORT}, {@code
+   * unix:///PATH} or, with TLS, {@code unixs:///PATH}. If there is a scheme, only the scheme
+   * decides whether TLS is used.
    *
-   * @param secureByDefault whether to encrypt without a scheme
-   * @throws IllegalArgumentException if it is none of these
+   * @param secureByDefault whether to use TLS if there is no scheme
+   * @throws IllegalArgumentException if the text has none of these forms
    */
   public static Address parse(String text, boolean secureByDefault) {
     return parse(text, secureByDefault, true);
   }
 
-  /** Without a port gRPC takes 443, or 80 in the clear. */
+  /** Without a port, gRPC uses 443 for TLS and 80 for plaintext. */
   static Address parse(String given, boolean secureByDefault, boolean needsPort) {
     String text = given.strip();
     Matcher socket = SOCKET_FORM.matcher(text);
@@ -70,38 +70,41 @@ public record Address(String text, String authority, boolean secure) {
     return port > 0 && port <= PORT_MAX;
   }
 
-  /** Whether it is a Unix socket, whose connections do not die without a word. */
+  /** Whether this is a Unix socket, whose connections cannot fail silently. */
   public boolean isSocket() {
     return authority.startsWith(SOCKET);
   }
 
   /**
-   * The name that the certificate of a Unix socket must have: the file's name up to a colon, as for
-   * etcd's clients. Empty for what needs no other name than its own.
+   * Returns the name that the server's certificate must have for a Unix socket with TLS: the file
+   * name up to the first colon, as in etcd's clients. Returns empty for all other endpoints.
    */
   public Optional<String> serverName() {
     String file = authority.substring(authority.lastIndexOf('/') + 1).replaceFirst("^unix:", "");
     return isSocket() && secure ? Optional.of(file.replaceFirst(":.*", "")) : Optional.empty();
   }
 
-  /** What gRPC connects to. */
+  /** Returns the gRPC target. */
   public String target() {
-    // A URI has no brackets in its path.
+    // A URI path cannot contain brackets.
     return isSocket()
         ? authority
         : "dns:///" + authority.replace("%", "%25").replace("[", "%5B").replace("]", "%5D");
   }
 
   /**
-   * Prepares a connection; the caller sets its bounds.
+   * Returns a channel builder, on which the caller sets its own limits.
    *
-   * @throws IOException when a file of {@code tls} cannot be used
+   * @throws IOException if a file of {@code tls} cannot be used
    */
   public ManagedChannelBuilder<?> connect(Tls tls) throws IOException {
     return connect(secure ? tls.credentials() : InsecureChannelCredentials.create());
   }
 
-  /** The same with TLS that the caller has set up; it is used only if this address is secure. */
+  /**
+   * Returns a channel builder with the caller's TLS credentials, which are used only if this
+   * address is secure.
+   */
   public ManagedChannelBuilder<?> connect(ChannelCredentials tls) {
     ManagedChannelBuilder<?> builder =
         Grpc.newChannelBuilder(target(), secure ? tls : InsecureChannelCredentials.create());
@@ -109,7 +112,7 @@ public record Address(String text, String authority, boolean secure) {
     return builder;
   }
 
-  /** As the user wrote it. */
+  /** Returns the endpoint as the user wrote it. */
   @Override
   public String toString() {
     return text;

@@ -3,13 +3,15 @@ package io.kvorum.client;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 
-/** Text as editors save it: UTF-8, or what a byte-order mark says. */
+/**
+ * Decodes text as editors save it: in the encoding that its byte-order mark names, or else UTF-8.
+ */
 final class BomDecoder {
   private static final char MARK = '\uFEFF';
 
   private BomDecoder() {}
 
-  /** The text without its mark. */
+  /** Returns the text without the byte-order mark. */
   static String decode(byte[] content) {
     String text = new String(content, encoding(content));
     return !text.isEmpty() && text.charAt(0) == MARK ? text.substring(1) : text;

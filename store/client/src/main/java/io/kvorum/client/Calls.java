@@ -13,15 +13,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 
-/** Single calls, and what became of them. */
+/** Makes single gRPC calls and classifies their errors. */
 public final class Calls {
-  /** gRPC's own default. */
+  /** The default maximum response size, which is the same as gRPC's. */
   public static final int ANSWER_BYTES = 4 << 20;
 
-  /** How gRPC refuses, on this side, a message above the bound of its call. */
+  /** The text with which the gRPC client rejects a response above the call's size limit. */
   private static final String TOO_LARGE = "gRPC message exceeds maximum size";
 
-  /** A member that is behind, a token from before a change of users, a change of leader. */
+  /** Errors that a retry can fix: an overloaded member, an outdated token or a leader change. */
   private static final List<EtcdError> TEMPORARY =
       List.of(
           EtcdError.TOO_MANY_REQUESTS,
@@ -32,18 +32,18 @@ public final class Calls {
   private Calls() {}
 
   /**
-   * Sends one message and takes the first answer, also of methods that are streams. Completes on a
-   * thread of the channel's, at the latest after {@code nanos}, whatever becomes of a call in whose
-   * context it is made.
+   * Sends one request and returns the first response, also for streaming methods. The future
+   * completes on a thread of the channel, after {@code nanos} at the latest. The call is
+   * independent of the current gRPC context.
    *
-   * @return fails with {@code StatusRuntimeException}
+   * @return a future that fails with {@code StatusRuntimeException}
    */
   public static <Q, A> CompletableFuture<A> unary(
       Channel channel, MethodDescriptor<Q, A> method, Q request, long nanos) {
     return unary(channel, method, request, nanos, ANSWER_BYTES);
   }
 
-  /** The same with another bound of the answer's size. */
+  /** Sends one request, with {@code bytesMax} as the maximum response size. */
   public static <Q, A> CompletableFuture<A> unary(
       Channel channel, MethodDescriptor<Q, A> method, Q request, long nanos, int bytesMax) {
     CompletableFuture<A> answer = new CompletableFuture<>();
@@ -86,9 +86,9 @@ public final class Calls {
   }
 
   /**
-   * Waits for an answer.
+   * Waits for a response.
    *
-   * @throws StatusRuntimeException with the status that the call ended with
+   * @throws StatusRuntimeException if the call failed
    */
   public static <A> A await(CompletableFuture<A> answer) throws InterruptedException {
     try {
@@ -98,7 +98,10 @@ public final class Calls {
     }
   }
 
-  /** Waits as a blocking stub does: an interrupt stays set, and fails it with {@code CANCELLED}. */
+  /**
+   * Waits for a response like a blocking stub: an interrupt causes {@code CANCELLED}, and the
+   * interrupt flag stays set.
+   */
   public static <A> A join(CompletableFuture<A> answer) {
     try {
       return await(answer);
@@ -108,12 +111,14 @@ public final class Calls {
     }
   }
 
-  /** What went wrong, for people: the description where there is one, else the code. */
+  /** Returns a readable reason: the status's description, or its code if it has none. */
   public static String reason(Status status) {
     return status.getDescription() == null ? status.getCode().toString() : status.getDescription();
   }
 
-  /** Whether an answer was larger than its call allowed, and not that a member has much to do. */
+  /**
+   * Whether the response exceeded the call's size limit. An overloaded member uses the same code.
+   */
   public static boolean isTooLarge(Status status) {
     return status.getCode() == Status.Code.RESOURCE_EXHAUSTED
         && status.getDescription() != null
@@ -131,7 +136,10 @@ public final class Calls {
     };
   }
 
-  /** Whether the caller may not do this: its user, password, token or permission is gone. */
+  /**
+   * Whether the call failed authentication or authorization: the user, password, token or
+   * permission is not valid.
+   */
   public static boolean isRefusal(Status status) {
     return switch (status.getCode()) {
       case PERMISSION_DENIED, UNAUTHENTICATED -> true;

@@ -3,12 +3,12 @@ package io.kvorum.client;
 import java.util.List;
 
 /**
- * Where a cluster is, and who asks.
+ * The endpoints of a cluster, with the TLS settings and credentials for connecting to it.
  *
- * @param members at least one
+ * @param members at least one endpoint
  */
 public record Cluster(List<Address> members, Tls tls, Credentials credentials) {
-  /** Refuses to be without a member. */
+  /** Requires at least one endpoint. */
   public Cluster {
     members = List.copyOf(members);
     if (members.isEmpty()) {
@@ -17,10 +17,10 @@ public record Cluster(List<Address> members, Tls tls, Credentials credentials) {
   }
 
   /**
-   * Reads endpoints as users write them. Without a scheme a connection is encrypted when {@code
-   * tls} names authorities or an identity; without a port it goes to that of the scheme.
+   * Parses endpoints as users write them. An endpoint without a scheme uses TLS if {@code tls} has
+   * CAs or a client certificate. An endpoint without a port uses its scheme's default port.
    *
-   * @throws IllegalArgumentException for what is no endpoint
+   * @throws IllegalArgumentException if an endpoint is malformed
    */
   public static Cluster of(List<String> endpoints, Tls tls, Credentials credentials) {
     boolean secure = tls.authorities().isPresent() || tls.identity().isPresent();

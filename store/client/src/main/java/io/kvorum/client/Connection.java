@@ -7,19 +7,19 @@ import java.time.Duration;
 import java.util.function.Function;
 
 /**
- * Blocking calls to one member, with a token where its cluster wants one. A token may end at a time
- * of its own, and with each change of users and roles: a call that is refused for that is made
- * again with a new one, once. Any thread.
+ * Makes blocking calls to one member, with an auth token if the cluster requires one. A token
+ * becomes invalid when it expires or when users or roles change. A call that fails for that reason
+ * is retried once with a new token. Thread-safe.
  */
 public final class Connection implements AutoCloseable {
   private final ManagedChannel channel;
   private final Login login;
 
   /**
-   * Nothing is sent before the first call.
+   * Creates a connection. Nothing is sent before the first call.
    *
-   * @param channel closed with this
-   * @param loginTimeout bound of each login
+   * @param channel is closed together with this connection
+   * @param loginTimeout the timeout of each login
    */
   public Connection(ManagedChannel channel, Credentials credentials, Duration loginTimeout) {
     this.channel = channel;
@@ -28,10 +28,10 @@ public final class Connection implements AutoCloseable {
   }
 
   /**
-   * Makes a call. One that answers with a stream has to wait for the stream's beginning, because a
-   * refusal shows there.
+   * Makes a call. A streaming call must wait for its first response inside {@code call}, because an
+   * invalid token is reported there.
    *
-   * @throws StatusRuntimeException as the call, or the login that it needed
+   * @throws StatusRuntimeException if the call or the login fails
    */
   public <T> T call(Function<Channel, T> call) {
     String token = token();
@@ -50,7 +50,7 @@ public final class Connection implements AutoCloseable {
     return Calls.join(login.token(channel));
   }
 
-  /** Ends all calls. */
+  /** Cancels all calls and closes the channel. */
   @Override
   public void close() {
     channel.shutdownNow();

@@ -2,9 +2,15 @@ package io.kvorum.client;
 
 import java.io.IOException;
 
-/** Who calls, beside the certificate. Secrets never show in {@code toString}. */
+/**
+ * The identity of a client, apart from its TLS certificate. Secrets never appear in {@code
+ * toString}.
+ */
 public sealed interface Credentials {
-  /** Nobody: the cluster has no users, or goes by the certificate's name. */
+  /**
+   * No credentials: authentication is disabled, or the certificate's common name identifies the
+   * user.
+   */
   record Nobody() implements Credentials {
     @Override
     public String toString() {
@@ -13,9 +19,9 @@ public sealed interface Credentials {
   }
 
   /**
-   * A user of the cluster.
+   * A user name and password.
    *
-   * @param password read again for each login
+   * @param password is read again for each login
    */
   record User(String name, Password password) implements Credentials {
     @Override
@@ -25,9 +31,9 @@ public sealed interface Credentials {
   }
 
   /**
-   * A token that somebody else has made.
+   * An auth token that was obtained elsewhere.
    *
-   * @param token a JSON web token, or what a login gave
+   * @param token a JWT, or the token from a login
    */
   record Bearer(String token) implements Credentials {
     @Override
@@ -36,13 +42,13 @@ public sealed interface Credentials {
     }
   }
 
-  /** Where a password comes from. */
+  /** The source of a password. */
   @FunctionalInterface
   interface Password {
     /**
-     * The password as it is now.
+     * Returns the current password.
      *
-     * @throws IOException when it cannot be read; the message says from where
+     * @throws IOException if it cannot be read; the message names the source
      */
     String read() throws IOException;
   }

@@ -7,8 +7,8 @@ import java.util.Optional;
 
 /**
  * Every error that a client can see, with etcd's exact code and text (etcd's api/v3rpc/rpctypes).
- * Clients compare the text, so none may be changed. The codes of TOO_MANY_REQUESTS and
- * NOT_ENOUGH_STARTED_MEMBERS are odd on purpose: they are what arrives from etcd.
+ * Clients compare the text, so none may be changed. The unusual codes of TOO_MANY_REQUESTS and
+ * NOT_ENOUGH_STARTED_MEMBERS are deliberate: they are what etcd sends.
  */
 public enum EtcdError {
   EMPTY_KEY(Status.Code.INVALID_ARGUMENT, "etcdserver: key is not provided"),
@@ -117,22 +117,22 @@ public enum EtcdError {
     return status;
   }
 
-  /** The full text, prefix included. */
+  /** Returns the full text, including its prefix. */
   public String text() {
     return status.getDescription();
   }
 
-  /** Whether a call ended with this one. The text decides, as for etcd's own clients. */
+  /** Whether the status is this error. Only the text is compared, as in etcd's own clients. */
   public boolean is(Status other) {
     return text().equals(other.getDescription());
   }
 
-  /** The error with this text. */
+  /** Returns the error with this text, if there is one. */
   public static Optional<EtcdError> of(String text) {
     return Arrays.stream(values()).filter(error -> error.text().equals(text)).findFirst();
   }
 
-  /** Without a stack trace: an expected refusal. */
+  /** Returns an exception without a stack trace, because the error is expected. */
   public StatusRuntimeException exception() {
     return new RefusedException(status);
   }

@@ -21,56 +21,64 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Keeps up with the pairs of a range:
+ * Lists and then watches a key range, and keeps a listener up to date.
  *
  * <ol>
- *   <li>Serializable reads at one revision give the base, in pages of {@value #PAGE_KEYS} keys. One
- *       that is older than what is known (of another member, behind the last one) is asked for
- *       again linearizably, and that answer counts.
- *   <li>A watch goes on behind it, and is resumed where it was when its stream breaks.
- *   <li>Where that was compacted, the cluster is another one than before, or the caller may no
- *       longer read: a fresh base. A restored cluster shows by its {@link HistoryId}, by its
- *       cluster id, or by a linearizable read below the known revision.
+ *   <li>The range is listed with serializable reads at one revision, in pages of {@value
+ *       #PAGE_KEYS} keys. If the listing is older than the known revision, because the member lags,
+ *       it is repeated with linearizable reads, whose result is always accepted.
+ *   <li>A watch continues from the listing's revision. If its stream breaks, it resumes where it
+ *       was.
+ *   <li>The range is listed again if that revision was compacted, the cluster was replaced, or the
+ *       client lost its permission. A restored cluster is recognized by its {@link HistoryId}, its
+ *       cluster id, or a linearizable read below the known revision.
  * </ol>
  *
- * <p>Whatever fails is tried again after a pause, at the route's next member. All methods and the
- * listener run in the synchronization context.
+ * <p>Every failure is retried with backoff at the route's next member. All methods and the listener
+ * run in the synchronization context.
  */
 public final class Followed {
-  /** Of one answer. */
+  /** The maximum number of keys in one response of a listing. */
   public static final int PAGE_KEYS = 1_000;
 
-  /** A page of usual pairs takes a hundredth of it; one that is larger is a failure. */
+  /**
+   * The maximum response size. A typical page has a hundredth of it; a larger page is a failure.
+   */
   private static final int ANSWER_BYTES_MAX = 64 << 20;
 
   private static final long PAGE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** A watch that has stood for so long has not failed at once. */
+  /** The backoff is reset when a watch has been open for this long. */
   private static final long CALM_SECONDS = 5;
 
   private static final ByteString AFTER = ByteString.copyFrom(new byte[1]);
 
-  /** Hears of the pairs. */
+  /** Receives the key-value pairs and their changes. */
   public interface Listener {
-    /** A base begins: what is {@link #put} from now on takes the place of all that was known. */
+    /**
+     * A new listing begins. The pairs passed to {@link #put} from now on replace all known pairs.
+     */
     void begin();
 
-    /** A pair of the base, or one that was written since. */
+    /** Receives a pair of the listing, or one that was written after it. */
     void put(KeyValue pair);
 
     /** A key was deleted. */
     void delete(ByteString key);
 
-    /** The pairs are complete as of this revision: a base has ended, or changes were made. */
+    /**
+     * The pairs are complete as of this revision. Called after a listing and after each batch of
+     * changes.
+     */
     void reached(long revision);
 
-    /** Changes arrive. */
+    /** The watch is established. */
     default void following() {}
 
-    /** What comes next was compacted; a base follows. */
+    /** The next revision was compacted, so a new listing follows. */
     default void compacted(long compactRevision) {}
 
-    /** The cluster cannot be asked at the moment, or refuses. It is tried again. */
+    /** The cluster is unreachable or rejected a request. The request will be retried. */
     void failed(Status reason);
   }
 
@@ -86,13 +94,13 @@ public final class Followed {
   /** The value of {@link HistoryTracker#changes} that the known pairs belong to. */
   private long historyChanges;
 
-  /** Whether there is a base to go on from, and the revision and the cluster that it is of. */
+  /** Whether a listing is complete. The next two fields are its revision and its cluster id. */
   private boolean loaded;
 
   private long revision;
   private long cluster;
 
-  /** Counts what was begun; answers to earlier calls are of no interest any more. */
+  /** Identifies the current attempt. Responses to earlier attempts are ignored. */
   private int attempt;
 
   private ClientCallStreamObserver<WatchRequest> stream;
@@ -100,10 +108,10 @@ public final class Followed {
   private boolean closed;
 
   /**
-   * Follows the keys between two others.
+   * Creates a watcher for a key range.
    *
-   * @param to the first one behind the range, {@code \0} for all
-   * @param timer wakes it; nothing blocks there
+   * @param to the first key after the range, or {@code \0} for no end
+   * @param timer schedules the retries; nothing blocks on it
    */
   public Followed(
       Route route,
@@ -122,24 +130,24 @@ public final class Followed {
     this.listener = listener;
   }
 
-  /** The first key behind all that begin with a prefix that ends with a slash. */
+  /** Returns the range end for a prefix that ends with a slash. */
   public static ByteString behind(ByteString prefix) {
     return prefix.substring(0, prefix.size() - 1).concat(ByteString.copyFromUtf8("0"));
   }
 
-  /** Begins. Once. */
+  /** Starts the listing. Call this only once. */
   public void start() {
     load(true);
   }
 
-  /** Lets go; the listener hears nothing more. The route is its owner's. */
+  /** Stops watching. The listener is not called again. The caller closes the route. */
   public void close() {
     closed = true;
     attempt++;
     endWatch();
   }
 
-  /** The caller has learnt that it may not read the range any more, which a watch does not tell. */
+  /** Reports that the client has lost its read permission, which an open watch does not notice. */
   public void refused(Status reason) {
     if (!closed) {
       failed(route.channel(), reason);
@@ -191,7 +199,7 @@ public final class Followed {
 
   private void take(int mine, Channel channel, RangeResponse page, long at, boolean serializable) {
     if (historyChanges != history.changes()) {
-      // Earlier pages may be of the other history.
+      // Earlier pages may belong to the previous history.
       replaced();
       return;
     }
@@ -213,7 +221,9 @@ public final class Followed {
     watch();
   }
 
-  /** Not in the context of a call whose thread happens to run this: it would end with that call. */
+  /**
+   * Uses the root context, because the watch would otherwise be cancelled with the current call.
+   */
   private void watch() {
     Context.ROOT.run(this::openWatch);
   }
@@ -282,7 +292,7 @@ public final class Followed {
     }
   }
 
-  /** The cluster was restored: its revisions are others, and may be lower. */
+  /** Lists again after the cluster was restored. Its revisions are unrelated and may be lower. */
   private void replaced() {
     historyChanges = history.changes();
     loaded = false;
@@ -290,7 +300,9 @@ public final class Followed {
     again();
   }
 
-  /** A member below the known revision either lags or was restored. A quorum read tells which. */
+  /**
+   * A member below the known revision either lags or was restored. A linearizable read shows which.
+   */
   private void checkLowerRevision(Channel channel) {
     long known = revision;
     RangeRequest request =
@@ -311,7 +323,7 @@ public final class Followed {
         });
   }
 
-  /** Not told by all who answer. */
+  /** Some servers send no cluster id. */
   private boolean isOther(long clusterId) {
     return clusterId != 0 && cluster != 0 && clusterId != cluster;
   }

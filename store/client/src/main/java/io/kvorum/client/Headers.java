@@ -5,28 +5,28 @@ import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
 
-/** What calls carry beside their message. */
+/** The gRPC metadata that etcd's API uses. */
 public final class Headers {
-  /** Who asks: what {@code Authenticate} gave, or a JSON web token. */
+  /** The auth token: the result of {@code Authenticate}, or a JWT. */
   public static final Metadata.Key<String> TOKEN =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
-  /** Makes a member without a leader refuse, instead of keeping silent about what it misses. */
+  /** Makes a member without a leader fail the call instead of silently serving stale data. */
   public static final Metadata.Key<String> HAS_LEADER =
       Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
   private Headers() {}
 
   /**
-   * The channel for a user.
+   * Returns a channel that sends the auth token with each call.
    *
-   * @param token empty for nobody
+   * @param token empty to send none
    */
   public static Channel withToken(Channel channel, String token) {
     return token.isEmpty() ? channel : with(channel, TOKEN, token);
   }
 
-  /** The channel for calls that only a member with a leader may answer. */
+  /** Returns a channel whose calls fail on a member that has no leader. */
   public static Channel withLeader(Channel channel) {
     return with(channel, HAS_LEADER, "true");
   }

@@ -19,19 +19,19 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The calls about a key and the lease that it lives with. The caller chooses the lease's id, so
- * that a write whose answer was lost can be made again, and taken back. Futures fail with {@code
- * StatusRuntimeException}, which may leave open what was done. Any thread.
+ * The calls for a key that is attached to its own lease. The caller chooses the lease id, so that a
+ * write whose response was lost can be retried or undone. Futures fail with {@code
+ * StatusRuntimeException}, after which the call may still have taken effect. Thread-safe.
  *
- * @param callNanos bound of each single call
+ * @param callNanos the timeout of each call
  */
 public record LeasedKey(ByteString key, long callNanos) {
   /**
-   * Makes the lease and puts the key under it: in one entry of the log, or by grant and put where
-   * the server cannot do that (etcd, or a cluster of an older level). A lease that is there already
-   * is that of an earlier attempt.
+   * Grants the lease and puts the key in one Raft entry. If the server cannot do that (etcd, or a
+   * cluster at an older feature level), it uses a grant and a put. If the lease already exists, it
+   * is taken to be from an earlier attempt.
    *
-   * @return the time to live that was granted, in seconds
+   * @return the granted TTL in seconds
    */
   public CompletableFuture<Long> create(
       Channel channel, ByteString value, long lease, long ttlSeconds) {
@@ -69,7 +69,7 @@ public record LeasedKey(ByteString key, long callNanos) {
         : CompletableFuture.failedFuture(failure);
   }
 
-  /** Puts another value, under a lease that is there. */
+  /** Puts a new value with an existing lease. */
   public CompletableFuture<Void> put(Channel channel, ByteString value, long lease) {
     PutRequest request =
         PutRequest.newBuilder().setKey(key).setValue(value).setLease(lease).build();
@@ -77,10 +77,10 @@ public record LeasedKey(ByteString key, long callNanos) {
   }
 
   /**
-   * Begins the lease's time anew. One message on a stream of its own: whatever happened to the last
-   * member, this call goes to one that works.
+   * Renews the lease. Each renewal opens a new stream, so it reaches a working member even if the
+   * previous one has failed.
    *
-   * @return the time to live in seconds, 0 when the lease has ended
+   * @return the TTL in seconds, or 0 if the lease no longer exists
    */
   public CompletableFuture<Long> renew(Channel channel, long lease) {
     LeaseKeepAliveRequest request = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
@@ -88,7 +88,7 @@ public record LeasedKey(ByteString key, long callNanos) {
         .thenApply(LeaseKeepAliveResponse::getTTL);
   }
 
-  /** Ends the lease, and the key with it. One that does not exist is a success. */
+  /** Revokes the lease, which deletes the key. It also succeeds if the lease does not exist. */
   public CompletableFuture<Void> revoke(Channel channel, long lease) {
     LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(lease).build();
     return Calls.unary(channel, LeaseGrpc.getLeaseRevokeMethod(), request, callNanos)

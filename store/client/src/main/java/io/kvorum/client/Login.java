@@ -13,26 +13,27 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The token of a user. Any thread.
+ * Obtains and caches a user's auth token. Thread-safe.
  *
  * <ol>
- *   <li>It is got with the first call, one login for all that wait, and used until a call is
- *       refused because of it.
- *   <li>The password is read for each login, so that one that has changed counts.
- *   <li>A cluster without users needs no token; once it has users, the refusal of a call leads to a
- *       login.
- *   <li>A refused login is the answer to all calls of the next second, then of the next two, and so
- *       on up to ten: each costs a member a bcrypt. Another password is tried at once.
+ *   <li>The first call logs in, and concurrent calls share that login. The token is used until a
+ *       member rejects it.
+ *   <li>The password is read for each login, so a changed password takes effect.
+ *   <li>No token is needed while authentication is disabled. Once it is enabled, the first rejected
+ *       call causes a login.
+ *   <li>After a rejected login, all calls fail with the same error for one second, then two, and so
+ *       on up to ten, because each login costs a member a bcrypt hash. A changed password is tried
+ *       at once.
  * </ol>
  */
 public final class Login {
-  /** The token of those who need none. */
+  /** The token of a client that needs none. */
   public static final String NONE = "";
 
   private static final long PAUSE_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
   private static final long PAUSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
 
-  /** Answers by which a member says that it wants another token. */
+  /** The errors with which a member asks for a new token. */
   private static final Set<String> REFUSALS =
       Set.of(
           EtcdError.INVALID_AUTH_TOKEN.text(),
@@ -48,22 +49,22 @@ public final class Login {
   private long refusedUntil;
   private String refusedPassword = "";
 
-  /** Hears what became of logins, on any thread. */
+  /** Receives the outcome of logins, on any thread. */
   public interface Listener {
-    /** For those who do not care. */
+    /** A listener that does nothing. */
     Listener NONE = new Listener() {};
 
-    /** A member is asked. */
+    /** A login request is being sent. */
     default void begun() {}
 
-    /** A login was taken, or turned out not to be needed. */
+    /** A login succeeded, or authentication is disabled. */
     default void loggedIn() {}
 
-    /** A login failed; with {@code UNAVAILABLE} it is the member's failure. */
+    /** A login failed. {@code UNAVAILABLE} means that the member failed, not the credentials. */
     default void failed(Status reason) {}
   }
 
-  /** Calls with these credentials; a login takes {@code timeoutNanos} at most. */
+  /** Creates the login for these credentials. Each login times out after {@code timeoutNanos}. */
   public Login(
       Credentials credentials, long timeoutNanos, LongSupplier nanoTime, Listener listener) {
     this.credentials = credentials;
@@ -76,7 +77,7 @@ public final class Login {
     }
   }
 
-  /** Whether a call may be answered otherwise with a new token. */
+  /** Whether a call that failed with this status may succeed after a new login. */
   public boolean concerns(Status status) {
     return credentials instanceof Credentials.User && wantsToken(status);
   }
@@ -87,9 +88,10 @@ public final class Login {
   }
 
   /**
-   * Logs in once and remembers nothing, for callers that choose member and password themselves.
+   * Logs in once without caching, for callers that choose the member and the password themselves.
    *
-   * @return the token, {@link #NONE} while authentication is off; or fails with the call's status
+   * @return the token, or {@link #NONE} while authentication is disabled; fails with the call's
+   *     status
    */
   public static CompletableFuture<String> once(
       Channel member, String name, String password, long timeoutNanos) {
@@ -104,7 +106,10 @@ public final class Login {
                     : CompletableFuture.failedFuture(failure));
   }
 
-  /** The token for calls to this member; fails with the status that the caller is to see. */
+  /**
+   * Returns the token, and logs in at this member if necessary. The future fails with the status to
+   * report to the caller.
+   */
   public CompletableFuture<String> token(Channel member) {
     CompletableFuture<String> running;
     synchronized (this) {
@@ -124,7 +129,7 @@ public final class Login {
     return running;
   }
 
-  /** After the pause, or at once with another password. */
+  /** A login is retried after the backoff, or at once if the password has changed. */
   private boolean mayTryAgain() {
     return nanoTime.getAsLong() - refusedUntil >= 0 || changed();
   }
@@ -139,7 +144,7 @@ public final class Login {
     }
   }
 
-  /** A member did not take this token: the next call gets another one. */
+  /** Reports that a member rejected this token, so that the next call gets a new one. */
   public synchronized void refused(String former) {
     if (credentials instanceof Credentials.User
         && token != null
@@ -175,7 +180,7 @@ public final class Login {
     Status shown = late ? EtcdError.TIMED_OUT.status() : reason;
     synchronized (this) {
       if (shown.getCode() == Status.Code.UNAVAILABLE) {
-        // The member's failure, not the user's: the next call tries again.
+        // The member failed, not the credentials, so the next call tries again.
         token = null;
       } else {
         refusedPassword = password;

@@ -2,23 +2,23 @@ package io.kvorum.client;
 
 import io.grpc.Channel;
 
-/** The way to a cluster: one of its members at a time. Any thread. */
+/** Provides a channel to one member of a cluster at a time. Thread-safe. */
 public interface Route extends AutoCloseable {
-  /** To the member in use. */
+  /** Returns the channel to the current member. */
   Channel channel();
 
   /**
-   * Turns to the next member, if the one in use is still this one.
+   * Switches to the next member, unless that has already happened.
    *
-   * @param failed what {@link #channel} gave
+   * @param failed the result of {@link #channel} on which a call failed
    */
   void turn(Channel failed);
 
-  /** Ends the connections that it has made. */
+  /** Closes the connections that this route has opened. */
   @Override
   void close();
 
-  /** A channel that stays its owner's, and finds a working member by itself. */
+  /** Returns a route over a channel that fails over by itself. The caller closes the channel. */
   static Route of(Channel channel) {
     return new Route() {
       @Override
@@ -28,12 +28,12 @@ public interface Route extends AutoCloseable {
 
       @Override
       public void turn(Channel failed) {
-        // There is no other.
+        // The channel fails over by itself.
       }
 
       @Override
       public void close() {
-        // Its owner's.
+        // The caller closes the channel.
       }
     };
   }

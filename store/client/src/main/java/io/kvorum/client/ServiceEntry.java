@@ -15,11 +15,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What an instance of a service registers, as clientv3's {@code naming/endpoints} writes and reads
- * it: {@code {"Op":0,"Addr":"10.0.0.1:8080","Metadata":{"zone":"a"}}}.
+ * The registration of a service instance, in the format of clientv3's {@code naming/endpoints}:
+ * {@code {"Op":0,"Addr":"10.0.0.1:8080","Metadata":{"zone":"a"}}}.
  *
- * @param address what clients dial, usually HOST:PORT
- * @param metadata about the instance; values that are no text are given as JSON
+ * @param address the address that clients dial, usually HOST:PORT
+ * @param metadata the instance's metadata; values that are not strings appear as JSON
  */
 public record ServiceEntry(String address, SortedMap<String, String> metadata) {
   private static final Gson GSON =
@@ -34,12 +34,12 @@ public record ServiceEntry(String address, SortedMap<String, String> metadata) {
     metadata = Collections.unmodifiableSortedMap(new TreeMap<>(metadata));
   }
 
-  /** With metadata in any order. */
+  /** Creates an entry from unsorted metadata. */
   public ServiceEntry(String address, Map<String, String> metadata) {
     this(address, (SortedMap<String, String>) new TreeMap<>(metadata));
   }
 
-  /** What Go's encoder writes for the same content: names in order, no metadata as null. */
+  /** Returns the same JSON as Go's encoder: keys are sorted, and empty metadata is null. */
   public String toJson() {
     JsonObject update = new JsonObject();
     update.addProperty("Op", 0);
@@ -47,7 +47,7 @@ public record ServiceEntry(String address, SortedMap<String, String> metadata) {
     JsonObject more = new JsonObject();
     metadata.forEach(more::addProperty);
     update.add("Metadata", metadata.isEmpty() ? JsonNull.INSTANCE : more);
-    // Go escapes these three wherever they are; outside of texts JSON has none.
+    // Go always escapes these three characters. In JSON they can occur only inside strings.
     return GSON.toJson(update)
         .replace("<", "\\u003c")
         .replace(">", "\\u003e")
@@ -55,9 +55,10 @@ public record ServiceEntry(String address, SortedMap<String, String> metadata) {
   }
 
   /**
-   * Reads what a client wrote, by Go's rules: names in any case, unknown ones ignored.
+   * Parses an entry by Go's rules: field names are case-insensitive, and unknown fields are
+   * ignored.
    *
-   * @return empty for what Go's resolver would skip too, and for an entry without an address
+   * @return empty for an entry that Go's resolver would also skip, or that has no address
    */
   public static Optional<ServiceEntry> parse(String json) {
     JsonElement parsed;
@@ -98,7 +99,7 @@ public record ServiceEntry(String address, SortedMap<String, String> metadata) {
     return value.isJsonPrimitive() && value.getAsJsonPrimitive().isString();
   }
 
-  /** Go does not look at what a put says of its operation, but it has to be a small number. */
+  /** Go ignores the value of the Op field in a put, but requires a small number. */
   private static boolean isOperation(JsonElement value) {
     return value.isJsonNull()
         || value.isJsonPrimitive() && !isText(value) && value.getAsString().matches("[0-9]{1,3}");

@@ -18,14 +18,15 @@ import java.util.regex.Pattern;
 import javax.net.ssl.TrustManager;
 
 /**
- * Whom to trust, and what to show. PEM is read again for each connection, so renewed files count.
+ * The TLS settings of a client. The PEM data is read again for each connection, so renewed files
+ * take effect.
  *
- * @param authorities all certificates of the text are trusted; empty: those that the runtime trusts
- * @param identity own certificate, for members that ask for one
- * @param anyServer trusts whoever answers, for tests
+ * @param authorities the CA certificates, all of which are trusted; empty to use the JDK's CAs
+ * @param identity the client certificate for mTLS
+ * @param anyServer whether to accept any server certificate; only for tests
  */
 public record Tls(Optional<Pem> authorities, Optional<Identity> identity, boolean anyServer) {
-  /** Trusts whom the runtime trusts, and shows nothing. */
+  /** Trusts the JDK's CAs and presents no client certificate. */
   public static final Tls DEFAULT = new Tls(Optional.empty(), Optional.empty(), false);
 
   private static final Pattern CERTIFICATE =
@@ -34,25 +35,25 @@ public record Tls(Optional<Pem> authorities, Optional<Identity> identity, boolea
   /** Text in PEM form. */
   @FunctionalInterface
   public interface Pem {
-    /** The text as it is now. */
+    /** Returns the current content. */
     byte[] read() throws IOException;
 
-    /** The content of a file. */
+    /** Returns a source that reads a file. */
     static Pem in(Path file) {
       return () -> Files.readAllBytes(file);
     }
 
-    /** A text that is here already. */
+    /** Returns a source with fixed content. */
     static Pem of(String text) {
       return () -> text.getBytes(StandardCharsets.UTF_8);
     }
   }
 
   /**
-   * Own certificate.
+   * A client certificate and its private key.
    *
-   * @param certificate with those that lead to its authority
-   * @param key PKCS #8
+   * @param certificate the certificate, followed by any intermediate CAs
+   * @param key the private key in PKCS #8 format
    */
   public record Identity(Pem certificate, Pem key) {}
 
@@ -82,8 +83,8 @@ public record Tls(Optional<Pem> authorities, Optional<Identity> identity, boolea
   }
 
   /**
-   * Trusts each certificate of a text. What gRPC makes of a file keeps one for each subject, and an
-   * authority that was renewed has the subject of its predecessor.
+   * Trusts every certificate in the PEM data. gRPC's own loader keeps only one certificate per
+   * subject, but a renewed CA has the same subject as its predecessor.
    */
   private static TrustManager[] trust(byte[] pem) throws IOException {
     try {
@@ -102,8 +103,7 @@ public record Tls(Optional<Pem> authorities, Optional<Identity> identity, boolea
       }
       return ServerTrust.of(store);
     } catch (GeneralSecurityException | IllegalArgumentException unreadable) {
-      throw new IOException(
-          "cannot read the CA bundle: " + unreadable.getMessage(), unreadable);
+      throw new IOException("cannot read the CA bundle: " + unreadable.getMessage(), unreadable);
     }
   }
 }

@@ -4,14 +4,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A token in a file as people and editors save it: the first line that says something. */
+/** Reads a token from a file. The token is the first line that is not blank. */
 public final class TokenFile {
   private TokenFile() {}
 
   /**
-   * The token as it is now.
+   * Returns the current token.
    *
-   * @throws IOException when it cannot be read or holds no token
+   * @throws IOException if the file cannot be read or contains no token
    */
   public static String read(Path file) throws IOException {
     return BomDecoder.decode(Files.readAllBytes(file))

@@ -3,14 +3,17 @@ package io.kvorum.client;
 import io.grpc.Status;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
 
-/** Why a member ended a watch. */
+/** Converts the reason for which a member cancelled a watch into a status. */
 public final class WatchEnd {
-  /** Go prints a status so: {@code rpc error: code = PermissionDenied desc = etcdserver: ...}. */
+  /** Go formats a status as {@code rpc error: code = PermissionDenied desc = etcdserver: ...}. */
   private static final String DESCRIPTION = " desc = ";
 
   private WatchEnd() {}
 
-  /** What a response that cancels its watch means; {@code UNKNOWN} for no error of etcd's. */
+  /**
+   * Returns the status for a cancelled watch, or {@code UNKNOWN} if the reason is not one of etcd's
+   * errors.
+   */
   public static Status of(WatchResponse response) {
     String reason = response.getCancelReason();
     int text = reason.indexOf(DESCRIPTION);

@@ -1,11 +1,11 @@
 /**
- * The one client of a Kvorum or etcd cluster that all parts of Kvorum share.
+ * The client for Kvorum and etcd clusters that all parts of Kvorum share.
  *
  * <ul>
- *   <li>{@link io.kvorum.client.Cluster}: where the members are, whom to trust, who asks.
- *   <li>{@link io.kvorum.client.Connection}: blocking calls to one member, logged in.
- *   <li>{@link io.kvorum.client.Followed}: the pairs of a range, kept up to date.
- *   <li>{@link io.kvorum.client.LeasedKey}: a key and the lease it lives with.
+ *   <li>{@link io.kvorum.client.Cluster} holds the endpoints, TLS settings and credentials.
+ *   <li>{@link io.kvorum.client.Connection} makes authenticated, blocking calls to one member.
+ *   <li>{@link io.kvorum.client.Followed} lists and watches a key range.
+ *   <li>{@link io.kvorum.client.LeasedKey} manages a key that is attached to a lease.
  * </ul>
  */
 package io.kvorum.client;

@@ -6,7 +6,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import org.junit.jupiter.api.Test;
 
-/** Applications take this jar along: it brings gRPC, the stubs and a JSON library alone. */
+/** Applications depend on this jar, so it may use only gRPC, the stubs and a JSON library. */
 class ArchitectureTest {
   @Test
   void it_knows_the_protocol_alone() {

@@ -25,14 +25,14 @@ import org.bouncycastle.openssl.jcajce.JcaPEMWriter;
 import org.bouncycastle.openssl.jcajce.JcaPKCS8Generator;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
-/** A certificate authority; all have the same subject, as one has after its renewal. */
+/** A CA for tests. All instances have the same subject, like a CA before and after its renewal. */
 public final class Authority {
   private static final X500Name NAME = new X500Name("CN=kvorum");
   private static final Duration DAY = Duration.ofDays(1);
 
   private final KeyPair keys = keys();
 
-  /** Its own certificate. */
+  /** The CA's certificate. */
   public final String pem = pem(sign(NAME, keys, true));
 
   private static KeyPair keys() {
@@ -78,7 +78,7 @@ public final class Authority {
     return text.toString();
   }
 
-  /** A server on loopback with a certificate of this authority. It knows no call. */
+  /** Starts a server on loopback with a certificate from this CA. It implements no method. */
   public Server server() throws Exception {
     KeyPair own = keys();
     String certificate = pem(sign(new X500Name("CN=member"), own, false));

@@ -27,7 +27,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Logging in, and again. The member's answer is the token that a call had, as a count. */
+/**
+ * Tests the first login and later ones. The fake member responds with the number of the call's
+ * token.
+ */
 @Timeout(30)
 class ConnectionTest {
   private static final Context.Key<String> GIVEN = Context.key("token");

@@ -6,7 +6,7 @@ import io.grpc.Status;
 import org.junit.jupiter.api.Test;
 
 class EtcdErrorTest {
-  /** Inside of etcd it is spelt "cancelled"; clients get rpctypes.ErrGRPCCanceled for that. */
+  /** etcd spells it "cancelled" internally, but clients receive rpctypes.ErrGRPCCanceled. */
   @Test
   void a_cancelled_request_has_the_code_and_text_that_etcd_sends() {
     assertThat(EtcdError.REQUEST_CANCELLED.status().getCode()).isEqualTo(Status.Code.CANCELLED);

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** On a cluster of one member that does as the test says. */
+/** Runs against a fake member whose responses the test controls. */
 @Timeout(30)
 class FollowedTest {
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
@@ -45,7 +45,7 @@ class FollowedTest {
   private final TreeMap<String, KeyValue> pairs = new TreeMap<>();
   private final List<StreamObserver<WatchResponse>> watches = new ArrayList<>();
 
-  /** What the listener heard, one word for each call but the single pairs. */
+  /** One word for each call of the listener, except the calls for single pairs. */
   private final BlockingQueue<String> heard = new LinkedBlockingQueue<>();
 
   private Server server;

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** On a server that grants and puts in one call. */
+/** Runs against a server that can grant a lease and put a key in one call. */
 @Timeout(30)
 class LeasedKeyTest {
   private final List<String> calls = Collections.synchronizedList(new ArrayList<>());

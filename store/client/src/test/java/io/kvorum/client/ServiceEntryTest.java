@@ -19,7 +19,7 @@ class ServiceEntryTest {
             "{\"Op\":0,\"Addr\":\"[fd00::1]:80\",\"Metadata\":{\"version\":\"1.2\",\"weight\":\"7\",\"zone\":\"b\"}}");
   }
 
-  /** What Go's encoding/json makes of the same map, printed by it. */
+  /** The expected text is the output of Go's encoding/json for the same map. */
   @Test
   void escapes_as_go_does() {
     Map<String, String> odd = Map.of("a", "<&>'=\"\\/", "b", "\t\n\u0001" + (char) 0x2028 + "é");

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Whom a client trusts. A call that arrives is answered with UNIMPLEMENTED. */
+/** Tests which servers a client trusts. A call that reaches the server fails with UNIMPLEMENTED. */
 @Timeout(60)
 class TlsTest {
   private static final long CALL_NANOS = TimeUnit.SECONDS.toNanos(20);

@@ -39,7 +39,7 @@ public final class CertificateChains {
   private static final String ANY_PURPOSE = "2.5.29.37.0";
   private static final int NAME_CHARS_MAX = 200;
 
-  /** What a certificate is shown for. */
+  /** The extended key usage that a certificate must allow. */
   public enum Purpose {
     SERVER("1.3.6.1.5.5.7.3.1", "server authentication"),
     CLIENT("1.3.6.1.5.5.7.3.2", "client authentication");
@@ -91,7 +91,7 @@ public final class CertificateChains {
         : new CertificateException(fault(shown, trusted, now));
   }
 
-  /** Appends a certificate to the chain, and takes it off again unless a valid chain results. */
+  /** Appends a certificate to the chain, and removes it again unless a valid chain results. */
   private boolean reachesTrustThrough(X509Certificate certificate) {
     chain.add(certificate);
     try {
@@ -217,7 +217,10 @@ public final class CertificateChains {
     return "x509: certificate has expired or is not yet valid: " + name(certificate) + when;
   }
 
-  /** An authority with purposes hands on no others. */
+  /**
+   * Checks the extended key usage. A CA that lists usages restricts the certificates below it to
+   * them.
+   */
   private static void checkPurpose(X509Certificate certificate, Purpose purpose)
       throws CertificateException {
     try {
@@ -238,7 +241,8 @@ public final class CertificateChains {
   }
 
   /**
-   * Why there is no path: the first certificate on the way whose issuer is missing or not valid.
+   * Explains why there is no valid chain, by naming the first certificate whose issuer is missing
+   * or not valid.
    */
   private static String fault(
       List<X509Certificate> shown, List<X509Certificate> trusted, Instant now) {

@@ -7,9 +7,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * DER (X.690), the encoding of keys and certificates, as far as Kvorum reads and writes it. Written
- * here because a library on the class path, even unused, costs each start with TLS most of a
- * second: Netty looks for it and sets it up as a security provider.
+ * Reads and writes the subset of DER (X.690) that Kvorum needs for keys and certificates. Bouncy
+ * Castle is not used, because Netty registers it as a security provider whenever it is on the class
+ * path, which adds most of a second to each start with TLS.
  */
 public final class Der {
   public static final int BOOLEAN = 0x01;
@@ -29,25 +29,21 @@ public final class Der {
 
   private Der() {}
 
-  /**
-   * One element.
-   *
-   * @param content of a constructed element
-   */
+  /** One DER element: its tag and its content, without the length. */
   @SuppressWarnings("ArrayRecordComponent") // Elements are never compared or changed.
   public record Element(int tag, byte[] content) {
-    /** The elements inside. */
+    /** Parses the content of a constructed element. */
     public List<Element> inside() {
       return elements(content);
     }
   }
 
-  /** The tag of a field that is numbered by its context. */
+  /** Returns the context-specific tag with this number. */
   public static int field(int number, boolean constructed) {
     return CONTEXT | (constructed ? CONSTRUCTED : 0) | number;
   }
 
-  /** An element whose content is these parts, one behind the other. */
+  /** Encodes an element whose content is the concatenation of the parts. */
   public static byte[] element(int tag, byte[]... parts) {
     int length = 0;
     for (byte[] part : parts) {
@@ -78,12 +74,12 @@ public final class Der {
     return element(INTEGER, value.toByteArray());
   }
 
-  /** A bit string of whole bytes. */
+  /** Encodes a bit string that has no unused bits. */
   public static byte[] bits(byte[] content) {
     return element(BIT_STRING, new byte[] {0}, content);
   }
 
-  /** An object identifier of at least two numbers, such as 2.5.29.17. */
+  /** Encodes an object identifier of at least two numbers, such as 2.5.29.17. */
   public static byte[] objectIdentifier(String dotted) {
     long[] numbers = Arrays.stream(dotted.split("\\.")).mapToLong(Long::parseLong).toArray();
     ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -102,9 +98,9 @@ public final class Der {
   }
 
   /**
-   * The elements that stand one behind the other.
+   * Parses consecutive elements.
    *
-   * @throws IllegalArgumentException when the bytes are something else
+   * @throws IllegalArgumentException if the bytes are not valid DER
    */
   public static List<Element> elements(byte[] encoded) {
     List<Element> found = new ArrayList<>();

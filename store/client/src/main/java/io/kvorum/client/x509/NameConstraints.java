@@ -31,7 +31,10 @@ final class NameConstraints {
   private static final int IP = Der.field(7, false);
   private static final List<Integer> KINDS = List.of(EMAIL, DNS, DIRECTORY, URL, IP);
 
-  /** Names times constraints for one certificate. It bounds the CPU time of a handshake. */
+  /**
+   * The maximum of names times constraints for one certificate. It bounds the CPU time of a
+   * handshake.
+   */
   private static final long COMPARISONS_MAX = 250_000;
 
   private final List<Der.Element> permitted = new ArrayList<>();
