@@ -20,7 +20,10 @@ public record DiskSpace(long freeBytes, long workBytes, Keys keys) {
   public record Keys(long count, long bytes, int longestBytes) {
     public static final Keys NONE = new Keys(0, 0, 0);
 
-    /** A tombstone's disk space beside its key, which both the segment and the side file hold. */
+    /**
+     * The disk space of a tombstone without its key. Both the segment and the side file hold the
+     * key.
+     */
     private static final int OVERHEAD_BYTES = 104;
 
     /** An upper bound of the disk space that the tombstones of any {@code deleted} keys take. */

@@ -6,8 +6,9 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * Reads little-endian numbers on the hot paths. {@link MemorySegment#get} finds its handle at run
- * time, which the native executable interprets; these are constants that its compiler sees.
+ * Reads little-endian numbers on the hot paths. {@link MemorySegment#get} looks up its VarHandle at
+ * run time, which the native executable has to interpret. These handles are constants that its
+ * compiler can inline.
  */
 public final class MemoryReads {
   private static final VarHandle BYTE = ValueLayout.JAVA_BYTE.varHandle();

@@ -33,7 +33,7 @@ public record Stall(Operation operation, long millis) {
     }
   }
 
-  /** A sentence for logs and health endpoints. */
+  /** Returns a sentence for logs and health endpoints. */
   public String describe() {
     String advice =
         operation.waitsForDisk()

@@ -13,29 +13,29 @@ final class DroppableRecords {
   private DroppableRecords() {}
 
   /** A segment with the positions that are about to be left out of it. */
-  record Part(SegmentLiveness survey, BitSet dropped) {
+  record Part(SegmentLiveness liveness, BitSet dropped) {
     Segment segment() {
-      return survey.segment();
+      return liveness.segment();
     }
 
-    /** Only such a segment can hold a record that is older than a dead tombstone of its key. */
+    /** Only a segment that keeps dead records can hold a record that a dead tombstone must hide. */
     private boolean keepsDeadRecords() {
-      return survey.dead().cardinality() > dropped.cardinality();
+      return liveness.dead().cardinality() > dropped.cardinality();
     }
   }
 
   private record Older(Part part, KeySeeker keys) {}
 
   /**
-   * Decides for one segment.
+   * Returns the records to drop from one segment.
    *
    * @param older all the segments before it, oldest first
    */
-  static Part of(SegmentLiveness survey, List<Part> older, Runnable step) {
-    BitSet dropped = (BitSet) survey.dead().clone();
-    OffsetTable table = survey.segment().table();
+  static Part of(SegmentLiveness liveness, List<Part> older, Runnable step) {
+    BitSet dropped = (BitSet) liveness.dead().clone();
+    OffsetTable table = liveness.segment().table();
     if (dropped.stream().noneMatch(table::tombstone)) {
-      return new Part(survey, dropped);
+      return new Part(liveness, dropped);
     }
     List<Older> newestFirst = new ArrayList<>();
     for (Part part : older.reversed()) {
@@ -43,14 +43,14 @@ final class DroppableRecords {
         newestFirst.add(new Older(part, new KeySeeker((SideFile) part.segment().table())));
       }
     }
-    for (KeyCursor keys = survey.segment().keys(); !newestFirst.isEmpty() && keys.next(); ) {
+    for (KeyCursor keys = liveness.segment().keys(); !newestFirst.isEmpty() && keys.next(); ) {
       int tombstone = firstDeadTombstone(keys, table, dropped);
       if (tombstone >= 0 && endsWithPut(keys.key(), newestFirst)) {
         dropped.clear(tombstone);
       }
       step.run();
     }
-    return new Part(survey, dropped);
+    return new Part(liveness, dropped);
   }
 
   private static int firstDeadTombstone(KeyCursor key, OffsetTable table, BitSet dead) {

@@ -20,7 +20,7 @@ final class KeySeeker {
   }
 
   /**
-   * Returns a cursor that stands at the key, or null if the file does not have it.
+   * Returns a cursor positioned at the key, or null if the file does not have it.
    *
    * @param key not below the key of the previous call
    */

@@ -10,8 +10,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
 /**
- * Makes files and directories that nobody but their owner may read: they hold values and hashes of
- * passwords.
+ * Creates files and directories that only their owner can read, because they hold values and
+ * password hashes.
  */
 final class PrivateFiles {
   private static final FileAttribute<?> DIRECTORY =
@@ -21,21 +21,21 @@ final class PrivateFiles {
 
   private PrivateFiles() {}
 
-  /** The directory with its parents; one that exists stays as it is. */
+  /** Creates a directory and its parents. An existing directory keeps its permissions. */
   static void makeDirectory(Path directory) throws IOException {
     Files.createDirectories(directory, DIRECTORY);
   }
 
   /**
-   * An empty file.
+   * Creates an empty file.
    *
-   * @throws java.nio.file.FileAlreadyExistsException when there is one
+   * @throws java.nio.file.FileAlreadyExistsException if the file exists
    */
   static void make(Path file) throws IOException {
     Files.createFile(file, FILE);
   }
 
-  /** Opens a file for writing; one that exists is emptied. */
+  /** Opens a file for writing, and truncates it if it exists. */
   static FileChannel write(Path file) throws IOException {
     return FileChannel.open(
         file,

@@ -24,7 +24,7 @@ final class ReclaimPolicy {
   private static final double DEAD_PER_LIVE_TARGET = 0.18;
   private static final double GAIN_PER_COPIED_MIN = 0.05;
 
-  /** Status reports no size below this, so a smaller store has nothing visible to give back. */
+  /** Status reports no size below this, so a smaller store has no visible space to reclaim. */
   private static final long NEGLIGIBLE_BYTES = 4 << 10;
 
   private ReclaimPolicy() {}

@@ -7,13 +7,17 @@ import java.util.stream.Stream;
 /**
  * Adjacent segments that are rewritten as one file, and the size of that file.
  *
- * @param entries the records that are copied
- * @param chunks the chunks that they take
- * @param payloadBytes their bytes
+ * @param entries the number of records that are copied
+ * @param chunks the number of chunks that they take
+ * @param payloadBytes their total size
  * @param sideBytes an upper bound of what they take in the side file
  */
 record RewriteGroup(
-    List<DroppableRecords.Part> parts, long entries, long chunks, long payloadBytes, long sideBytes) {
+    List<DroppableRecords.Part> parts,
+    long entries,
+    long chunks,
+    long payloadBytes,
+    long sideBytes) {
   static final RewriteGroup EMPTY = new RewriteGroup(List.of(), 0, 0, 0, 0);
 
   /** The columns of a side file, and the header and position of a key. */
@@ -45,7 +49,7 @@ record RewriteGroup(
     return SegmentSize.exact(chunks, entries);
   }
 
-  /** The disk space that writing this piece takes. */
+  /** Returns the disk space that rewriting this group needs. */
   long fileBytes() {
     return entries == 0 ? 0 : size().fileBytesEstimate() + sideBytes;
   }
@@ -62,7 +66,7 @@ record RewriteGroup(
       BitSet dropped = part.dropped();
       int count = part.segment().table().count();
       for (int i = dropped.nextClearBit(0); i < count; i = dropped.nextClearBit(i + 1)) {
-        kept.set(position++, part.survey().dead().get(i));
+        kept.set(position++, part.liveness().dead().get(i));
       }
     }
     return kept;

@@ -29,7 +29,7 @@ final class RewriteSpace {
     this.nanoTime = nanoTime;
   }
 
-  /** The most that several segments are joined to: one file size, and less on a full disk. */
+  /** Returns the maximum size of a merged segment: one file size, or less on a nearly full disk. */
   long joinedBytesMax() {
     return Math.min(fileBytes, space.measure() / 4);
   }

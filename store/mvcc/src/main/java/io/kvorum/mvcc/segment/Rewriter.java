@@ -196,7 +196,7 @@ final class Rewriter {
     }
 
     private void reclaim(RewriteGroup piece) throws IOException {
-      SegmentLiveness first = piece.parts().getFirst().survey();
+      SegmentLiveness first = piece.parts().getFirst().liveness();
       if (piece.parts().size() == 1) {
         ReclaimPolicy.Usage usage = first.usage();
         first.needs(piece.payloadBytes() - usage.liveBytes());
@@ -254,7 +254,7 @@ final class Rewriter {
       List<Segment> fresh = piece.entries() == 0 ? List.of() : List.of(copy(piece));
       files.failPoint().reached(FailPoints.REWRITE_BEFORE_SWAP);
       fresh.forEach(Segment::retain);
-      int at = surveys.indexOf(piece.parts().getFirst().survey());
+      int at = surveys.indexOf(piece.parts().getFirst().liveness());
       surveys.subList(at, at + old.size()).clear();
       surveys.addAll(at, fresh.stream().map(surveyOf).toList());
       boolean swapped = chain.replaceUnlessReset(resets, old, fresh);

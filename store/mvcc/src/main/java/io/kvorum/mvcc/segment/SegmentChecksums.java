@@ -7,9 +7,9 @@ import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
 /**
- * Compares the mapped files of one segment with their checksums. A mapping shows whatever happens
- * to its file after it was opened, so everything that passes records on asks here first. Every
- * mismatch is reported to the store before it is thrown. Any thread may call.
+ * Verifies the memory-mapped files of one segment against their checksums. A mapping shows any
+ * damage to its file after it was opened, so all code that passes records on verifies them here
+ * first. Every mismatch is reported to the store before it is thrown. Thread-safe.
  */
 final class SegmentChecksums {
   private final Path data;
@@ -19,7 +19,9 @@ final class SegmentChecksums {
   /** A mapped side file and the CRC-32C that the manifest has for it. */
   record SideChecksum(Path path, MemorySegment bytes, int crc) {}
 
-  /** Takes a null {@code side} for a segment that is not sealed, whose table is on the heap. */
+  /**
+   * @param side null for an unsealed segment, whose offset table is on the heap
+   */
   SegmentChecksums(Path data, SideChecksum side, Consumer<StoreCorruptException> report) {
     this.data = data;
     this.side = side;
@@ -39,7 +41,7 @@ final class SegmentChecksums {
     int length = table.length(position);
     if (offset + length > bytes.byteSize()
         || crc(bytes.asSlice(offset, length)) != table.crc(position)) {
-      // The record may be sound, and its place or checksum in the side file wrong.
+      // The record may be intact, and its offset or checksum in the side file damaged.
       verifySideFile();
       throw reported(
           data,

@@ -7,8 +7,9 @@ import java.nio.file.Path;
 import java.util.BitSet;
 
 /**
- * Which records of one sealed segment are dead. A survey is kept from one compaction to the next,
- * which then asks only about the revisions that it removed from the index. Rewrite thread only.
+ * Tracks which records of one sealed segment are dead. An instance is kept from one compaction to
+ * the next, which then checks only the revisions that it removed from the index. Rewrite thread
+ * only.
  */
 final class SegmentLiveness {
   /** The most that a tombstone needs beside its key: two tags, a length and a revision. */
@@ -21,18 +22,18 @@ final class SegmentLiveness {
   private long blockedBytes;
   private long neededBytes;
 
-  /** Creates a survey in which no record is dead yet. */
+  /** Creates an instance in which no record is dead yet. */
   SegmentLiveness(Segment segment) {
     this.segment = segment;
   }
 
-  /** Whether {@link #update} can bring this survey up to date. Otherwise a new one is needed. */
+  /** Whether {@link #update} can bring this instance up to date. Otherwise a new one is needed. */
   boolean continuesTo(RevisionLog.Progress progress) {
     return pass != RevisionLog.Progress.UNKNOWN_PASS
         && (pass == progress.pass() || pass + 1 == progress.pass());
   }
 
-  /** Asks about every record. The keys come from the side file, so no value is read. */
+  /** Checks every record. The keys come from the side file, so no value is read. */
   void scanAll(RevisionLog.Liveness liveness, Runnable step) {
     OffsetTable table = segment.table();
     for (KeyCursor keys = segment.keys(); keys.next(); ) {
@@ -48,7 +49,7 @@ final class SegmentLiveness {
     pass = liveness.progress().pass();
   }
 
-  /** Asks about the records that may have died since this survey was last brought up to date. */
+  /** Checks the records that may have died since the last update. */
   void update(RevisionLog.Liveness liveness, RecordCheck check, Path directory, Runnable step)
       throws StoreCorruptException {
     if (pass == liveness.progress().pass()) {
@@ -86,17 +87,17 @@ final class SegmentLiveness {
   }
 
   /**
-   * Returns the survey of a segment that was written without dead puts.
+   * Returns the liveness of a segment that was written without dead puts.
    *
    * @param tombstones the positions of the dead tombstones that had to be copied
-   * @param source the survey of any segment that was copied into it
+   * @param source the liveness of any segment that was copied into it
    */
   static SegmentLiveness ofRewritten(Segment segment, BitSet tombstones, SegmentLiveness source) {
-    SegmentLiveness survey = new SegmentLiveness(segment);
-    tombstones.stream().forEach(position -> survey.markDead(position, 0));
-    survey.neededBytes = survey.deadBytes;
-    survey.pass = source.pass;
-    return survey;
+    SegmentLiveness result = new SegmentLiveness(segment);
+    tombstones.stream().forEach(position -> result.markDead(position, 0));
+    result.neededBytes = result.deadBytes;
+    result.pass = source.pass;
+    return result;
   }
 
   /** Notes that a rewrite would have to keep this many bytes of dead tombstones. */

@@ -9,8 +9,9 @@ import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 
 /**
- * The hashes of the last compactions, each over the history that it found. As in etcd, they are in
- * memory alone, and a compaction that another one overtakes leaves none.
+ * The hashes of the most recent compactions, each over the history as it was before that
+ * compaction. As in etcd, they are kept only in memory, and a compaction that the next one
+ * overtakes leaves no hash.
  */
 final class CompactionHashes {
   static final int KEPT_MAX = 10;
@@ -20,7 +21,7 @@ final class CompactionHashes {
   private final Deque<HashResult> kept = new ArrayDeque<>();
   private volatile Step last;
 
-  // The blocks are valid after that pass. Compactor thread only.
+  // The blocks are valid as of the compaction pass in blocksPass. Compactor thread only.
   private final HashBlocks blocks = new HashBlocks();
   private long blocksPass = RevisionLog.Progress.UNKNOWN_PASS;
 
@@ -36,10 +37,10 @@ final class CompactionHashes {
   }
 
   /**
-   * Hashes a view that was pinned before a pass removed what its floor has made dead.
+   * Hashes a view that was pinned before a compaction pass removed the dead records.
    *
-   * @param earlierFloor as of the beginning of the pass; if it is empty, no hash is taken
-   * @param stopped once it is true, the reading ends and nothing is kept
+   * @param earlierFloor the previous floor when the pass began; if it is empty, no hash is taken
+   * @param stopped once it is true, reading stops and no hash is kept
    */
   void take(
       StoreView view,
@@ -71,7 +72,10 @@ final class CompactionHashes {
     return kept.stream().filter(hash -> hash.hashRevision() == revision).findAny();
   }
 
-  /** For a state that comes from files: those may lack what a compaction found. */
+  /**
+   * Forgets all hashes. Called for a state loaded from files, which may lack records that were
+   * hashed.
+   */
   synchronized void clear() {
     last = null;
     kept.clear();

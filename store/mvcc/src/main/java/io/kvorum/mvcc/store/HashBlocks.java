@@ -31,7 +31,7 @@ final class HashBlocks {
     blocks = new ArrayList<>();
   }
 
-  /** Must hear of every revision that a compaction removes from the index. */
+  /** Must be called with every revision that a compaction removes from the index. */
   void invalidate(RevisionSet died) {
     long first = 0;
     long nextDead = died.next(first);

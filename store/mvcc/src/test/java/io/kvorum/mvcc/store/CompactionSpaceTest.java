@@ -162,7 +162,7 @@ class CompactionSpaceTest {
     putAll("event/", 10_000, 10);
     deletePrefix("event/");
     put("marker", 1);
-    store.compact(store.revision()); // Never published, so no pass begins.
+    store.compact(store.revision()); // The compaction is never published, so no pass begins.
     checkpoint();
     close();
     open();

@@ -6,28 +6,29 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Keeps the heap near what is in use. The serial collector lets the old generation grow up to the
- * heap's limit before it looks for garbage there, so that a busy member would take half of the
- * machine for data of some megabytes.
+ * Keeps the heap size close to the live data. The serial collector lets the old generation grow to
+ * the maximum heap size before it collects it, so a busy member would use half of the machine's
+ * memory for a few megabytes of data.
  *
  * <ol>
- *   <li>Once a second the size of the heap is compared with the one after the last collection.
- *   <li>When it has doubled, and by {@code leastBytes} at least, a collection is due. If the last
- *       one took longer than {@value #PAUSE_MILLIS} ms, the heap may grow by as many times more:
- *       large data is collected seldom rather than stopped for often.
- *   <li>When it has grown at all and then not for {@value #IDLE_CHECKS} looks, the load is over,
- *       and a last collection gives the memory back.
- *   <li>A collection stops every thread. One that is due is left out while it could take longer
- *       than the {@link PauseLimit}. The estimate scales the last pause by the heap's growth, as if
- *       all of that were in use.
+ *   <li>Once a second, the heap size is compared with the size after the last collection.
+ *   <li>A collection is due when the heap has doubled and has grown by at least {@code
+ *       minGrowthBytes}. If the last pause was n times {@value #PAUSE_MILLIS} ms, the allowed
+ *       growth is n times as large, so a large heap is collected less often.
+ *   <li>When the heap has grown and then stays unchanged for {@value #IDLE_CHECKS} checks, the
+ *       process counts as idle, and one more collection returns the memory.
+ *   <li>A collection stops every thread, so it is skipped while it could exceed the {@link
+ *       PauseLimit}. The estimate scales the last pause by the heap's growth, as if all of it were
+ *       live.
  * </ol>
  *
- * <p>Other collectors do this by themselves and are left alone. Not thread-safe.
+ * <p>Other collectors shrink the heap by themselves, so this class does nothing for them. Not
+ * thread-safe.
  */
 public final class HeapTrimmer {
   static final int IDLE_CHECKS = 60;
   static final long PAUSE_MILLIS = 100;
-  private static final long LOOK_MILLIS = 1_000;
+  private static final long CHECK_MILLIS = 1_000;
   private static final String SERIAL = "MarkSweepCompact";
 
   /** Assumed until a pause has been measured. */
@@ -36,16 +37,16 @@ public final class HeapTrimmer {
   /** The longest pause that the process can afford at present. */
   @FunctionalInterface
   public interface PauseLimit {
-    /** For a process that nobody waits for. */
+    /** No limit, for a process that no other process waits for. */
     PauseLimit NONE = _ -> Long.MAX_VALUE;
 
     /**
-     * @param idle whether the load is over
+     * @param idle whether the process is idle
      */
     long millis(boolean idle);
   }
 
-  private final long leastBytes;
+  private final long minGrowthBytes;
   private final PauseLimit pauseLimit;
   private double millisPerByte = FIRST_MILLIS_PER_BYTE;
   private final LongSupplier heapBytes;
@@ -54,22 +55,22 @@ public final class HeapTrimmer {
   private long collectedBytes;
   private long knownBytes;
   private long growthAllowed = 1;
-  private int quietLooks;
+  private int idleChecks;
 
   /**
-   * @param leastBytes growth that is never worth a collection under load; a quarter of it is when
-   *     the load is over
-   * @param heapBytes what the heap takes of the system's memory
-   * @param collection collects all of it before it returns
+   * @param minGrowthBytes the minimum growth for a collection under load; a quarter of it is enough
+   *     when idle
+   * @param heapBytes supplies the committed heap size
+   * @param collection runs a full collection and waits for it
    */
   HeapTrimmer(
-      long leastBytes,
+      long minGrowthBytes,
       LongSupplier heapBytes,
       LongSupplier nanoTime,
       Runnable collection,
       PauseLimit pauseLimit) {
     this.pauseLimit = pauseLimit;
-    this.leastBytes = leastBytes;
+    this.minGrowthBytes = minGrowthBytes;
     this.heapBytes = heapBytes;
     this.nanoTime = nanoTime;
     this.collection = collection;
@@ -77,19 +78,16 @@ public final class HeapTrimmer {
     this.knownBytes = collectedBytes;
   }
 
-  /**
-   * Begins to look after this process's heap, on a thread of its own; what it holds by then counts
-   * as in use.
-   */
-  public static void start(long leastBytes) {
-    start(leastBytes, PauseLimit.NONE);
+  /** Starts a thread that trims this process's heap. The current heap size is the baseline. */
+  public static void start(long minGrowthBytes) {
+    start(minGrowthBytes, PauseLimit.NONE);
   }
 
   /** As {@link #start(long)}, for a process that must not pause for long. */
-  public static void start(long leastBytes, PauseLimit pauseLimit) {
+  public static void start(long minGrowthBytes, PauseLimit pauseLimit) {
     HeapTrimmer keeper =
         new HeapTrimmer(
-            leastBytes,
+            minGrowthBytes,
             Runtime.getRuntime()::totalMemory,
             System::nanoTime,
             HeapTrimmer::collectIfSerial,
@@ -100,7 +98,7 @@ public final class HeapTrimmer {
   private static void run(HeapTrimmer keeper) {
     try {
       while (true) {
-        Thread.sleep(LOOK_MILLIS);
+        Thread.sleep(CHECK_MILLIS);
         keeper.check();
       }
     } catch (InterruptedException ended) {
@@ -118,12 +116,12 @@ public final class HeapTrimmer {
 
   void check() {
     long now = heapBytes.getAsLong();
-    quietLooks = now == knownBytes ? quietLooks + 1 : 0;
+    idleChecks = now == knownBytes ? idleChecks + 1 : 0;
     knownBytes = now;
     long grown = now - collectedBytes;
-    boolean full = grown >= Math.max(leastBytes, collectedBytes * growthAllowed);
-    boolean over = quietLooks >= IDLE_CHECKS && grown >= leastBytes / 4;
-    if ((full || over) && now * millisPerByte <= (double) pauseLimit.millis(over)) {
+    boolean full = grown >= Math.max(minGrowthBytes, collectedBytes * growthAllowed);
+    boolean idle = idleChecks >= IDLE_CHECKS && grown >= minGrowthBytes / 4;
+    if ((full || idle) && now * millisPerByte <= (double) pauseLimit.millis(idle)) {
       collect();
     }
   }
@@ -136,6 +134,6 @@ public final class HeapTrimmer {
     collectedBytes = heapBytes.getAsLong();
     millisPerByte = (double) millis / collectedBytes;
     knownBytes = collectedBytes;
-    quietLooks = 0;
+    idleChecks = 0;
   }
 }

@@ -1,8 +1,8 @@
 package io.kvorum.server.base;
 
 /**
- * How a process divides its memory among the things that grow with requests and data. The JVM
- * allows as much direct memory as heap, so both are shares of the maximum heap size.
+ * Divides a process's memory among the structures that grow with requests and data. The JVM allows
+ * as much direct memory as heap, so all budgets are shares of the maximum heap size.
  *
  * @param heapBytes the maximum heap size
  */
@@ -20,8 +20,8 @@ public record MemoryShares(long heapBytes) {
   }
 
   /**
-   * Heap for all responses to reads that are being sorted, built or decoded at one time, and as
-   * much for the response to the one write that is being applied.
+   * Heap for all read responses that are being sorted, built or decoded at one time. The response
+   * to the write that is being applied gets the same amount again.
    */
   public long responseHeapBytes() {
     return heapBytes / 4;
@@ -42,7 +42,10 @@ public record MemoryShares(long heapBytes) {
     return heapBytes / 4 / 4_096;
   }
 
-  /** Heap for changes that wait for the watch thread, and as much for those of slow clients. */
+  /**
+   * Heap for changes that wait for the watch thread. The backlogs of slow clients get the same
+   * amount again.
+   */
   public long watchQueueBytes() {
     return Math.min(WATCH_QUEUE_BYTES_MAX, heapBytes / 16);
   }
@@ -61,7 +64,7 @@ public record MemoryShares(long heapBytes) {
     return 2 * encodedBytes + 200 * items;
   }
 
-  /** A size for messages, rounded up to whole MiB. */
+  /** Formats a size for messages, rounded up to whole MiB. */
   public static String mebibytes(long bytes) {
     return Math.ceilDiv(bytes, 1L << 20) + " MiB";
   }

@@ -12,45 +12,45 @@ import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
-/** Makes files of a member that nobody but their owner may read, whatever the umask says. */
+/** Creates a member's files so that only their owner can read them, regardless of the umask. */
 public final class PrivateFiles {
-  private static final FileAttribute<?> OWNER_ALONE =
+  private static final FileAttribute<?> OWNER_ONLY =
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
 
   private PrivateFiles() {}
 
-  /** Opens a file for writing; one that exists stays as it is. */
+  /** Opens a file for writing. An existing file keeps its content and permissions. */
   public static FileChannel open(Path file) throws IOException {
     return FileChannel.open(
-        file, Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE), OWNER_ALONE);
+        file, Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE), OWNER_ONLY);
   }
 
-  /** Opens a file to write at its end; one that exists keeps its mode. */
+  /** Opens a file for appending. An existing file keeps its permissions. */
   public static OutputStream append(Path file) throws IOException {
     if (!Files.exists(file)) {
       open(file).close();
     }
-    // Not the channel itself: a writer that is interrupted would close it for all.
+    // A FileChannel would be closed for all writers when one of them is interrupted.
     return Files.newOutputStream(file, StandardOpenOption.APPEND);
   }
 
-  /** Makes a directory and those above it; those that exist stay as they are. */
+  /** Creates a directory and its parents. Existing directories keep their permissions. */
   public static void makeDirectories(Path directory) throws IOException {
     Files.createDirectories(
         directory,
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
   }
 
-  /** Opens an empty file for writing, in place of one that exists. */
+  /** Creates an empty file for writing, and replaces an existing one. */
   public static FileChannel create(Path file) throws IOException {
     Files.deleteIfExists(file);
     return FileChannel.open(
-        file, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), OWNER_ALONE);
+        file, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), OWNER_ONLY);
   }
 
   /**
-   * Writes a small file, whole or not at all: through {@code FILE.tmp}, which is forced and
-   * renamed. It is durable when this returns.
+   * Replaces a small file atomically: it writes and fsyncs {@code FILE.tmp}, and then renames it.
+   * The file is durable when this method returns.
    */
   public static void replace(Path file, byte[] content) throws IOException {
     Path temporary = file.resolveSibling(file.getFileName() + ".tmp");

@@ -12,8 +12,8 @@ import java.util.Arrays;
 import org.yaml.snakeyaml.reader.UnicodeReader;
 
 /**
- * Text that a user has written: UTF-8 with a byte-order mark or without, or UTF-16 with one, as
- * editors save it.
+ * Reads text files as editors save them: UTF-8 with or without a byte-order mark, or UTF-16 with
+ * one.
  */
 public final class TextFile {
   private static final byte[] UTF8 = "\uFEFF".getBytes(StandardCharsets.UTF_8);
@@ -23,9 +23,9 @@ public final class TextFile {
   private TextFile() {}
 
   /**
-   * The text, without the byte-order mark.
+   * Returns the text without the byte-order mark.
    *
-   * @throws FileSystemException with the reason when the file is in another encoding
+   * @throws FileSystemException if the file has another encoding
    */
   public static String read(Path file) throws IOException {
     try (Reader in = new UnicodeReader(Files.newInputStream(file))) {
@@ -42,9 +42,9 @@ public final class TextFile {
   }
 
   /**
-   * A password that a file holds alone, without white space at its ends.
+   * Reads a file that contains only a password, and strips the surrounding white space.
    *
-   * @throws FileSystemException when it is empty, as a script that failed leaves it
+   * @throws FileSystemException if the file is empty, as it is after a failed script
    */
   public static String password(Path file) throws IOException {
     String password = read(file).strip();
@@ -56,8 +56,8 @@ public final class TextFile {
   }
 
   /**
-   * The bytes of a file for those who read ASCII or bytes, as PEM: without a byte-order mark, and
-   * in UTF-8 if the mark says UTF-16. Others are left as they are.
+   * Removes the byte-order mark for parsers that expect ASCII, such as those for PEM, and converts
+   * UTF-16 to UTF-8. Content without a mark is returned unchanged.
    */
   public static byte[] unmarked(byte[] content) {
     if (startsWith(content, BIG) || startsWith(content, LITTLE)) {

@@ -7,15 +7,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Ports that listen and let nobody in before {@link #open}: connections are made by the kernel and
- * wait there, so that clients neither meet a refusal, after which they would pause, nor take this
- * for a member that answers while others do.
+ * Keeps listening ports from accepting connections until {@link #open} is called. Until then,
+ * connections wait in the kernel's backlog. Clients are thus not refused, which would make them
+ * back off, and do not prefer this member to others that are already serving.
  */
 public final class AcceptGate {
   private final List<ServerChannel> waiting = new ArrayList<>();
   private boolean open;
 
-  /** Makes the channels that listen. */
+  /** Returns a factory for the listening channels. */
   <C extends ServerChannel> ChannelFactory<C> channels(Class<? extends C> type) {
     ChannelFactory<C> plain = new ReflectiveChannelFactory<>(type);
     return () -> {
@@ -32,7 +32,7 @@ public final class AcceptGate {
     }
   }
 
-  /** Lets in who waits, and everybody from now on. */
+  /** Starts accepting connections, including those that are waiting. */
   public synchronized void open() {
     open = true;
     waiting.forEach(channel -> channel.config().setAutoRead(true));

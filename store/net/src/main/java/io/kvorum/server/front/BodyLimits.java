@@ -22,24 +22,28 @@ import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Between the codec of HTTP/1.1 and what puts bodies together: keeps those of large requests within
- * the {@link InboundBudget}, from their first byte until their answer is written. One that finds no
- * room is answered in the gateway's form, and its connection ends.
+ * Counts the bodies of large HTTP/1.1 requests against the {@link InboundBudget}, from their first
+ * byte until the response is written. This handler is between the HTTP codec and the aggregator. A
+ * request that exceeds the budget gets an error in the gateway's format, and its connection is
+ * closed.
  */
 final class BodyLimits extends ChannelDuplexHandler {
   static final byte[] REFUSAL =
       ("{\"code\":2,\"message\":\"" + EtcdError.TOO_MANY_REQUESTS.text() + "\"}")
           .getBytes(StandardCharsets.UTF_8);
 
-  /** For the rest of a refused body: what is closed with bytes unread may take the answer along. */
+  /**
+   * The time allowed for the rest of a rejected body to arrive. Closing a socket with unread bytes
+   * can discard the response.
+   */
   private static final long CLOSE_SECONDS = 1;
 
   private final InboundBudget budget;
 
-  /** What each request that was not answered yet holds, the oldest first. */
+  /** The bytes reserved for each request that has no response yet, oldest first. */
   private final ArrayDeque<Long> held = new ArrayDeque<>();
 
-  /** The length of the body that is coming was said before it. */
+  /** Whether the length of the current body was known from its headers. */
   private boolean announced;
 
   private boolean refused;
@@ -58,7 +62,7 @@ final class BodyLimits extends ChannelDuplexHandler {
       }
       return;
     }
-    if (takes(message)) {
+    if (admits(message)) {
       super.channelRead(context, message);
     } else {
       ReferenceCountUtil.release(message);
@@ -66,7 +70,7 @@ final class BodyLimits extends ChannelDuplexHandler {
     }
   }
 
-  private boolean takes(Object message) {
+  private boolean admits(Object message) {
     if (message instanceof HttpRequest request) {
       held.add(0L);
       announced =
@@ -95,7 +99,7 @@ final class BodyLimits extends ChannelDuplexHandler {
   private void refuse(ChannelHandlerContext context) {
     refused = true;
     if (held.size() > 1) {
-      // Earlier requests wait for answers, which this one may not overtake.
+      // Earlier requests still wait for their responses, which this one must not overtake.
       context.close();
       return;
     }
@@ -116,10 +120,10 @@ final class BodyLimits extends ChannelDuplexHandler {
   @Override
   public void write(ChannelHandlerContext context, Object message, ChannelPromise promise)
       throws Exception {
-    boolean goOn =
+    boolean informational =
         message instanceof HttpResponse response
             && response.status().codeClass() == HttpStatusClass.INFORMATIONAL;
-    if (message instanceof LastHttpContent && !goOn && !held.isEmpty()) {
+    if (message instanceof LastHttpContent && !informational && !held.isEmpty()) {
       budget.release(held.removeFirst());
     }
     super.write(context, message, promise);

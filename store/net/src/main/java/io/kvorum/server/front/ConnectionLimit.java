@@ -35,7 +35,7 @@ public final class ConnectionLimit {
     this.descriptorLimit = descriptorLimit;
   }
 
-  /** The first handler of a listening channel. */
+  /** Returns the handler that must come first in a listening channel's pipeline. */
   ChannelHandler handler() {
     return new ChannelInboundHandlerAdapter() {
       @Override

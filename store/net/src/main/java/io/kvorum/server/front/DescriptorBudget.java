@@ -3,9 +3,9 @@ package io.kvorum.server.front;
 import io.kvorum.server.metrics.ProcessMetrics;
 
 /**
- * Divides the free file descriptors of a process, so that clients cannot take those that it needs
- * for its files and outgoing connections, for its peers, or for health probes on the metrics ports.
- * An agent has no peers; their share covers its DNS connections, which have a bound of their own.
+ * Divides the free file descriptors of a process, so that clients cannot use up those needed for
+ * files, outgoing connections, peers, or health probes on the metrics ports. An agent has no peers;
+ * their share covers its DNS connections, which have a limit of their own.
  *
  * @param limit the limit of the process, or 0 if it is unknown; connections are then not limited
  * @param open how many descriptors the process uses already
@@ -48,7 +48,10 @@ public record DescriptorBudget(long limit, long open) {
     return share(METRICS_MIN, 64);
   }
 
-  /** A fraction of what is free and at least the minimum, unless the limit is too low for that. */
+  /**
+   * Returns a fraction of the free descriptors: at least the minimum, but at most a quarter of
+   * them.
+   */
   private long share(long minimum, int divisor) {
     return Math.max(1, Math.min(Math.max(minimum, free() / divisor), free() / 4));
   }

@@ -13,53 +13,54 @@ import io.netty.util.collection.IntObjectHashMap;
 import io.netty.util.collection.IntObjectMap;
 
 /**
- * Stands between a connection's frames and gRPC's transport, which keeps a request until all of it
- * is there, and looks at the length that each request begins with: one that is larger than the port
- * takes, or finds no room in the {@link InboundBudget}, is not kept but replaced by a refusal
- * ({@link RejectionMarkers}), and what still comes of it is dropped. A small request that is in one
- * frame, as nearly all are, passes after one comparison. Event loop.
+ * Checks the length prefix of each gRPC request before gRPC's transport buffers the request. A
+ * request that exceeds the port's size limit or the {@link InboundBudget} is replaced with a short
+ * marker ({@link RejectionMarkers}), and its remaining bytes are dropped. Nearly all requests are
+ * small and fit into one frame; they pass after one comparison. Runs on the connection's event
+ * loop.
  */
 final class GrpcRequestLimits extends Http2FrameListenerDecorator {
-  /** Whether it is compressed, and its length. */
+  /** The size of gRPC's message prefix: a compression flag and the length. */
   static final int PREFIX_BYTES = 5;
 
   private final InboundBudget budget;
   private final int maxMessageBytes;
-  private final RejectionMarkers refusals;
+  private final RejectionMarkers markers;
 
-  /** Of calls whose newest request is large, or not complete. */
+  /** The state of the calls whose latest request is large or incomplete, by stream id. */
   private final IntObjectMap<Incoming> calls = new IntObjectHashMap<>();
 
   private GrpcRequestLimits(
       Http2FrameListener transport,
       InboundBudget budget,
       int maxMessageBytes,
-      RejectionMarkers refusals) {
+      RejectionMarkers markers) {
     super(transport);
     this.budget = budget;
     this.maxMessageBytes = maxMessageBytes;
-    this.refusals = refusals;
+    this.markers = markers;
   }
 
   /**
-   * @param transport gRPC's own
-   * @return what is to hear of the frames in its place
+   * Returns the frame listener to install instead of the transport's.
+   *
+   * @param transport gRPC's own frame listener
    */
   static Http2FrameListener before(
       Http2FrameListener transport,
       Http2Connection connection,
       InboundBudget budget,
       int maxMessageBytes,
-      RejectionMarkers refusals) {
-    GrpcRequestLimits lengths = new GrpcRequestLimits(transport, budget, maxMessageBytes, refusals);
+      RejectionMarkers markers) {
+    GrpcRequestLimits limits = new GrpcRequestLimits(transport, budget, maxMessageBytes, markers);
     connection.addListener(
         new Http2ConnectionAdapter() {
           @Override
           public void onStreamClosed(Http2Stream stream) {
-            lengths.ended(stream.id());
+            limits.ended(stream.id());
           }
         });
-    return lengths;
+    return limits;
   }
 
   private void ended(int call) {
@@ -91,7 +92,7 @@ final class GrpcRequestLimits extends Http2FrameListenerDecorator {
       return done + padding;
     }
     if (endOfStream) {
-      incoming.cutOff(context, call);
+      incoming.endedEarly(context, call);
     }
     if (incoming.isIdle()) {
       calls.remove(call);
@@ -99,34 +100,37 @@ final class GrpcRequestLimits extends Http2FrameListenerDecorator {
     return done + super.onDataRead(context, call, Unpooled.EMPTY_BUFFER, padding, endOfStream);
   }
 
-  /** The requests of one call. */
+  /** The state of the request stream of one call. */
   private final class Incoming {
     private final ByteBuf prefix = Unpooled.buffer(PREFIX_BYTES, PREFIX_BYTES);
 
-    /** Length of the request that is coming, unsigned. */
+    /** The announced length of the current request, unsigned. */
     private int announced;
 
-    /** Of it. */
-    private long left;
+    /** The bytes of the current request that have not arrived yet. */
+    private long remaining;
 
     private long held;
 
     /**
-     * Takes the place of the request that is coming; null when that is passed on or the refusal has
-     * been.
+     * The marker that replaces the current request. It is null if the request is accepted or the
+     * marker was already passed on.
      */
-    private ByteBuf refusal;
+    private ByteBuf marker;
 
     private boolean dropping;
 
-    /** The call. */
+    /** Whether the call has closed. */
     private boolean ended;
 
-    /** Dropped bytes that the transport will report as read, since it is given as many. */
-    private int owed;
+    /**
+     * The dropped bytes that the transport will report to flow control, because it gets a marker of
+     * that size.
+     */
+    private int markerBytes;
 
     boolean isIdle() {
-      return left == 0 && held == 0 && !prefix.isReadable();
+      return remaining == 0 && held == 0 && !prefix.isReadable();
     }
 
     void hold(long bytes) {
@@ -135,14 +139,14 @@ final class GrpcRequestLimits extends Http2FrameListenerDecorator {
     }
 
     /**
-     * Passes on what is to be passed on.
+     * Passes accepted bytes to the transport and drops rejected ones.
      *
-     * @return bytes that nobody else will report as read
+     * @return the bytes that the caller must report to flow control as consumed
      */
     int read(ChannelHandlerContext context, int call, ByteBuf data) throws Http2Exception {
       int dropped = 0;
       while (data.isReadable() && !ended) {
-        if (left == 0) {
+        if (remaining == 0) {
           prefix.writeBytes(data, Math.min(prefix.writableBytes(), data.readableBytes()));
           if (prefix.isWritable()) {
             break;
@@ -151,47 +155,47 @@ final class GrpcRequestLimits extends Http2FrameListenerDecorator {
           dropped += pass(context, call, prefix.readBytes(PREFIX_BYTES));
           prefix.clear();
         } else {
-          int part = (int) Math.min(left, data.readableBytes());
-          left -= part;
+          int part = (int) Math.min(remaining, data.readableBytes());
+          remaining -= part;
           dropped += pass(context, call, data.readRetainedSlice(part));
         }
       }
       return dropped + data.readableBytes();
     }
 
-    /** The length is an unsigned number. */
+    /** Accepts or rejects a new request by its length, which is unsigned. */
     private void begin(int length) {
       announced = length;
-      left = Integer.toUnsignedLong(length);
+      remaining = Integer.toUnsignedLong(length);
       hold(0);
       dropping = false;
-      if (left <= InboundBudget.SMALL_BYTES) {
+      if (remaining <= InboundBudget.SMALL_BYTES) {
         return;
       }
       int largest = budget.largest(maxMessageBytes);
-      if (left > largest) {
-        refuse(refusals.refuseTooLarge(length, largest));
-      } else if (budget.take(left)) {
-        held = left;
+      if (remaining > largest) {
+        refuse(markers.refuseTooLarge(length, largest));
+      } else if (budget.take(remaining)) {
+        held = remaining;
       } else {
-        refuse(refusals.refuseOverBudget());
+        refuse(markers.refuseOverBudget());
       }
     }
 
     private void refuse(ByteBuf message) {
       dropping = true;
-      refusal = message;
-      owed = message.readableBytes();
+      marker = message;
+      markerBytes = message.readableBytes();
     }
 
     /**
-     * The call has ended before its request was as long as the refusal: the transport is given the
-     * announced length, and refuses what is too large by itself.
+     * Handles a stream that ended before as many bytes had arrived as the marker has. The transport
+     * gets only the announced length, and rejects an oversized request by itself.
      */
-    void cutOff(ChannelHandlerContext context, int call) throws Http2Exception {
-      if (refusal != null) {
-        refusal.release();
-        refusal = null;
+    void endedEarly(ChannelHandlerContext context, int call) throws Http2Exception {
+      if (marker != null) {
+        marker.release();
+        marker = null;
         GrpcRequestLimits.super.onDataRead(
             context,
             call,
@@ -202,8 +206,8 @@ final class GrpcRequestLimits extends Http2FrameListenerDecorator {
     }
 
     /**
-     * Every refused request is longer than its refusal, so that what the transport reports as read
-     * has been received.
+     * Passes on or drops a part of a request. Every rejected request is longer than its marker, so
+     * the transport never reports more bytes as consumed than were received.
      */
     private int pass(ChannelHandlerContext context, int call, ByteBuf part) throws Http2Exception {
       try {
@@ -211,11 +215,11 @@ final class GrpcRequestLimits extends Http2FrameListenerDecorator {
           GrpcRequestLimits.super.onDataRead(context, call, part, 0, false);
           return 0;
         }
-        int covered = Math.min(owed, part.readableBytes());
-        owed -= covered;
-        if (owed == 0 && refusal != null) {
-          ByteBuf message = refusal;
-          refusal = null;
+        int covered = Math.min(markerBytes, part.readableBytes());
+        markerBytes -= covered;
+        if (markerBytes == 0 && marker != null) {
+          ByteBuf message = marker;
+          marker = null;
           GrpcRequestLimits.super.onDataRead(context, call, message, 0, false);
         }
         return part.readableBytes() - covered;

@@ -18,11 +18,11 @@ import io.netty.util.ReferenceCountUtil;
 import java.util.Map;
 
 /**
- * Bounds the request line and headers on one HTTP/1.1 connection. They may be as large as etcd's.
- * Beyond {@value #FREE_BYTES} bytes they count against a budget of the port, from the moment they
- * arrive, so that many connections together cannot exhaust the heap. A connection keeps its largest
- * charge until it ends, because the decoder keeps its buffer. A refused request goes on as one that
- * could not be decoded. Runs on the connection's event loop.
+ * Limits the size of the request line and headers on one HTTP/1.1 connection, to the same size as
+ * etcd. Above {@value #FREE_BYTES} bytes they count against the port's budget as they arrive, so
+ * that many connections together cannot exhaust the heap. A connection keeps its largest
+ * reservation until it closes, because the decoder keeps its buffer. A rejected request is passed
+ * on as a decoding failure. Runs on the connection's event loop.
  */
 final class HeaderLimits {
   /** Go's default, with the slack that its server adds. */
@@ -78,13 +78,13 @@ final class HeaderLimits {
         limits.new BeforeCodec(), new HttpServerCodec(sizes), limits.new BehindCodec());
   }
 
-  /** For a connection that has stopped speaking HTTP. */
+  /** Removes the handlers from a connection that no longer speaks HTTP. */
   static void remove(ChannelPipeline pipeline) {
     pipeline.remove(BeforeCodec.class);
     pipeline.remove(BehindCodec.class);
   }
 
-  /** About how many bytes the target and the headers of a request had on the wire. */
+  /** Estimates the size of a request's target and headers on the wire. */
   static int bytes(HttpRequest request) {
     int bytes = request.uri().length();
     for (Map.Entry<String, String> header : request.headers()) {
@@ -93,7 +93,7 @@ final class HeaderLimits {
     return bytes;
   }
 
-  /** Refuses the request if its headers are too large or find no room. */
+  /** Rejects the request if its headers are too large or exceed the budget. */
   private void charge(long bytes, int lines) {
     if (bytes > BYTES_MAX || lines > LINES_MAX) {
       refuse(HttpResponseStatus.REQUEST_HEADER_FIELDS_TOO_LARGE);
@@ -118,7 +118,9 @@ final class HeaderLimits {
     behindCodec.fireChannelRead(request);
   }
 
-  /** Bytes that the codec takes without a result belong to headers or trailers. */
+  /**
+   * Counts the bytes that the codec consumes without output, which belong to headers or trailers.
+   */
   private final class BeforeCodec extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {

@@ -11,11 +11,11 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Tells the headers of each call, for who wants to see what a client or a proxy sends. The switch
- * and the lines are those of etcd. Unlike there, a value that might be a secret is left out.
+ * Logs the headers of each gRPC call, to show what a client or proxy sends. It has the same switch
+ * and line format as etcd, but omits values that might be secret.
  */
 public final class HeaderTrace implements ServerInterceptor {
-  private static final Set<String> PUBLIC =
+  private static final Set<String> NOT_SECRET =
       Set.of(
           "content-type",
           "user-agent",
@@ -31,7 +31,7 @@ public final class HeaderTrace implements ServerInterceptor {
     this.lines = lines;
   }
 
-  /** Empty unless {@code GODEBUG} has {@code http2debug=2}. */
+  /** Returns an interceptor if {@code GODEBUG} contains {@code http2debug=2}. */
   public static Optional<HeaderTrace> of(Map<String, String> environment, Consumer<String> lines) {
     return List.of(environment.getOrDefault("GODEBUG", "").split(",", -1)).contains("http2debug=2")
         ? Optional.of(new HeaderTrace(lines))
@@ -53,7 +53,7 @@ public final class HeaderTrace implements ServerInterceptor {
     for (String name : headers.keys()) {
       field(
           name,
-          PUBLIC.contains(name)
+          NOT_SECRET.contains(name)
               ? quoted(headers.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER)))
               : "(left out)");
     }

@@ -16,8 +16,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * One request of HTTP/2 that waits for its answer, whole or in pieces. Its state belongs to the
- * connection's event loop.
+ * Writes the response to one plain HTTP/2 request, at once or as a stream. Its state is confined to
+ * the connection's event loop.
  */
 final class Http2Exchange implements HttpHandler.Responder, HttpHandler.Stream {
   private static final Log LOG = Log.of(Http2Exchange.class);
@@ -34,8 +34,8 @@ final class Http2Exchange implements HttpHandler.Responder, HttpHandler.Stream {
   private boolean gone;
 
   /**
-   * @param headOnly the client wants no body
-   * @param outbound null for no bound
+   * @param headOnly whether to omit the body, for a HEAD request
+   * @param outbound the budget for unread responses, or null for no limit
    */
   Http2Exchange(
       GrpcHttp2ConnectionHandler connection,
@@ -74,7 +74,7 @@ final class Http2Exchange implements HttpHandler.Responder, HttpHandler.Stream {
         });
   }
 
-  /** Of a handler that broke. */
+  /** Responds with status 500 after a handler has thrown an exception. */
   void failed(RuntimeException reason, String path) {
     LOG.error("HTTP handler failed", reason, "path", path);
     respond(
@@ -110,7 +110,10 @@ final class Http2Exchange implements HttpHandler.Responder, HttpHandler.Stream {
     }
   }
 
-  /** The end has been written: a request that is still being sent is told that nobody reads it. */
+  /**
+   * Completes the exchange. If the client is still sending its request, the stream is reset once
+   * the response is written.
+   */
   private void finish() {
     complete = true;
     onGone = null;
@@ -159,7 +162,7 @@ final class Http2Exchange implements HttpHandler.Responder, HttpHandler.Stream {
     }
   }
 
-  /** When what was written before has been taken. */
+  /** Runs the action when the previous write has completed. */
   @Override
   public void whenWritable(Runnable action) {
     inLoop(
@@ -196,7 +199,7 @@ final class Http2Exchange implements HttpHandler.Responder, HttpHandler.Stream {
         });
   }
 
-  /** The stream has ended, or its connection. */
+  /** Called when the stream or its connection has closed. */
   void gone() {
     synchronized (this) {
       gone = true;

@@ -12,9 +12,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Counts the large headers of HTTP/2 streams against the budget of their port, as {@link
- * HeaderLimits} does for HTTP/1.1. A stream that finds no room is reset with REFUSED_STREAM, which
- * tells the client that it may retry. Runs on the connection's event loop.
+ * Counts the large headers of HTTP/2 streams against their port's budget, as {@link HeaderLimits}
+ * does for HTTP/1.1. A stream that exceeds the budget is reset with REFUSED_STREAM, which tells the
+ * client that it may retry. Runs on the connection's event loop.
  */
 final class Http2HeaderLimits extends Http2FrameListenerDecorator {
   private final GrpcHttp2ConnectionHandler connection;
@@ -27,7 +27,7 @@ final class Http2HeaderLimits extends Http2FrameListenerDecorator {
     this.budget = budget;
   }
 
-  /** Goes before all frame listeners that are installed so far. */
+  /** Installs this listener in front of all frame listeners that are installed so far. */
   static void install(GrpcHttp2ConnectionHandler connection, InboundBudget budget) {
     Http2HeaderLimits limits = new Http2HeaderLimits(connection, budget);
     connection.decoder().frameListener(limits);

@@ -20,14 +20,14 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Plain HTTP on a connection of HTTP/2 that gRPC's transport serves: streams whose content type is
- * not gRPC's are kept from it and answered by the handlers that answer over HTTP/1.1 too.
- * WebSockets alone are not to be had here. Belongs to the connection's event loop.
+ * Serves plain HTTP requests on an HTTP/2 connection that belongs to gRPC's transport. Streams
+ * whose content type is not gRPC are hidden from the transport and go to the same handlers as
+ * HTTP/1.1 requests. WebSockets are not supported here. Runs on the connection's event loop.
  */
 final class Http2Requests extends Http2FrameListenerDecorator {
   /**
-   * Requests at the same time on one connection, as Go's server has it; more are told to come
-   * again.
+   * The maximum number of concurrent requests on one connection, as in Go's server. Further streams
+   * are refused, and clients may retry them.
    */
   static final int REQUESTS_MAX = 250;
 
@@ -71,10 +71,10 @@ final class Http2Requests extends Http2FrameListenerDecorator {
   }
 
   /**
-   * Stands before gRPC's transport, which must not have begun yet.
+   * Installs this listener in front of gRPC's transport, which must not have started yet.
    *
-   * @param outbound of answers that are not taken yet; null for none
-   * @param inbound of requests, until their answers are written; null for none
+   * @param outbound the budget for unread responses, or null for no limit
+   * @param inbound the budget for requests until their responses are written, or null for no limit
    */
   static void install(
       GrpcHttp2ConnectionHandler connection,
@@ -132,7 +132,7 @@ final class Http2Requests extends Http2FrameListenerDecorator {
     }
   }
 
-  /** Whether they are no gRPC. */
+  /** Handles the headers of a plain HTTP request. Returns false if they belong to a gRPC call. */
   private boolean read(
       ChannelHandlerContext context, int stream, Http2Headers headers, boolean end) {
     Request known = requests.get(stream);
@@ -199,7 +199,9 @@ final class Http2Requests extends Http2FrameListenerDecorator {
     return bytes + padding;
   }
 
-  /** Room for the whole body is there before its first byte, or never. */
+  /**
+   * Reserves the whole Content-Length before the first byte of the body, or rejects the request.
+   */
   private void announced(Request request) {
     CharSequence length = request.headers.get(HttpHeaderNames.CONTENT_LENGTH);
     try {
@@ -209,7 +211,10 @@ final class Http2Requests extends Http2FrameListenerDecorator {
     }
   }
 
-  /** Refuses a body that is too large, or finds no room. */
+  /**
+   * Reserves memory for a body of this size, or rejects it if it is too large or exceeds the
+   * budget.
+   */
   private void hold(Request request, long whole) {
     if (whole > maxBodyBytes) {
       refuse(request, HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE);
@@ -276,11 +281,11 @@ final class Http2Requests extends Http2FrameListenerDecorator {
         header -> {
           String name = header.getKey().toString();
           String value = header.getValue().toString();
-          // Clients may send each cookie by itself (RFC 9113, 8.2.3).
+          // Clients may send each cookie in a header of its own (RFC 9113, 8.2.3).
           headers.merge(
               name, value, (first, next) -> name.equals("cookie") ? first + "; " + next : next);
         });
-    // Means nothing in HTTP/2.
+    // HTTP/2 has no Upgrade header.
     headers.remove("upgrade");
     QueryStringDecoder uri = new QueryStringDecoder(sent.path().toString());
     return new HttpRequest(

@@ -8,16 +8,16 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
 /**
- * Bounds the bytes of requests that are on their way in or being worked on, of all connections
- * together: each counts with its announced length until its call has ended. One that finds no room
- * is refused with {@code too many requests}, unless nothing else is held. Small ones are not
- * counted: a call costs as much anyway. Any thread.
+ * Limits the total size of the requests that are being received or processed on all connections. A
+ * request counts with its announced length until its call closes. A request that exceeds the budget
+ * is rejected with {@code too many requests}, unless it is the only one. Small requests are not
+ * counted, because the call itself costs as much. Thread-safe.
  */
 public final class InboundBudget implements MetricSource {
   static final int SMALL_BYTES = 4 << 10;
 
   /**
-   * How long it is believed that whoever is behind the port takes no more than was said: the
+   * How long a request size limit learned from the upstream server is valid. The server's
    * configuration may change.
    */
   static final long UPSTREAM_LIMIT_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -27,37 +27,34 @@ public final class InboundBudget implements MetricSource {
   private final AtomicLong held = new AtomicLong();
   private final LongAdder refused = new LongAdder();
 
-  private volatile Told told;
+  private volatile UpstreamLimit upstreamLimit;
 
-  private record Told(int messageBytes, long at) {}
+  private record UpstreamLimit(int messageBytes, long at) {}
 
   public InboundBudget(long totalBytes, LongSupplier nanoTime) {
     this.totalBytes = totalBytes;
     this.nanoTime = nanoTime;
   }
 
-  /**
-   * Requests of more bytes than that are refused for a minute, since whoever they are passed on to
-   * would refuse them.
-   */
+  /** Rejects larger requests for one minute, because the upstream server would reject them. */
   public void refuseAbove(int messageBytes) {
-    told = new Told(messageBytes, nanoTime.getAsLong());
+    upstreamLimit = new UpstreamLimit(messageBytes, nanoTime.getAsLong());
   }
 
-  /** Largest request now, where the port itself takes so much. */
+  /** Returns the current maximum request size, given the port's own maximum. */
   int largest(int maxMessageBytes) {
-    Told now = told;
+    UpstreamLimit now = upstreamLimit;
     return now == null || nanoTime.getAsLong() - now.at > UPSTREAM_LIMIT_NANOS
         ? maxMessageBytes
         : Math.min(now.messageBytes, maxMessageBytes);
   }
 
-  /** Whether there is room; then it is to be given back. */
+  /** Tries to reserve the bytes. After a success, the caller must release them. */
   boolean take(long bytes) {
     return takeMore(0, bytes);
   }
 
-  /** The same for a request that grows and holds some already. */
+  /** Tries to reserve more bytes for a request that already holds {@code ownBytes}. */
   boolean takeMore(long ownBytes, long bytes) {
     long now = held.addAndGet(bytes);
     if (now <= totalBytes || now == ownBytes + bytes) {

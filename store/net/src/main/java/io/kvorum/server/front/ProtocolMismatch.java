@@ -9,13 +9,13 @@ import io.netty.util.ReferenceCountUtil;
 import java.net.InetSocketAddress;
 
 /**
- * Callers that speak another protocol than a port does: the log says who they are and what to
- * change, and their connections end. One for each port.
+ * Closes the connections of clients that speak the wrong protocol for a port, and logs who they are
+ * and what to change. Each port has one instance.
  */
 final class ProtocolMismatch {
   private static final byte TLS_HANDSHAKE = 0x16;
 
-  /** How HTTP/2 begins, and no request of HTTP/1.1. */
+  /** The first four bytes of the HTTP/2 preface, with which no HTTP/1.1 request begins. */
   private static final int HTTP2 = 'P' << 24 | 'R' << 16 | 'I' << 8 | ' ';
 
   private final RejectedConnectionLog withoutTls =
@@ -23,7 +23,7 @@ final class ProtocolMismatch {
   private final RejectedConnectionLog otherProtocol =
       new RejectedConnectionLog("rejected connection with the wrong protocol");
 
-  /** Whether a connection begins with these bytes as TLS does. */
+  /** Whether the first bytes of a connection are those of a TLS handshake. */
   static boolean isTls(ByteBuf first) {
     return first.isReadable() && first.getByte(first.readerIndex()) == TLS_HANDSHAKE;
   }
@@ -32,51 +32,52 @@ final class ProtocolMismatch {
     return first.readableBytes() >= Integer.BYTES && first.getInt(first.readerIndex()) == HTTP2;
   }
 
-  /** TLS on a port without. */
-  void rejectTls(ChannelHandlerContext caller) {
-    end(
-        caller,
+  /** Rejects a TLS handshake on a plaintext port. */
+  void rejectTls(ChannelHandlerContext client) {
+    reject(
+        client,
         withoutTls,
         "the client sent a TLS handshake, but "
-            + own(caller.channel())
+            + listenAddress(client.channel())
             + " listens without TLS; connect to it with http://, or configure an https:// URL and a"
             + " certificate");
   }
 
-  /** Anything else on a port for gRPC. */
-  void rejectNonHttp2(ChannelHandlerContext caller) {
-    end(
-        caller,
+  /** Rejects a client that does not speak HTTP/2 on a gRPC-only port. */
+  void rejectNonHttp2(ChannelHandlerContext client) {
+    reject(
+        client,
         otherProtocol,
         "the client did not speak HTTP/2, but "
-            + own(caller.channel())
+            + listenAddress(client.channel())
             + " serves only gRPC; the JSON gateway, /health and /metrics are at the URLs of"
             + " --listen-client-http-urls");
   }
 
-  private void http2(ChannelHandlerContext caller) {
-    end(
-        caller,
+  private void rejectHttp2(ChannelHandlerContext client) {
+    reject(
+        client,
         otherProtocol,
         "the client spoke HTTP/2 or gRPC, but "
-            + own(caller.channel())
+            + listenAddress(client.channel())
             + " serves only HTTP/1.1; gRPC is at the URLs of --listen-client-urls");
   }
 
-  private static void end(ChannelHandlerContext caller, RejectedConnectionLog rejections, String reason) {
-    rejections.log(caller.channel().remoteAddress(), reason);
-    caller.close();
+  private static void reject(
+      ChannelHandlerContext client, RejectedConnectionLog rejections, String reason) {
+    rejections.log(client.channel().remoteAddress(), reason);
+    client.close();
   }
 
-  private static String own(Channel connection) {
+  private static String listenAddress(Channel connection) {
     return connection.localAddress() instanceof InetSocketAddress address
         ? address.getAddress().getHostAddress() + ":" + address.getPort()
         : String.valueOf(connection.localAddress());
   }
 
   /**
-   * For the front of a connection that speaks HTTP/1.1 without TLS: looks at its first bytes, then
-   * goes away.
+   * Returns a handler for the front of a plaintext HTTP/1.1 pipeline. It checks the first bytes and
+   * then removes itself.
    */
   ChannelInboundHandlerAdapter beforeHttp1() {
     return new ChannelInboundHandlerAdapter() {
@@ -94,7 +95,7 @@ final class ProtocolMismatch {
         } else if (isHttp2(first)) {
           ended = true;
           first.release();
-          http2(context);
+          rejectHttp2(context);
         } else {
           context.pipeline().remove(this);
           context.fireChannelRead(message);

@@ -12,7 +12,7 @@ import java.util.Map;
 public final class Redirects {
   private Redirects() {}
 
-  /** The path without doubled slashes and dot segments. A trailing slash stays. */
+  /** Returns the path without repeated slashes and dot segments. A trailing slash is kept. */
   static String canonical(String path) {
     if (!path.startsWith("/") || (!path.contains("//") && !path.contains("/."))) {
       return path;

@@ -9,15 +9,18 @@ import java.util.Arrays;
 import java.util.UUID;
 
 /**
- * How {@link GrpcRequestLimits}, which sees the length of a request before gRPC's transport has it,
- * tells {@link RequestReading}, which can end the call, that it is refused: by a short message in
- * its place. It begins with bytes that no caller knows.
+ * The marker messages that stand for rejected requests. {@link GrpcRequestLimits} sees a request's
+ * length first but cannot fail the call, so it substitutes a marker, which {@link RequestReading}
+ * turns into an error. A marker begins with random bytes, so clients cannot forge one.
  */
 final class RejectionMarkers {
-  /** Requests of just this length are rare: they are looked at twice. */
+  /**
+   * The length of a marker. It is an unusual one, because real requests of this length need an
+   * extra check.
+   */
   static final int MESSAGE_BYTES = 1_021;
 
-  private static final int NO_ROOM = -1;
+  private static final int OVER_BUDGET = -1;
 
   private final byte[] secret;
 
@@ -30,13 +33,13 @@ final class RejectionMarkers {
             .array();
   }
 
-  /** With gRPC's prefix: not compressed, and its length. */
+  /** Returns the marker for an oversized request, including gRPC's message prefix. */
   ByteBuf refuseTooLarge(int length, int largest) {
     return message(length, largest);
   }
 
   ByteBuf refuseOverBudget() {
-    return message(0, NO_ROOM);
+    return message(0, OVER_BUDGET);
   }
 
   private ByteBuf message(int length, int largest) {
@@ -50,7 +53,10 @@ final class RejectionMarkers {
     return Unpooled.wrappedBuffer(bytes);
   }
 
-  /** What a message of {@link #MESSAGE_BYTES} stands for; null for itself. */
+  /**
+   * Returns the error that a message of {@link #MESSAGE_BYTES} stands for, or null if it is a real
+   * request.
+   */
   Status read(byte[] message) {
     if (!Arrays.equals(message, 0, secret.length, secret, 0, secret.length)) {
       return null;
@@ -58,10 +64,12 @@ final class RejectionMarkers {
     ByteBuffer rest = ByteBuffer.wrap(message).position(secret.length);
     int length = rest.getInt();
     int largest = rest.getInt();
-    return largest == NO_ROOM ? EtcdError.TOO_MANY_REQUESTS.status() : tooLarge(length, largest);
+    return largest == OVER_BUDGET
+        ? EtcdError.TOO_MANY_REQUESTS.status()
+        : tooLarge(length, largest);
   }
 
-  /** In the words of grpc-go. */
+  /** Returns the error for an oversized request, with the text of grpc-go. */
   static Status tooLarge(int length, int largest) {
     return Status.RESOURCE_EXHAUSTED.withDescription(
         "grpc: received message larger than max ("

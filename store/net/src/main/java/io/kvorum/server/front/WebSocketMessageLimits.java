@@ -11,13 +11,13 @@ import io.netty.handler.codec.http.websocketx.WebSocketFrame;
 import io.netty.handler.codec.http.websocketx.WebSocketFrameDecoder;
 
 /**
- * Keeps the messages of a WebSocket within the {@link InboundBudget}. Bytes are counted before the
- * decoder, which holds a frame until it is whole. What is no part of a message is taken off behind
- * the decoder, and a message when it has been worked on. Once bytes find no room, all that follow
- * are dropped. Belongs to the connection's event loop.
+ * Counts the messages of a WebSocket against the {@link InboundBudget}. Bytes are counted before
+ * the decoder, which buffers a frame until it is complete. Frame headers and control frames are
+ * released after the decoder, and a message when it has been processed. Once the budget is
+ * exceeded, all further bytes are dropped. Runs on the connection's event loop.
  */
 final class WebSocketMessageLimits extends ChannelInboundHandlerAdapter {
-  /** Flags, a length of seven bits and the mask that each frame of a client has. */
+  /** The smallest header of a client's frame: the flags, a seven-bit length and the mask. */
   private static final int HEADER_BYTES = 6;
 
   private static final int SHORT_PAYLOAD_BYTES = 125;
@@ -25,7 +25,7 @@ final class WebSocketMessageLimits extends ChannelInboundHandlerAdapter {
 
   private final InboundBudget budget;
   private final Runnable onRefused;
-  private long presentBytes;
+  private long bufferedBytes;
   private boolean refused;
 
   WebSocketMessageLimits(InboundBudget budget, Runnable onRefused) {
@@ -33,7 +33,7 @@ final class WebSocketMessageLimits extends ChannelInboundHandlerAdapter {
     this.onRefused = onRefused;
   }
 
-  /** Goes around the decoder of frames. */
+  /** Installs a handler on each side of the frame decoder. */
   void install(ChannelPipeline pipeline) {
     String decoder = pipeline.context(WebSocketFrameDecoder.class).name();
     pipeline.addBefore(decoder, null, this);
@@ -42,32 +42,32 @@ final class WebSocketMessageLimits extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
-    if (message instanceof ByteBuf bytes && !takes(bytes.readableBytes())) {
+    if (message instanceof ByteBuf bytes && !admits(bytes.readableBytes())) {
       bytes.release();
     } else {
       context.fireChannelRead(message);
     }
   }
 
-  private boolean takes(int bytes) {
+  private boolean admits(int bytes) {
     if (refused) {
       return false;
     }
-    long more = counted(presentBytes + bytes) - counted(presentBytes);
-    if (more > 0 && !budget.takeMore(counted(presentBytes), more)) {
+    long more = counted(bufferedBytes + bytes) - counted(bufferedBytes);
+    if (more > 0 && !budget.takeMore(counted(bufferedBytes), more)) {
       refused = true;
       onRefused.run();
       return false;
     }
-    presentBytes += bytes;
+    bufferedBytes += bytes;
     return true;
   }
 
-  /** So many bytes are no longer held. Does nothing once the connection has ended. */
+  /** Releases bytes to the budget. Does nothing once the connection has closed. */
   void release(long bytes) {
-    long left = Math.max(0, presentBytes - bytes);
-    budget.release(counted(presentBytes) - counted(left));
-    presentBytes = left;
+    long left = Math.max(0, bufferedBytes - bytes);
+    budget.release(counted(bufferedBytes) - counted(left));
+    bufferedBytes = left;
   }
 
   private static long counted(long bytes) {
@@ -76,7 +76,7 @@ final class WebSocketMessageLimits extends ChannelInboundHandlerAdapter {
 
   @Override
   public void handlerRemoved(ChannelHandlerContext context) {
-    release(presentBytes);
+    release(bufferedBytes);
   }
 
   /** The decoder refuses a length that is not written in its shortest form (RFC 6455, 5.2). */

@@ -8,12 +8,15 @@ import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.ResponseOp;
 import io.kvorum.protocol.etcdserverpb.TxnResponse;
 
-/** Estimates the memory that a response takes until its JSON form is with the client. */
+/** Estimates the memory that a response uses until its JSON form has been sent to the client. */
 final class JsonCost {
-  /** The message, and its JSON form, a third longer, on the heap and in network buffers. */
+  /**
+   * Covers the message and its JSON form, which is a third longer, both on the heap and in network
+   * buffers.
+   */
   private static final long BYTES_PER_BYTE = 4;
 
-  /** The objects of a pair, and two copies of its field names. */
+  /** Covers the objects of a key-value pair and two copies of its field names. */
   private static final long BYTES_PER_PAIR = 300;
 
   private static final long BYTES_PER_LIST_ENTRY = 80;

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.logging.Level;
 
 /**
- * One line of the log, in either form. JSON: {@code {"level":"info","ts":"…Z","caller":"process/Server","msg":"…",…}}; console: the same separated by tabs,
+ * One line of the log, in either form. JSON: {@code {"level":"info","ts":"…Z","caller":"runtime/Server","msg":"…",…}}; console: the same separated by tabs,
  * the pairs as a JSON object at the end. Pure.
  *
  * @param level its severity

@@ -7,8 +7,8 @@ import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 
 /**
- * While it is open, the log has no lines of the thread that opened it, nor of those that descend
- * from that thread. One at a time.
+ * Suppresses the log lines of one thread, and of all threads that descend from it, until it is
+ * closed. Only one instance may be open at a time.
  */
 public final class ThreadLogFilter implements Filter, AutoCloseable {
   @SuppressWarnings("ThreadLocalUsage") // It marks threads for this instance alone.
@@ -18,7 +18,7 @@ public final class ThreadLogFilter implements Filter, AutoCloseable {
 
   private ThreadLogFilter() {}
 
-  /** Begins with the calling thread. */
+  /** Starts suppressing the log lines of the calling thread. */
   public static ThreadLogFilter muteCurrentThread() {
     ThreadLogFilter threads = new ThreadLogFilter();
     threads.quiet.set(true);

@@ -10,28 +10,29 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * Who is let in, and whom connections are made to: certificates of trusted authorities, of the
- * other side's names where a host was asked for, and, when names are given, of those alone.
+ * Verifies the certificates of clients and servers. A certificate must chain to a trusted CA, and a
+ * server's must match the host name. If allowed common names or host names are configured, the
+ * certificate must also match one of them.
  */
 final class ChainTrustManager extends X509ExtendedTrustManager {
-  private final List<X509Certificate> authorities;
+  private final List<X509Certificate> cas;
   private final List<String> names;
   private final List<String> hosts;
   private final InstantSource clock;
   private final SessionExpiry expiry;
 
   /**
-   * @param names common names, none for any
-   * @param hosts host names, none for any
-   * @param expiry is told of each verified chain
+   * @param names the allowed common names; empty to allow any
+   * @param hosts the allowed host names; empty to allow any
+   * @param expiry receives each verified chain
    */
   ChainTrustManager(
-      List<X509Certificate> authorities,
+      List<X509Certificate> cas,
       List<String> names,
       List<String> hosts,
       InstantSource clock,
       SessionExpiry expiry) {
-    this.authorities = authorities;
+    this.cas = cas;
     this.names = names;
     this.hosts = hosts;
     this.clock = clock;
@@ -40,18 +41,18 @@ final class ChainTrustManager extends X509ExtendedTrustManager {
 
   private void verify(X509Certificate[] chain, CertificateChains.Purpose purpose)
       throws CertificateException {
-    expiry.add(CertificateChains.verify(List.of(chain), authorities, purpose, clock.instant()));
-    SubjectNames shown = SubjectNames.of(chain[0]);
-    boolean named = names.isEmpty() || names.contains(shown.commonName());
-    boolean hosted = hosts.isEmpty() || hosts.stream().anyMatch(shown::matches);
+    expiry.add(CertificateChains.verify(List.of(chain), cas, purpose, clock.instant()));
+    SubjectNames presented = SubjectNames.of(chain[0]);
+    boolean named = names.isEmpty() || names.contains(presented.commonName());
+    boolean hosted = hosts.isEmpty() || hosts.stream().anyMatch(presented::matches);
     if (!named || !hosted) {
       throw new CertificateException(
           "client certificate authentication failed: common name \""
-              + shown.commonName()
+              + presented.commonName()
               + "\", names "
-              + shown.hosts()
+              + presented.hosts()
               + " "
-              + shown.addresses()
+              + presented.addresses()
               + "; allowed: "
               + (names.isEmpty() ? hosts : names));
     }
@@ -86,7 +87,9 @@ final class ChainTrustManager extends X509ExtendedTrustManager {
     verify(chain, CertificateChains.Purpose.CLIENT);
   }
 
-  /** Connections are opened with engines, which know the host. */
+  /**
+   * Always fails, because only an SSLEngine provides the host name. All connections use an engine.
+   */
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
       throws CertificateException {
@@ -107,6 +110,6 @@ final class ChainTrustManager extends X509ExtendedTrustManager {
 
   @Override
   public X509Certificate[] getAcceptedIssuers() {
-    return authorities.toArray(X509Certificate[]::new);
+    return cas.toArray(X509Certificate[]::new);
   }
 }

@@ -5,14 +5,12 @@ import java.nio.channels.ClosedChannelException;
 import java.security.cert.CertificateException;
 import java.util.Map;
 
-/**
- * Why a connection did not come about, in the words of Go and so of etcd, then what to do about it.
- */
+/** Describes a failed handshake with Go's wording, which etcd's users know, followed by advice. */
 public final class HandshakeErrors {
   private static final String ALERT = "Received fatal alert: ";
 
   /**
-   * The names of alerts (RFC 8446, 6) as Go writes them, where they are not the same with spaces.
+   * Go's names for the TLS alerts (RFC 8446, 6) that differ by more than spaces for underscores.
    */
   private static final Map<String, String> ALERTS =
       Map.of(
@@ -29,16 +27,16 @@ public final class HandshakeErrors {
 
   private HandshakeErrors() {}
 
-  /** The reason why a caller's handshake failed. */
+  /** Describes the failed handshake of an incoming connection. */
   public static String ofIncoming(Throwable failure) {
     if (find(failure, NotSslRecordException.class) != null) {
-      // The runtime's text would quote what was sent.
+      // The JDK's message would quote the bytes that were sent.
       return "tls: first record does not look like a TLS handshake; this port requires https://";
     }
     return find(failure, ClosedChannelException.class) == null ? reason(failure) : "EOF";
   }
 
-  /** The reason why a connection that was opened from here failed. */
+  /** Describes the failed handshake of an outgoing connection. */
   public static String ofOutgoing(Throwable failure) {
     if (find(failure, NotSslRecordException.class) != null) {
       return "tls: first record does not look like a TLS handshake; the other side may be listening"

@@ -5,8 +5,8 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Keeps a log readable where callers try again and again: each cause once, then no more than every
- * ten minutes. Remembers the newest 1,000 causes.
+ * Keeps the log readable when clients retry: each cause is logged once, and then at most every ten
+ * minutes. The 1,000 most recent causes are remembered.
  */
 final class LogThrottle {
   static final long QUIET_NANOS = 600_000_000_000L;
@@ -24,8 +24,8 @@ final class LogThrottle {
       };
 
   private static final class Seen {
-    private long toldNanos;
-    private long untold;
+    private long loggedNanos;
+    private long suppressed;
   }
 
   LogThrottle(LongSupplier nanoTime) {
@@ -33,10 +33,10 @@ final class LogThrottle {
   }
 
   /**
-   * Whether a cause is to be told now.
+   * Records an occurrence of a cause.
    *
-   * @return how often it came without being told since the last time, or -1 when it is not to be
-   *     told
+   * @return -1 if it must not be logged; otherwise the number of occurrences suppressed since it
+   *     was last logged
    */
   synchronized long record(String cause) {
     long now = nanoTime.getAsLong();
@@ -44,13 +44,13 @@ final class LogThrottle {
     if (before == null) {
       before = new Seen();
       seen.put(cause, before);
-    } else if (now - before.toldNanos < QUIET_NANOS) {
-      before.untold++;
+    } else if (now - before.loggedNanos < QUIET_NANOS) {
+      before.suppressed++;
       return -1;
     }
-    long untold = before.untold;
-    before.toldNanos = now;
-    before.untold = 0;
-    return untold;
+    long suppressed = before.suppressed;
+    before.loggedNanos = now;
+    before.suppressed = 0;
+    return suppressed;
   }
 }

@@ -8,52 +8,52 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Logs whose connections are refused and why, each cause once for each address that it comes from;
- * see {@link LogThrottle}.
+ * Logs rejected connections with their address and reason. Repeated lines for the same address and
+ * reason are suppressed by a {@link LogThrottle}.
  */
 public final class RejectedConnectionLog {
   private static final Log LOG = Log.of(IncomingTls.class);
 
   private final String event;
-  private final LogThrottle repeats = new LogThrottle(System::nanoTime);
+  private final LogThrottle throttle = new LogThrottle(System::nanoTime);
 
   /**
-   * @param event what the lines begin with
+   * @param event the message of the log lines
    */
   public RejectedConnectionLog(String event) {
     this.event = event;
   }
 
-  /** Without a certificate. */
-  public void log(SocketAddress caller, String reason) {
-    log(caller, null, reason);
+  /** Logs the rejection of a client that presented no certificate. */
+  public void log(SocketAddress client, String reason) {
+    log(client, null, reason);
   }
 
   /**
-   * @param shown the caller's certificate, null for none
+   * @param presented the client's certificate, or null if it presented none
    */
-  void log(SocketAddress caller, X509Certificate shown, String reason) {
+  void log(SocketAddress client, X509Certificate presented, String reason) {
     String host =
-        caller instanceof InetSocketAddress address
+        client instanceof InetSocketAddress address
             ? address.getAddress().getHostAddress()
-            : String.valueOf(caller);
-    long untold = repeats.record(host + " " + reason);
-    if (untold < 0) {
+            : String.valueOf(client);
+    long suppressed = throttle.record(host + " " + reason);
+    if (suppressed < 0) {
       return;
     }
     List<Object> fields =
         new ArrayList<>(
             List.of(
                 "remote-addr",
-                caller instanceof InetSocketAddress address
+                client instanceof InetSocketAddress address
                     ? host + ":" + address.getPort()
                     : host));
-    if (shown != null) {
-      SubjectNames names = SubjectNames.of(shown);
+    if (presented != null) {
+      SubjectNames names = SubjectNames.of(presented);
       fields.addAll(List.of("ip-addresses", names.addresses(), "dns-names", names.hosts()));
     }
-    if (untold > 0) {
-      fields.addAll(List.of("not-logged", untold));
+    if (suppressed > 0) {
+      fields.addAll(List.of("not-logged", suppressed));
     }
     fields.addAll(List.of("error", reason));
     LOG.warn(event, fields.toArray());

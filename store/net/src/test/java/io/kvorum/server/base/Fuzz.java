@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * Feeds a parser with damaged copies of what our own writers made. Whatever comes in, it ends with
- * a value or with a refusal that it documents, soon, and without taking memory by a length that the
- * input only announces.
+ * Feeds a parser with mutated copies of valid input. For any input, the parser must return a value
+ * or throw a documented exception. It must finish quickly, and must not allocate memory according
+ * to an unchecked length in the input.
  */
 public final class Fuzz {
   private static final long SEED = Long.getLong("kvorum.seed", 1);
@@ -26,7 +26,7 @@ public final class Fuzz {
   private final List<byte[]> samples;
   private final List<Class<? extends Exception>> refusals;
 
-  /** Reads some bytes; what it returns does not matter. */
+  /** The parser under test. Its result is ignored. */
   @FunctionalInterface
   public interface Parser {
     void parse(byte[] input) throws Exception;
@@ -39,14 +39,14 @@ public final class Fuzz {
   }
 
   /**
-   * @param tries how many inputs, unless {@code -Dkvorum.tries} says it
-   * @param samples valid ones
+   * @param tries the number of inputs, unless {@code -Dkvorum.tries} overrides it
+   * @param samples valid inputs to mutate
    */
   public static Fuzz of(int tries, List<byte[]> samples) {
     return new Fuzz(tries, samples, List.of());
   }
 
-  /** What the parser may throw. */
+  /** Declares the exceptions that the parser may throw. */
   @SafeVarargs
   public final Fuzz refusedWith(Class<? extends Exception>... documented) {
     List<Class<? extends Exception>> all = new ArrayList<>();
@@ -59,12 +59,12 @@ public final class Fuzz {
   /**
    * Runs the parser on all inputs.
    *
-   * @return how many were refused
+   * @return how many inputs it rejected
    */
   public int run(Parser parser) throws InterruptedException {
     Run run = new Run(parser);
     Thread thread = Thread.ofPlatform().daemon().name("fuzz").start(run);
-    // The time that one input has: the seed moves on.
+    // The time limit applies to each input. A changed seed shows progress.
     long seed;
     do {
       seed = run.seed;

@@ -5,7 +5,10 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Random;
 
-/** Damages valid bytes as disks, networks and people do, and as nobody does by accident. */
+/**
+ * Mutates valid input, both with accidental damage and with changes that only an attacker would
+ * make.
+ */
 public final class Mutator {
   private static final int CHANGES_MAX = 3;
   private static final int REPEATS_MAX = 40;
@@ -31,7 +34,7 @@ public final class Mutator {
     this.random = random;
   }
 
-  /** A damaged copy. By chance it may say the same. */
+  /** Returns a mutated copy, which may happen to have the same meaning. */
   public byte[] mutant(byte[] valid) {
     byte[] bytes = valid.clone();
     for (int left = 1 + random.nextInt(CHANGES_MAX); left > 0; left--) {
@@ -62,7 +65,7 @@ public final class Mutator {
     };
   }
 
-  /** The stretch so many times instead of once. */
+  /** Repeats a range of the bytes the given number of times. */
   private static byte[] spliced(byte[] bytes, int at, int end, int times) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     out.write(bytes, 0, at);
@@ -73,7 +76,10 @@ public final class Mutator {
     return out.toByteArray();
   }
 
-  /** A number where one may stand: the border of some type, or about as many as there are bytes. */
+  /**
+   * Writes a number at an offset: a boundary value of some integer type, or about the input's
+   * length.
+   */
   private byte[] number(byte[] bytes, int at) {
     boolean length = random.nextBoolean();
     long value =

@@ -11,9 +11,9 @@ import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.server.config.TlsSettings;
 import io.kvorum.server.tls.Authority;
 import io.kvorum.server.tls.IncomingTls;
+import io.kvorum.server.tls.OutgoingTls;
 import io.kvorum.server.tls.TestCertificate;
 import io.kvorum.server.tls.TestCertificate.Recipe;
-import io.kvorum.server.tls.OutgoingTls;
 import io.kvorum.server.tls.TlsFiles;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -26,8 +26,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Certificates with keys, purposes, names and chains as the tools make them that people use for
- * etcd: both ports take them, from clients and from members.
+ * Checks that both ports accept the certificates that common tools create for etcd, from clients
+ * and from members. The tools differ in keys, usages, names and chains.
  */
 class CertificateToolsTest {
   private static final int SIGN = KeyUsage.digitalSignature;
@@ -35,11 +35,11 @@ class CertificateToolsTest {
 
   @TempDir Path temp;
 
-  /** The tools. */
+  /** The tools whose output is imitated. */
   enum Tool {
     /**
-     * {@code openssl req -x509}, then {@code openssl x509 -req -extfile} with the extensions of
-     * most instructions; the client's has none.
+     * {@code openssl req -x509}, then {@code openssl x509 -req -extfile} with the extensions that
+     * most guides use. The client certificate has no extensions.
      */
     OPENSSL {
       @Override
@@ -61,7 +61,7 @@ class CertificateToolsTest {
       }
     },
     /**
-     * The profiles of etcd's own instructions: signing, key encipherment, server auth, client auth.
+     * The profiles from etcd's documentation: signing, key encipherment, server auth, client auth.
      */
     CFSSL {
       @Override
@@ -84,8 +84,8 @@ class CertificateToolsTest {
       }
     },
     /**
-     * {@code etcd/ca}, {@code etcd/peer} and {@code apiserver-etcd-client}; the authority has a
-     * name of its own.
+     * {@code etcd/ca}, {@code etcd/peer} and {@code apiserver-etcd-client}. The CA has a name of
+     * its own.
      */
     KUBEADM {
       @Override
@@ -116,8 +116,8 @@ class CertificateToolsTest {
       }
     },
     /**
-     * Without usages and common name in the Certificate: no extended purposes, and alternative
-     * names that are critical because the subject is empty.
+     * A Certificate without usages or a common name. It has no extended key usages, and its SANs
+     * are critical because the subject is empty.
      */
     CERT_MANAGER {
       @Override
@@ -145,12 +145,15 @@ class CertificateToolsTest {
                 .by(root));
       }
     },
-    /** An intermediate authority signs, and comes along in the file; the root alone is trusted. */
+    /**
+     * An intermediate CA signs and is included in the certificate file. Only the root is trusted.
+     */
     STEP {
       @Override
       void write(Path to) {
         TestCertificate root = new Recipe("O=example,CN=example Root CA").authority(1).selfSigned();
-        TestCertificate between = new Recipe("O=example,CN=example Intermediate CA").authority(0).by(root);
+        TestCertificate between =
+            new Recipe("O=example,CN=example Intermediate CA").authority(0).by(root);
         files(
             to,
             root,
@@ -159,14 +162,23 @@ class CertificateToolsTest {
                 .purposes(TestCertificate.BOTH)
                 .names("localhost", "127.0.0.1")
                 .by(between),
-            new Recipe("CN=client").usage(SIGN).purposes(TestCertificate.BOTH).names("client").by(between),
+            new Recipe("CN=client")
+                .usage(SIGN)
+                .purposes(TestCertificate.BOTH)
+                .names("client")
+                .by(between),
             between);
       }
     };
 
     abstract void write(Path to);
 
-    private static void files(Path to, TestCertificate root, TestCertificate member, TestCertificate client, TestCertificate... chain) {
+    private static void files(
+        Path to,
+        TestCertificate root,
+        TestCertificate member,
+        TestCertificate client,
+        TestCertificate... chain) {
       Authority.write(to.resolve("ca"), Authority.pem(root.certificate()));
       member.write(to.resolve("cert"), to.resolve("key"), chain);
       client.write(to.resolve("client-cert"), to.resolve("client-key"), chain);

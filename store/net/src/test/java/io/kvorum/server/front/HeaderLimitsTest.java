@@ -9,7 +9,9 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** What large headers may cost; {@code AccessLimitsIT} sends them to a real member. */
+/**
+ * Tests the memory limits for large headers. {@code AccessLimitsIT} sends them to a real member.
+ */
 class HeaderLimitsTest {
   private static final int READ_BYTES = 8_192;
   private static final String START = "GET / HTTP/1.1\r\nHost: a\r\n";

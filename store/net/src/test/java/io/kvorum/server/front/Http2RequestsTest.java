@@ -38,7 +38,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Plain HTTP over HTTP/2 on a port that serves gRPC, with a client that is not ours. */
+/** Tests plain HTTP/2 requests on a gRPC port, with a third-party client. */
 class Http2RequestsTest {
   private static final int MAX_BODY = 1 << 20;
 

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What callers send, in sum and one by one. */
+/** Tests the limits on the size of single requests and of all requests together. */
 class RequestLimitsTest {
   private static final int MESSAGE_BYTES = 1 << 20;
   private static final int LARGE = 900_000;
@@ -59,7 +59,7 @@ class RequestLimitsTest {
     @Override
     public void deleteRange(
         DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> answer) {
-      // Never answered.
+      // This call never gets a response.
     }
 
     @Override
@@ -69,7 +69,7 @@ class RequestLimitsTest {
     }
   }
 
-  /** Answers each request with the size of its key. */
+  /** Responds to each request with the size of its key. */
   private static final class Sizes extends WatchGrpc.WatchImplBase {
     @Override
     public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> answers) {
@@ -84,7 +84,7 @@ class RequestLimitsTest {
 
         @Override
         public void onError(Throwable gone) {
-          // Nobody is there to be told.
+          // The client is gone, so there is nothing to report.
         }
 
         @Override
@@ -133,7 +133,7 @@ class RequestLimitsTest {
     return ByteString.copyFrom(new byte[size]);
   }
 
-  /** Of the key, or the refusal. */
+  /** Returns the key size that the server saw, or the error. */
   private String range(int keyBytes) {
     try {
       RangeRequest request = RangeRequest.newBuilder().setKey(bytes(keyBytes)).build();
@@ -332,7 +332,7 @@ class RequestLimitsTest {
     return socket;
   }
 
-  /** Mask and payload are zeros. */
+  /** Builds a frame whose mask and payload are zeros. */
   private static byte[] frame(int kind, int size) {
     ByteBuffer header = ByteBuffer.allocate(10).put((byte) kind);
     if (size < 126) {
@@ -345,7 +345,7 @@ class RequestLimitsTest {
     return Arrays.copyOf(header.array(), header.position() + 4 + size);
   }
 
-  /** A short text, or code and reason of the close. */
+  /** Reads the next frame: a short text, or the code and reason of a close frame. */
   private static String nextFrame(Socket socket) throws IOException {
     DataInputStream in = new DataInputStream(socket.getInputStream());
     boolean text = in.readUnsignedByte() == (LAST | TEXT);
@@ -383,7 +383,7 @@ class RequestLimitsTest {
         socket.getOutputStream().write(frame(LAST, 1));
         assertThat(nextFrame(socket)).isEqualTo(Integer.toString(size + 1));
       }
-      // A few bytes that were left over would show only beside a large message.
+      // A leak of a few bytes would be visible only together with a large message.
       socket.getOutputStream().write(frame(TEXT, LARGE));
       awaitHeld(LARGE);
     }

@@ -14,9 +14,9 @@ import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.server.config.TlsSettings;
 import io.kvorum.server.tls.Authority;
 import io.kvorum.server.tls.IncomingTls;
+import io.kvorum.server.tls.OutgoingTls;
 import io.kvorum.server.tls.TestCertificate;
 import io.kvorum.server.tls.TestCertificate.Recipe;
-import io.kvorum.server.tls.OutgoingTls;
 import io.kvorum.server.tls.TlsFiles;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
@@ -44,7 +44,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The limits of a CA, expiry and cipher suites over real sockets, in both directions. */
+/** Tests CA constraints, expiry and cipher suites over real sockets, in both directions. */
 @Timeout(120)
 class TlsRulesTest {
   private static final GrpcPort.Bounds BOUNDS =
@@ -73,8 +73,9 @@ class TlsRulesTest {
     loops.close();
   }
 
-  /** With a trusted CA, clients must show a certificate. */
-  private TlsSettings settings(TestCertificate trusted, TestCertificate own, TestCertificate... chain) {
+  /** With a trusted CA, clients must present a certificate. */
+  private TlsSettings settings(
+      TestCertificate trusted, TestCertificate own, TestCertificate... chain) {
     Path cert = temp.resolve("cert" + ++files);
     Path key = temp.resolve("key" + files);
     Path ca = temp.resolve("ca" + files);
@@ -190,7 +191,7 @@ class TlsRulesTest {
     }
   }
 
-  /** A call that arrives is answered with UNIMPLEMENTED. */
+  /** A call that reaches the server fails with UNIMPLEMENTED. */
   private static boolean call(ManagedChannel channel) throws Exception {
     return Calls.unary(
             channel,
@@ -210,7 +211,8 @@ class TlsRulesTest {
     }
   }
 
-  private static ManagedChannel library(InetSocketAddress port, TestCertificate trusted) throws IOException {
+  private static ManagedChannel library(InetSocketAddress port, TestCertificate trusted)
+      throws IOException {
     Tls.Pem pem = Tls.Pem.of(Authority.pem(trusted.certificate()));
     return Address.parse("https://127.0.0.1:" + port.getPort(), false)
         .connect(new Tls(Optional.of(pem), Optional.empty(), false))
@@ -254,8 +256,8 @@ class TlsRulesTest {
     assertServerIsTrusted(false, inside, new Recipe("CN=sub").authority(0).by(inside));
   }
 
-  private void assertServerIsTrusted(boolean expected, TestCertificate trusted, TestCertificate issuer)
-      throws Exception {
+  private void assertServerIsTrusted(
+      boolean expected, TestCertificate trusted, TestCertificate issuer) throws Exception {
     TestCertificate own = new Recipe("CN=server").names("127.0.0.1").by(issuer);
     InetSocketAddress port = grpcPort(IncomingTls.Side.PEER, settings(null, own, issuer));
     assertThat(arrives(port, outgoing(trusted))).as("member").isEqualTo(expected);
@@ -265,7 +267,7 @@ class TlsRulesTest {
   @Test
   @Tag("integration")
   void no_session_is_resumed_after_a_certificate_of_its_chain_has_expired() throws Exception {
-    // Loads the classes of TLS before the short life begins.
+    // Load the TLS classes before the short-lived certificate is issued.
     assertThat(arrives(everyPort(root).getFirst(), outgoing(root))).isTrue();
     assertThat(arrives(library(everyPort(null).getFirst(), root))).isTrue();
     Instant begin = Instant.now().minusSeconds(60);

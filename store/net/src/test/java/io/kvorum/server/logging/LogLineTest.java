@@ -24,7 +24,7 @@ class LogLineTest {
   void a_line_of_json_has_the_keys_of_zap_in_its_order() {
     assertThat(line(Level.INFO, "ready to serve client requests", "took-ms", 12, "ok", true, "name", "a").json())
         .isEqualTo(
-            "{\"level\":\"info\",\"ts\":\"2026-01-02T03:04:05.678901Z\",\"caller\":\"process/Server\",\"msg\":\"ready to serve client requests\","
+            "{\"level\":\"info\",\"ts\":\"2026-01-02T03:04:05.678901Z\",\"caller\":\"runtime/Server\",\"msg\":\"ready to serve client requests\","
                 + "\"took-ms\":12,\"ok\":true,\"name\":\"a\"}\n");
   }
 
@@ -44,8 +44,8 @@ class LogLineTest {
 
   @Test
   void the_console_form_is_separated_by_tabs() {
-    assertThat(line(Level.SEVERE, "m", "k", "v", "list", List.of(1, 2)).console()).isEqualTo("2026-01-02T03:04:05.678901Z\terror\tprocess/Server\tm\t{\"k\": \"v\", \"list\": [1, 2]}\n");
-    assertThat(line(Level.FINE, "m").console()).isEqualTo("2026-01-02T03:04:05.678901Z\tdebug\tprocess/Server\tm\n");
+    assertThat(line(Level.SEVERE, "m", "k", "v", "list", List.of(1, 2)).console()).isEqualTo("2026-01-02T03:04:05.678901Z\terror\truntime/Server\tm\t{\"k\": \"v\", \"list\": [1, 2]}\n");
+    assertThat(line(Level.FINE, "m").console()).isEqualTo("2026-01-02T03:04:05.678901Z\tdebug\truntime/Server\tm\n");
   }
 
   @Test

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Each as Go judges it, with which etcd verifies. */
+/** Each chain must get the same verdict as from Go's verifier, which etcd uses. */
 class ChainsTest {
   private final Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
   private final Instant yesterday = now.minus(Duration.ofDays(1));
@@ -64,7 +64,8 @@ class ChainsTest {
 
   @Test
   void an_intermediate_counts_by_its_own_dates_whether_it_is_trusted_or_sent() throws Exception {
-    TestCertificate expired = new Recipe("CN=between").authority(0).valid(longAgo, yesterday).by(root);
+    TestCertificate expired =
+        new Recipe("CN=between").authority(0).valid(longAgo, yesterday).by(root);
     TestCertificate leaf = new Recipe("CN=leaf").by(expired);
     refused(
         "x509: certificate has expired or is not yet valid: \"CN=between\" was valid until "
@@ -145,7 +146,8 @@ class ChainsTest {
   @Test
   void a_second_certificate_of_a_ca_is_tried_when_the_first_forbids_the_name() throws Exception {
     KeyPair keys = Authority.keys("EC", 256);
-    TestCertificate narrow = new Recipe("CN=ca").keys(keys).authority(0).permits("a.com").selfSigned();
+    TestCertificate narrow =
+        new Recipe("CN=ca").keys(keys).authority(0).permits("a.com").selfSigned();
     TestCertificate wide = new Recipe("CN=ca").keys(keys).authority(0).permits("com").selfSigned();
     TestCertificate leaf = new Recipe("CN=leaf").names("b.com").by(narrow);
     refused(
@@ -201,7 +203,8 @@ class ChainsTest {
             .usage(KeyUsage.keyEncipherment | KeyUsage.dataEncipherment)
             .purposes(TestCertificate.CLIENT)
             .by(root));
-    TestCertificate narrow = new Recipe("CN=narrow").authority(0).purposes(TestCertificate.SERVER).by(root);
+    TestCertificate narrow =
+        new Recipe("CN=narrow").authority(0).purposes(TestCertificate.SERVER).by(root);
     refused(
         "x509: certificate specifies an incompatible key usage: \"CN=narrow\" is not for client"
             + " authentication",

@@ -7,27 +7,27 @@ import org.junit.jupiter.api.Test;
 
 class LogThrottleTest {
   private final AtomicLong clock = new AtomicLong();
-  private final LogThrottle repeats = new LogThrottle(clock::get);
+  private final LogThrottle throttle = new LogThrottle(clock::get);
 
   @Test
   void a_cause_is_told_once_and_again_after_a_while_with_what_was_left_out() {
-    assertThat(repeats.record("a")).isZero();
-    assertThat(repeats.record("b")).isZero();
-    assertThat(repeats.record("a")).isEqualTo(-1);
+    assertThat(throttle.record("a")).isZero();
+    assertThat(throttle.record("b")).isZero();
+    assertThat(throttle.record("a")).isEqualTo(-1);
     clock.addAndGet(LogThrottle.QUIET_NANOS - 1);
-    assertThat(repeats.record("a")).isEqualTo(-1);
+    assertThat(throttle.record("a")).isEqualTo(-1);
     clock.incrementAndGet();
-    assertThat(repeats.record("a")).isEqualTo(2);
-    assertThat(repeats.record("a")).isEqualTo(-1);
+    assertThat(throttle.record("a")).isEqualTo(2);
+    assertThat(throttle.record("a")).isEqualTo(-1);
   }
 
   @Test
   void the_oldest_causes_are_forgotten() {
-    repeats.record("first");
+    throttle.record("first");
     for (int i = 0; i < LogThrottle.CAUSES_MAX; i++) {
-      repeats.record("cause" + i);
+      throttle.record("cause" + i);
     }
-    assertThat(repeats.record("cause1")).isEqualTo(-1);
-    assertThat(repeats.record("first")).isZero();
+    assertThat(throttle.record("cause1")).isEqualTo(-1);
+    assertThat(throttle.record("first")).isZero();
   }
 }

@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Files of certificates and keys that were damaged: as text, and inside of their blocks. */
+/** Fuzzes the parser of certificate and key files, both in the PEM text and inside its blocks. */
 class PemTest {
   private static final int TRIES = 250;
 
@@ -43,7 +43,7 @@ class PemTest {
     byte[] der = issued.key().getEncoded();
     Fuzz.Parser inside = bytes -> Pem.privateKey("f", block("PRIVATE KEY", bytes));
     assertThat(refused(der, inside)).isPositive();
-    // The older form stands inside of the newer one, which names the curve outside.
+    // PKCS #8 wraps the SEC 1 form, and names the curve outside of it.
     List<Der.Element> parts = Der.elements(der).getFirst().inside();
     byte[] curve = Der.elements(parts.get(1).content()).get(1).content();
     byte[] named = Der.element(Der.field(0, true), Der.element(Der.OBJECT_IDENTIFIER, curve));

@@ -25,7 +25,7 @@ import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
-/** A certificate of a test with its key, made as exactly as the test wants it. */
+/** A certificate and its key pair, with exactly the content that a test specifies. */
 public record TestCertificate(X509Certificate certificate, KeyPair keys) {
   public static final KeyPurposeId[] SERVER = {KeyPurposeId.id_kp_serverAuth};
   public static final KeyPurposeId[] CLIENT = {KeyPurposeId.id_kp_clientAuth};
@@ -33,7 +33,7 @@ public record TestCertificate(X509Certificate certificate, KeyPair keys) {
     KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth
   };
 
-  /** What a certificate is to hold; the defaults are those of a leaf without extensions. */
+  /** The content of a certificate. The defaults describe a leaf without extensions. */
   public static final class Recipe {
     private final String subject;
     private KeyPair keys;
@@ -65,7 +65,7 @@ public record TestCertificate(X509Certificate certificate, KeyPair keys) {
     }
 
     /**
-     * @param length of the path below it, -1 for any
+     * @param length the path length constraint, or -1 for none
      */
     public Recipe authority(int length) {
       constraints = length < 0 ? new BasicConstraints(true) : new BasicConstraints(length);
@@ -124,7 +124,7 @@ public record TestCertificate(X509Certificate certificate, KeyPair keys) {
       };
     }
 
-    /** Signed by itself. */
+    /** Returns a self-signed certificate. */
     public TestCertificate selfSigned() {
       return signed(new X500Name(subject), keys());
     }
@@ -163,7 +163,7 @@ public record TestCertificate(X509Certificate certificate, KeyPair keys) {
           builder.addExtension(Extension.nameConstraints, true, nameConstraints);
         }
         if (names.length > 0) {
-          // Critical where it is all there is (RFC 5280, 4.2.1.6).
+          // The SANs are critical if the subject is empty (RFC 5280, 4.2.1.6).
           builder.addExtension(
               Extension.subjectAlternativeName, subject.isEmpty(), new GeneralNames(names));
         }
@@ -181,7 +181,7 @@ public record TestCertificate(X509Certificate certificate, KeyPair keys) {
     }
   }
 
-  /** Writes key and certificate, with the chain behind it. */
+  /** Writes the key, and the certificate followed by its chain. */
   public void write(Path certFile, Path keyFile, TestCertificate... chain) {
     Authority.write(keyFile, Authority.pem(keys.getPrivate()));
     Authority.write(

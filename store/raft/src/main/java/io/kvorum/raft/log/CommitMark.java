@@ -7,24 +7,24 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * The newest entry that was applied, in a file of its own. The log's own commit index is written
- * with later entries; this one is written before readers see what was applied, so that a member
- * that is killed and started again shows no less than before. It is never forced: it outlives the
- * process, not a power failure.
+ * Records the newest applied entry in a file of its own. The commit index in the WAL is written
+ * only with later entries. This mark is written before readers see the applied entry, so a member
+ * that is killed and restarted never serves older data than before. The file is never fsynced: it
+ * survives a process crash, but not a power failure.
  *
- * <p>Two slots take turns, so that a write that is cut off leaves the one before. A slot names the
- * entry by index and term: that it is committed stays true for ever, also beside a log that is
- * older than the mark or was begun anew, and that then has no such entry.
+ * <p>Two slots are written alternately, so a torn write leaves the previous mark intact. A slot
+ * identifies the entry by index and term. A committed entry stays committed, so the mark is safe
+ * even beside a WAL that is older or was reset; such a WAL simply does not contain the entry.
  */
 final class CommitMark implements Closeable {
   static final String NAME = "committed";
 
-  /** Index, term, check sum of both. */
+  /** The index, the term and their checksum. */
   private static final int USED_BYTES = 8 + 8 + 4;
 
   private static final int SLOT_BYTES = 32;
 
-  /** An entry that is committed, and so are all before it. */
+  /** A committed entry. All entries before it are committed too. */
   record Entry(long index, long term) {
     static final Entry NONE = new Entry(0, 0);
   }
@@ -38,8 +38,8 @@ final class CommitMark implements Closeable {
   private int next;
 
   /**
-   * @param known commit index that the log was opened with: entries up to there are applied once
-   *     more, and the mark must not fall back meanwhile
+   * @param known the commit index with which the WAL was opened. Entries up to it are applied
+   *     again, and the mark must not move backwards during that replay.
    */
   CommitMark(Disk disk, Path directory, long known) {
     this.disk = disk;
@@ -47,7 +47,7 @@ final class CommitMark implements Closeable {
     this.newest = known;
   }
 
-  /** What the directory's mark says; NONE without one. */
+  /** Reads the mark in a directory. Returns {@link Entry#NONE} if there is none. */
   static Entry read(Disk disk, Path directory) throws IOException {
     if (!disk.list(directory).contains(NAME)) {
       return Entry.NONE;

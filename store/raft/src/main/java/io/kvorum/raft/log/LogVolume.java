@@ -4,7 +4,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * What the volume of a {@link SegmentedLog} can afford.
+ * The disk space limits that the volume imposes on a {@link SegmentedLog}.
  *
  * @param checkpointBytes after this many bytes of entries, a checkpoint is due whatever the state
  *     machine's own interval is

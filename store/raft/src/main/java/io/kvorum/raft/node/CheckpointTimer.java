@@ -1,17 +1,21 @@
 package io.kvorum.raft.node;
 
 /**
- * When a checkpoint is due that only spares a restart the work of applying the log again: as soon
- * as it is in nobody's way, and under load as often as costs next to nothing. Pure.
+ * Schedules the optional checkpoints, which only shorten the WAL replay at the next start. One is
+ * due as soon as the member is idle, and under load only as often as keeps its cost negligible.
+ * Pure.
  */
 final class CheckpointTimer {
-  /** Behind a checkpoint: what is applied again faster than a process starts needs none. */
+  /**
+   * Fewer bytes since the last checkpoint replay faster than the process starts, so they need no
+   * checkpoint.
+   */
   static final long WORTHWHILE_BYTES = 1 << 20;
 
   static final int QUIET_TICKS = 5;
   static final long INTERVAL_NANOS = 5_000_000_000L;
 
-  /** Of the time that checkpoints may take under load: one in so many parts. */
+  /** Under load, the interval is at least this many times the duration of the last checkpoint. */
   static final long INTERVAL_SHARE = 200;
 
   private long bytes;
@@ -19,7 +23,10 @@ final class CheckpointTimer {
   private int quietTicks;
   private long intervalNanos = INTERVAL_NANOS;
 
-  /** The last time at which no checkpoint was worthwhile: a rest before a load does not count. */
+  /**
+   * The last time at which no checkpoint was worthwhile, so that idle time before a load does not
+   * count towards the interval.
+   */
   private long intervalBegan;
 
   CheckpointTimer(long now) {
@@ -31,7 +38,7 @@ final class CheckpointTimer {
     appliedSinceTick = true;
   }
 
-  /** Called once a tick; whether a checkpoint is due. */
+  /** Returns whether a checkpoint is due. Called once per tick. */
   boolean tick(long now) {
     quietTicks = appliedSinceTick ? 0 : Math.min(QUIET_TICKS, quietTicks + 1);
     appliedSinceTick = false;
@@ -42,7 +49,7 @@ final class CheckpointTimer {
     return quietTicks == QUIET_TICKS || now - intervalBegan >= intervalNanos;
   }
 
-  /** All that was applied is in a checkpoint, which was made between these two times. */
+  /** Records a checkpoint of all applied entries, with its start and end times. */
   void taken(long began, long ended) {
     bytes = 0;
     intervalBegan = ended;

@@ -3,9 +3,9 @@ package io.kvorum.raft.node;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Guards the core and the queues that feed it. The Raft thread holds the lock all the time, except
- * while it is in the state machine. The {@link Watchdog} may borrow it then, and gives it back as
- * soon as the Raft thread asks for it.
+ * Guards the Raft core and its input queues. The Raft thread holds the lock except while it is in
+ * the state machine. The {@link Watchdog} may borrow it then, and returns it as soon as the Raft
+ * thread asks for it.
  */
 final class CoreLock {
   private final ReentrantLock lock = new ReentrantLock();
@@ -29,7 +29,7 @@ final class CoreLock {
     }
   }
 
-  /** Watchdog only. */
+  /** Takes the lock if the Raft thread neither holds it nor waits for it. Watchdog only. */
   boolean tryBorrow() {
     return !wanted && lock.tryLock();
   }

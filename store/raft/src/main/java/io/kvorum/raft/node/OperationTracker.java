@@ -3,9 +3,11 @@ package io.kvorum.raft.node;
 import io.kvorum.raft.Stall.Operation;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** The timed operation that one thread is running. Any thread may sample it; no clock is read. */
+/**
+ * Tracks which timed operation one thread is running. Any thread may sample it. It reads no clock.
+ */
 final class OperationTracker {
-  /** One run of an operation; the number tells it from the thread's other runs. */
+  /** One run of an operation. The number distinguishes it from the thread's other runs. */
   record Run(Operation operation, long number) {}
 
   private final AtomicReference<Run> current = new AtomicReference<>();

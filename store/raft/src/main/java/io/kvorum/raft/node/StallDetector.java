@@ -44,7 +44,7 @@ final class StallDetector {
     this.timeoutNanos = Math.max(electionNanos, TIMEOUT_MIN_NANOS);
   }
 
-  /** One thread calls this, at least once a tick. */
+  /** Samples the operations. One thread calls this, at least once per tick. */
   void sample(long now) {
     long elapsed = Math.clamp(now - sampledAt, 0, 2 * tickNanos);
     sampledAt = now;
@@ -79,12 +79,12 @@ final class StallDetector {
     };
   }
 
-  /** Any thread. */
+  /** Returns the health as of the last sample. Thread-safe. */
   Health health() {
     return verdict.health();
   }
 
-  /** Any thread. */
+  /** Returns the stall that the last sample found, if any. Thread-safe. */
   Optional<Stall> stall() {
     return verdict.stall();
   }

@@ -86,7 +86,10 @@ final class Watchdog implements AutoCloseable {
     previous = stall;
   }
 
-  /** Raft thread only, while it holds the lock, so the watchdog ends without touching the core. */
+  /**
+   * Stops the thread. The Raft thread calls this while it holds the lock, so the watchdog exits
+   * without touching the core.
+   */
   @Override
   public void close() {
     stopping = true;

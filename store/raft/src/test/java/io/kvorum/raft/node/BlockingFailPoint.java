@@ -4,7 +4,7 @@ import io.kvorum.raft.FailPoint;
 import java.util.concurrent.CompletableFuture;
 
 /** Blocks the threads that reach one fail point until the test releases them. */
-final class Hang implements FailPoint {
+final class BlockingFailPoint implements FailPoint {
   static final String FSYNC = "raft.log.before-sync";
   static final String APPLY = "machine.apply";
   static final String CHECKPOINT = "machine.checkpoint";

@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What only the leader may decide is appended in that leader's term, or not at all. */
+/** A leader's own proposal is appended in that leader's term, or not at all. */
 class LeaderProposalTest {
   @TempDir Path directory;
   private final Set<String> dropped = ConcurrentHashMap.newKeySet();

@@ -68,7 +68,7 @@ class StalledMemberTest {
   void aLeaderWhoseFsyncHangsHandsOverAndCatchesUpLater() throws Exception {
     Member leader = settledLeader(3);
     Member follower = cluster.follower();
-    leader.hang.at(Hang.FSYNC);
+    leader.hang.at(BlockingFailPoint.FSYNC);
     follower.propose("during");
 
     Member successor = awaitSuccessor(leader);
@@ -84,7 +84,7 @@ class StalledMemberTest {
   void aMemberWithAFullWalQueueStillHandsOverAndForwards() throws Exception {
     Member leader = settledLeader(3);
     Member follower = cluster.follower();
-    leader.hang.at(Hang.FSYNC);
+    leader.hang.at(BlockingFailPoint.FSYNC);
     for (int i = 0; i < LogStage.IN_FLIGHT_MAX + 100; i++) {
       follower.propose("write " + i);
     }
@@ -102,7 +102,7 @@ class StalledMemberTest {
   void leadershipStaysWhenAllDisksHang() throws Exception {
     Member leader = settledLeader(3);
     long term = leader.node.status().term();
-    cluster.members.values().forEach(member -> member.hang.at(Hang.FSYNC));
+    cluster.members.values().forEach(member -> member.hang.at(BlockingFailPoint.FSYNC));
     send(leader, "during");
     awaitStall(leader, Operation.WAL_SYNC, 1_200);
 
@@ -118,7 +118,7 @@ class StalledMemberTest {
   @Test
   void aSoleVoterReportsItsHungFsyncAndStillReads() throws Exception {
     Member only = settledLeader(1);
-    only.hang.at(Hang.FSYNC);
+    only.hang.at(BlockingFailPoint.FSYNC);
     send(only, "during");
     awaitStall(only, Operation.WAL_SYNC, 0);
     assertThat(only.read()).containsExactly("first");
@@ -133,7 +133,7 @@ class StalledMemberTest {
     Member leader = settledLeader(3);
     Member follower = cluster.follower();
     long term = leader.node.status().term();
-    leader.hang.at(Hang.APPLY);
+    leader.hang.at(BlockingFailPoint.APPLY);
     follower.propose("long");
 
     for (int i = 0; i < 20; i++) {
@@ -158,7 +158,7 @@ class StalledMemberTest {
   void aLeaderWhoseCheckpointHangsHandsOver() throws Exception {
     cluster.checkpointBytes = 1_000;
     Member leader = settledLeader(3);
-    leader.hang.at(Hang.CHECKPOINT);
+    leader.hang.at(BlockingFailPoint.CHECKPOINT);
     leader.propose("x".repeat(1_000));
 
     awaitSuccessor(leader).propose("after");

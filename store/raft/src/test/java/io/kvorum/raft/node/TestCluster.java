@@ -55,7 +55,7 @@ final class TestCluster implements AutoCloseable {
     volatile ToyMachine machine;
     volatile SegmentedLog log;
     volatile FailPoint failPoint = FailPoint.NONE;
-    final Hang hang = new Hang();
+    final BlockingFailPoint hang = new BlockingFailPoint();
     private int starts;
 
     Member(long id, Membership start) {

@@ -78,7 +78,7 @@ final class ToyMachine implements StateMachine {
 
   @Override
   public void apply(Entry entry) {
-    failPoint.reached(Hang.APPLY);
+    failPoint.reached(BlockingFailPoint.APPLY);
     advance(entry);
     if (entry.data().length > 0) {
       String command = new String(entry.data(), StandardCharsets.UTF_8);
@@ -128,7 +128,7 @@ final class ToyMachine implements StateMachine {
     if (appliedPosition.index() != applied) {
       throw new IllegalStateException("checkpoint at " + appliedPosition.index() + " of a state at " + applied);
     }
-    failPoint.reached(Hang.CHECKPOINT);
+    failPoint.reached(BlockingFailPoint.CHECKPOINT);
     checkpoints++;
     store.durable = new Durable(appliedPosition, List.copyOf(commands));
     return appliedPosition;
