@@ -4,19 +4,26 @@ import com.oracle.svm.core.annotate.Substitute;
 import com.oracle.svm.core.annotate.TargetClass;
 
 /**
- * What Chronicle asks of a JVM when its classes are initialized, and an executable does not have.
+ * Replaces JVM features that Chronicle uses in its class initializers and that a native executable
+ * lacks.
  */
 final class ChronicleSubstitutions {
   private ChronicleSubstitutions() {}
 
-  /** Looks for a Java compiler. The one class that Chronicle would compile is made by the build. */
+  /**
+   * The original looks for a Java compiler. The build generates the one class that Chronicle would
+   * compile.
+   */
   @TargetClass(className = "net.openhft.compiler.CompilerUtils")
   static final class NoCompiler {
     @Substitute
     static void reset() {}
   }
 
-  /** Reads a field that only a JVM has; the number goes into analytics, which are off. */
+  /**
+   * The original reads a field that only a JVM has. The value is used only for analytics, which are
+   * off.
+   */
   @TargetClass(className = "net.openhft.chronicle.core.Jvm$MaxMemoryHolder")
   static final class DirectMemory {
     @Substitute

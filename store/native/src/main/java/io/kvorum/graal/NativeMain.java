@@ -8,7 +8,10 @@ import org.graalvm.nativeimage.ProcessProperties;
 import org.graalvm.nativeimage.RuntimeOptions;
 import org.graalvm.nativeimage.VMRuntime;
 
-/** Does for the executable what the launcher script does for the JVM, then runs the program. */
+/**
+ * The entry point of the native executable. It does the setup that the launcher script does for the
+ * JVM, and then runs the program.
+ */
 @QuarkusMain(name = "native")
 public final class NativeMain {
   NativeMain() {}
@@ -19,7 +22,7 @@ public final class NativeMain {
     String name = called.substring(called.lastIndexOf('/') + 1);
     System.setProperty("kvorum.name", name);
     System.setProperty("chronicle.analytics.disable", "true");
-    // Without its library there, Netty unpacks one into the folder for temporary files.
+    // If Netty does not find its library there, it unpacks a copy into the temporary directory.
     Path bin = Path.of(ProcessProperties.getExecutableName()).getParent();
     System.setProperty("java.library.path", bin.resolveSibling("lib").toString());
     try {
@@ -30,7 +33,8 @@ public final class NativeMain {
       System.err.println(name + ": " + refused.getMessage());
       System.exit(1);
     }
-    // Left to us, who read the options. Without it, a client that hangs up ends us by SIGPIPE.
+    // GraalVM leaves this call to programs that parse the runtime options themselves. Without it, a
+    // client that disconnects kills the process with SIGPIPE.
     VMRuntime.initialize();
     Main.main(args);
   }

@@ -4,13 +4,13 @@ import io.quarkus.deployment.annotations.BuildStep;
 import io.quarkus.deployment.builditem.nativeimage.NativeImageAllowIncompleteClasspathBuildItem;
 
 /**
- * A step of Quarkus' build that takes {@code --link-at-build-time} back, which no setting does.
- * Chronicle, gRPC and the S3 client name libraries that they use only when they are there, such as
- * JNA; they find them missing at run time, as on a JVM.
+ * A Quarkus build step that turns {@code --link-at-build-time} off, which no setting can do.
+ * Chronicle, gRPC and the S3 client refer to optional libraries such as JNA, and must be able to
+ * find them missing at run time, as they do on a JVM.
  */
 public final class OptionalLibraries {
   @BuildStep
-  @SuppressWarnings("deprecation") // Quarkus discourages it, and has no other way
+  @SuppressWarnings("deprecation") // Quarkus has no replacement.
   NativeImageAllowIncompleteClasspathBuildItem linkAtRunTime() {
     return new NativeImageAllowIncompleteClasspathBuildItem("kvorum");
   }

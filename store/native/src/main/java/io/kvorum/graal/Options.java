@@ -6,14 +6,14 @@ import java.util.Map;
 import java.util.StringTokenizer;
 
 /**
- * The options of a JVM that mean something to the executable. All others are skipped, so that one
- * environment and one {@code spec.jvmOptions} serve both builds.
+ * The JVM options that also apply to the native executable. All others are ignored, so that the
+ * same environment and {@code spec.jvmOptions} work for both builds.
  *
  * @param properties system properties
- * @param runtime options of GraalVM's runtime by their names there
+ * @param runtime GraalVM runtime options, under GraalVM's names
  */
 record Options(Map<String, String> properties, Map<String, Object> runtime) {
-  /** The later one wins, as on a JVM. */
+  /** Later variables override earlier ones, as on a JVM. */
   private static final List<String> VARIABLES =
       List.of("JAVA_TOOL_OPTIONS", "KVORUM_JVM_OPTIONS", "_JAVA_OPTIONS");
 
@@ -21,7 +21,11 @@ record Options(Map<String, String> properties, Map<String, Object> runtime) {
   private static final long MEMBER_YOUNG_BYTES = 32L << 20;
   private static final long AGENT_YOUNG_BYTES = 4L << 20;
 
-  /** Reads the environment; an {@link IllegalArgumentException} tells the user what is wrong. */
+  /**
+   * Reads the options from the environment.
+   *
+   * @throws IllegalArgumentException with a message for the user
+   */
   static Options of(boolean agent, Map<String, String> environment) {
     Options options = new Options(new HashMap<>(), new HashMap<>());
     options.runtime.put("MaxNewSize", agent ? AGENT_YOUNG_BYTES : MEMBER_YOUNG_BYTES);

@@ -56,7 +56,7 @@ final class Metadata {
     return allowed;
   }
 
-  /** One line for each type, resource and call. */
+  /** Formats the metadata with one line for each type, resource and downcall. */
   static String format(SortedSet<String> allowed) {
     Map<String, JsonObject> types = new TreeMap<>();
     List<JsonObject> resources = new ArrayList<>();

@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import java.util.SortedMap;
 import java.util.SortedSet;
 
-/** The program behind {@code store/native/metadata}; it runs in that folder. */
+/** The program that {@code store/native/metadata} runs, in that directory. */
 final class MetadataTool {
   static final Path FILE =
       Path.of("src/main/resources/META-INF/native-image/io.kvorum/kvorum-native")

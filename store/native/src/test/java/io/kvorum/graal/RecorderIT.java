@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RecorderIT {
-  /** Makes one access of each kind, and one to what does not exist. */
+  /** Makes one reflective access of each kind, and one to something that does not exist. */
   static final class Curious {
     int count;
 
@@ -47,7 +47,8 @@ class RecorderIT {
 
     assertThat(
             RequiredMetadata.unmet(
-                RequiredMetadata.recorded(directory), Metadata.parse(Files.readString(MetadataTool.FILE))))
+                RequiredMetadata.recorded(directory),
+                Metadata.parse(Files.readString(MetadataTool.FILE))))
         .containsOnlyKeys(
             "type java.util.BitSet",
             "method java.util.BitSet <init> int",

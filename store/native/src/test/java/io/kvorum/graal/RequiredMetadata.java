@@ -2,7 +2,7 @@ package io.kvorum.graal;
 
 import com.google.protobuf.MessageOrBuilder;
 import com.google.protobuf.ProtocolMessageEnum;
-import io.kvorum.graal.recorder.Accesses;
+import io.kvorum.graal.recorder.AccessNames;
 import io.netty.channel.ChannelHandler;
 import java.io.File;
 import java.io.IOException;
@@ -20,9 +20,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** The accesses that the executable must be able to make, each with who needs it. */
+/** The reflective accesses that the native executable needs, each with the code that needs it. */
 final class RequiredMetadata {
-  /** Netty's jar has the metadata of what its library looks up through JNI. */
+  /** Netty's jar has the metadata for the JNI lookups of its native library. */
   private static final String EPOLL = "library netty_transport_native_epoll";
 
   /** That jar's metadata lists the library of each architecture too. */
@@ -31,7 +31,7 @@ final class RequiredMetadata {
 
   private RequiredMetadata() {}
 
-  /** What processes with the recorder have written into a directory. */
+  /** Reads the accesses that the recorder has written into a directory. */
   static SortedMap<String, String> recorded(Path directory) throws IOException {
     SortedMap<String, String> needs = new TreeMap<>();
     try (Stream<Path> files = Files.list(directory)) {
@@ -45,8 +45,8 @@ final class RequiredMetadata {
   }
 
   /**
-   * What follows from the classes of Kvorum and of gRPC's transport, whether or not a test reaches
-   * them.
+   * Derives accesses from the classes of Kvorum and of gRPC's transport, whether or not a test
+   * reaches them.
    */
   static SortedMap<String, String> declared() throws IOException, ClassNotFoundException {
     SortedMap<String, String> needs = new TreeMap<>();
@@ -55,26 +55,26 @@ final class RequiredMetadata {
       if (!type.isInterface()
           && (MessageOrBuilder.class.isAssignableFrom(type)
               || ProtocolMessageEnum.class.isAssignableFrom(type))) {
-        needs.put(Accesses.type(type), "protobuf");
+        needs.put(AccessNames.type(type), "protobuf");
         needs.put("public " + name, "protobuf");
       }
       if (ChannelHandler.class.isAssignableFrom(type)) {
-        needs.put(Accesses.type(type), "Netty");
+        needs.put(AccessNames.type(type), "Netty");
       }
       List<String> options =
           Stream.concat(
                   Arrays.stream(type.getDeclaredFields()), Arrays.stream(type.getDeclaredMethods()))
               .filter(member -> isForPicocli(member))
-              .map(member -> Accesses.member(member))
+              .map(member -> AccessNames.member(member))
               .toList();
       if (!options.isEmpty()
           || isForPicocli(type)
           || Arrays.stream(type.getInterfaces()).anyMatch(RequiredMetadata::isOfPicocli)) {
-        needs.put(Accesses.type(type), "picocli");
+        needs.put(AccessNames.type(type), "picocli");
         options.forEach(option -> needs.put(option, "picocli"));
         Arrays.stream(type.getDeclaredConstructors())
             .filter(constructor -> constructor.getParameterCount() == 0)
-            .forEach(constructor -> needs.put(Accesses.member(constructor), "picocli"));
+            .forEach(constructor -> needs.put(AccessNames.member(constructor), "picocli"));
       }
     }
     return needs;

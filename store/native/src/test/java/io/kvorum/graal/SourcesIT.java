@@ -10,7 +10,7 @@ import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 
-/** What Quarkus would give to native-image. */
+/** Checks the arguments and the jar that Quarkus would pass to native-image. */
 class SourcesIT {
   private static final Path SOURCES = Path.of("target/native-sources");
   private static final String CPU = "-march=.*|-H:CPUFeatures=.*|-Dkvorum.native.crc32c=true";

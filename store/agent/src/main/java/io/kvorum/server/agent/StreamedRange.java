@@ -7,9 +7,9 @@ import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.server.agent.upstream.Seen;
 
 /**
- * One KV.RangeStream that is passed on. Its revision comes with the last piece, when it would be
- * too late to ask another member: so that callers never see an older one than before, it is always
- * read with a quorum.
+ * Forwards one KV.RangeStream call. The revision arrives with the last chunk, when it is too late
+ * to retry at another member. The read is therefore always linearizable, so that clients never see
+ * an older revision than before.
  */
 final class StreamedRange extends ForwardedCall {
   private final Seen shown;
@@ -27,13 +27,13 @@ final class StreamedRange extends ForwardedCall {
           ? range.toBuilder().setSerializable(false).build().toByteArray()
           : request;
     } catch (InvalidProtocolBufferException broken) {
-      // The member says what is wrong with it.
+      // The member reports the malformed request.
       return request;
     }
   }
 
   @Override
-  void note(byte[] answer) {
-    shown.revision(Seen.revisionOfPiece(answer));
+  void note(byte[] response) {
+    shown.revision(Seen.revisionOfPiece(response));
   }
 }

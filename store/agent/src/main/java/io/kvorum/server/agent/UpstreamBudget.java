@@ -33,14 +33,14 @@ final class UpstreamBudget implements ClientInterceptor {
   private final long totalBytes;
 
   /** The calls whose arriving response is large, and its bytes so far. Guarded by this. */
-  private final Map<Arrival, Long> large = new HashMap<>();
+  private final Map<InboundResponse, Long> large = new HashMap<>();
 
   private long largeBytes;
 
   /**
    * Creates a budget.
    *
-   * @param totalBytes for several responses; a single one may be larger
+   * @param totalBytes the limit for concurrent responses; a single response may be larger
    */
   UpstreamBudget(long totalBytes) {
     this.totalBytes = totalBytes;
@@ -49,9 +49,9 @@ final class UpstreamBudget implements ClientInterceptor {
   @Override
   public <Q, R> ClientCall<Q, R> interceptCall(
       MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-    Arrival arrival = new Arrival();
-    ClientCall<Q, R> call = next.newCall(method, options.withStreamTracerFactory(arrival));
-    arrival.call = call;
+    InboundResponse inbound = new InboundResponse();
+    ClientCall<Q, R> call = next.newCall(method, options.withStreamTracerFactory(inbound));
+    inbound.call = call;
     // Clients resume a stream after Unavailable, and give up after ResourceExhausted.
     Status refusal =
         method.getType() == MethodDescriptor.MethodType.UNARY
@@ -64,14 +64,14 @@ final class UpstreamBudget implements ClientInterceptor {
             new SimpleForwardingClientCallListener<>(listener) {
               @Override
               public void onMessage(R message) {
-                arrival.release();
+                inbound.release();
                 super.onMessage(message);
               }
 
               @Override
               public void onClose(Status status, Metadata trailers) {
-                arrival.release();
-                boolean refused = arrival.refused && status.getCode() == Status.Code.CANCELLED;
+                inbound.release();
+                boolean refused = inbound.refused && status.getCode() == Status.Code.CANCELLED;
                 super.onClose(refused ? refusal.withDescription(REFUSAL) : status, trailers);
               }
             },
@@ -81,31 +81,33 @@ final class UpstreamBudget implements ClientInterceptor {
   }
 
   /** Notes the bytes of a large response, and returns the calls that have to be cancelled. */
-  private synchronized List<Arrival> grown(Arrival arrival, long bytes) {
-    if (arrival.refused) {
+  private synchronized List<InboundResponse> recordGrowth(InboundResponse inbound, long bytes) {
+    if (inbound.refused) {
       return List.of();
     }
-    Long before = large.put(arrival, bytes);
+    Long before = large.put(inbound, bytes);
     largeBytes += bytes - (before == null ? 0 : before);
     if (largeBytes <= totalBytes || large.size() == 1) {
       return List.of();
     }
-    Arrival furthest = Collections.max(large.entrySet(), Map.Entry.comparingByValue()).getKey();
-    List<Arrival> others = large.keySet().stream().filter(other -> other != furthest).toList();
-    for (Arrival other : others) {
+    InboundResponse furthest =
+        Collections.max(large.entrySet(), Map.Entry.comparingByValue()).getKey();
+    List<InboundResponse> others =
+        large.keySet().stream().filter(other -> other != furthest).toList();
+    for (InboundResponse other : others) {
       other.refused = true;
       forget(other);
     }
     return others;
   }
 
-  private synchronized void forget(Arrival arrival) {
-    Long bytes = large.remove(arrival);
+  private synchronized void forget(InboundResponse inbound) {
+    Long bytes = large.remove(inbound);
     largeBytes -= bytes == null ? 0 : bytes;
   }
 
   /** The bytes of the response that is arriving for one call. */
-  private final class Arrival extends ClientStreamTracer.Factory {
+  private final class InboundResponse extends ClientStreamTracer.Factory {
     private final AtomicLong bytes = new AtomicLong();
     private volatile ClientCall<?, ?> call;
     private volatile boolean refused;
@@ -129,7 +131,7 @@ final class UpstreamBudget implements ClientInterceptor {
     private void arrived(long more) {
       long own = bytes.addAndGet(more);
       if (own > OutboundBudget.SMALL_BYTES) {
-        grown(this, own).forEach(other -> other.call.cancel(REFUSAL, null));
+        recordGrowth(this, own).forEach(other -> other.call.cancel(REFUSAL, null));
       }
     }
 

@@ -14,8 +14,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Hears from the cluster's refusals how large a request it takes, so that the next one that is
- * larger is refused here, at its length.
+ * Learns the cluster's maximum request size from its errors. The agent then rejects a larger
+ * request as soon as it has read the length, without buffering the request.
  */
 final class UpstreamRequestLimit implements ClientInterceptor {
   private static final Pattern REFUSAL =
@@ -32,12 +32,12 @@ final class UpstreamRequestLimit implements ClientInterceptor {
       MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
     return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
       @Override
-      public void start(Listener<R> answers, Metadata headers) {
+      public void start(Listener<R> responses, Metadata headers) {
         super.start(
-            new SimpleForwardingClientCallListener<>(answers) {
+            new SimpleForwardingClientCallListener<>(responses) {
               @Override
               public void onClose(Status status, Metadata trailers) {
-                hear(status);
+                learn(status);
                 super.onClose(status, trailers);
               }
             },
@@ -46,7 +46,7 @@ final class UpstreamRequestLimit implements ClientInterceptor {
     };
   }
 
-  private void hear(Status status) {
+  private void learn(Status status) {
     if (status.getCode() == Status.Code.RESOURCE_EXHAUSTED && status.getDescription() != null) {
       Matcher refusal = REFUSAL.matcher(status.getDescription());
       if (refusal.matches()) {

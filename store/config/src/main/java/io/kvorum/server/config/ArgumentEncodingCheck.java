@@ -8,21 +8,20 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Names and folders that cannot be what the caller wrote. Java reads arguments and variables in the
- * encoding of the process' locale and puts {@link #LOST} where that has no such letter; the
- * launcher gives it a locale of UTF-8, but in an image Java is called directly, and some systems
- * have no such locale.
+ * Detects arguments and environment variables that were corrupted by decoding. Java decodes them in
+ * the encoding of the process's locale, and substitutes {@link #REPLACEMENT} for characters that
+ * the encoding lacks. The launcher sets a UTF-8 locale, but the container image runs Java directly,
+ * and some systems have no such locale.
  */
 public final class ArgumentEncodingCheck {
-  private static final char LOST = '\uFFFD';
+  private static final char REPLACEMENT = '\uFFFD';
 
   private ArgumentEncodingCheck() {}
 
   /**
-   * Why this must not start.
+   * Returns an error message if an argument or variable was corrupted.
    *
-   * @param encoding of the locale
-   * @return empty when nothing is lost
+   * @param encoding the encoding of the locale
    */
   public static Optional<String> check(
       List<String> arguments, Map<String, String> variables, Charset encoding) {
@@ -35,12 +34,12 @@ public final class ArgumentEncodingCheck {
                 variable ->
                     variable.getKey().startsWith("ETCD_")
                         || variable.getKey().startsWith("KVORUM_"))
-            .filter(variable -> variable.getValue().indexOf(LOST) >= 0)
+            .filter(variable -> variable.getValue().indexOf(REPLACEMENT) >= 0)
             .map(Map.Entry::getKey)
             .sorted();
     return Stream.concat(
             arguments.stream()
-                .filter(argument -> argument.indexOf(LOST) >= 0)
+                .filter(argument -> argument.indexOf(REPLACEMENT) >= 0)
                 .map(argument -> argument.split("=", 2)[0]),
             names)
         .findFirst()

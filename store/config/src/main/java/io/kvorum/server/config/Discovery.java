@@ -3,60 +3,57 @@ package io.kvorum.server.config;
 import java.time.Duration;
 import java.util.List;
 
-/** How the members of a new cluster learn of each other. */
+/** How the members of a new cluster find each other. */
 public sealed interface Discovery {
-  /** By {@code --initial-cluster}. */
+  /** The members are listed in {@code --initial-cluster}. */
   record Listed() implements Discovery {}
 
   /**
-   * By SRV records of the domain name system.
+   * The members are found through DNS SRV records.
    *
-   * @param name of the domain
-   * @param suffix what the service's name ends with, behind a dash; empty for nothing
+   * @param name the domain
+   * @param suffix appended to the service name after a dash; empty for none
    */
   record Domain(String name, String suffix) implements Discovery {}
 
   /**
-   * By keys in another cluster, of etcd or Kvorum.
+   * The members register in another etcd or Kvorum cluster (etcd's v3 discovery).
    *
-   * @param token names the new cluster there, and takes the place of {@code
-   *     --initial-cluster-token}
-   * @param endpoints of the other cluster
-   * @param timeouts of connections and requests
-   * @param security whom to trust, and what to show
-   * @param login who asks
+   * @param token identifies the new cluster there, and replaces {@code --initial-cluster-token}
+   * @param endpoints the client URLs of the discovery cluster
    */
   record Registry(
       String token, List<String> endpoints, Timeouts timeouts, Security security, Login login)
       implements Discovery {}
 
   /**
-   * Bounds of the calls to the other cluster.
+   * The timeouts for the discovery cluster.
    *
-   * @param dial until a connection is there
-   * @param request until an answer is there, behind that
-   * @param keepAliveTime between pings
-   * @param keepAlive until a ping is answered
+   * @param dial the time allowed for connecting
+   * @param request the time allowed for a response, in addition to {@code dial}
+   * @param keepAliveTime the interval between keepalive pings
+   * @param keepAlive the time allowed for the response to a ping
    */
   record Timeouts(Duration dial, Duration request, Duration keepAliveTime, Duration keepAlive) {}
 
   /**
-   * TLS of the calls to the other cluster.
+   * The TLS settings for the discovery cluster.
    *
-   * @param always also for endpoints without a scheme
-   * @param files with {@code auto} any server is trusted
-   * @param serverName that the server's certificate must have; empty for that of the endpoint
+   * @param always whether endpoints without a scheme use TLS too
+   * @param files the certificate files; with {@code auto}, any server is trusted
+   * @param serverName the name that the server's certificate must have; empty for the endpoint's
+   *     host
    */
   record Security(boolean always, TlsSettings files, String serverName) {}
 
   /**
-   * Who asks the other cluster.
+   * The credentials for the discovery cluster.
    *
-   * @param user empty for nobody
-   * @param token takes the place of user and password; empty for none
+   * @param user empty for no login
+   * @param token used instead of user and password; empty for none
    */
   record Login(String user, String password, String token) {
-    /** Without the secrets. */
+    /** Omits the password and the token. */
     @Override
     public String toString() {
       return user.isEmpty() ? "nobody" : "user " + user;

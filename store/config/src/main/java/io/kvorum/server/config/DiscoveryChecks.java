@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The flags by which a new cluster finds its members, and their checks in etcd's words. */
+/** Reads and validates the discovery flags. The error messages are etcd's. */
 final class DiscoveryChecks {
   /** Keys that only the configuration file has. */
   static final String SERVER_NAME = "discovery-config.client.secure.server-name";
@@ -94,7 +94,7 @@ final class DiscoveryChecks {
     return new Discovery.Security(always, files, serverName);
   }
 
-  /** The password may stand behind the user's name and a colon, as for etcd's other programs. */
+  /** Accepts {@code user:password} in the user flag, as etcd's other programs do. */
   private Discovery.Login login() {
     String user = values.text("discovery-user");
     String password = values.text("discovery-password");

@@ -9,8 +9,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A mapping of the configuration file, read as etcd reads it: keys match in any letter case. If a
- * key is written in several ways, its entries come in sorted order, so that lower case counts.
+ * A mapping of the configuration file, read as etcd reads it: keys are case-insensitive. If a key
+ * appears in several spellings, they are returned in sorted order, so the lower-case one comes last
+ * and wins.
  */
 final class FileSection {
   private FileSection() {}
@@ -23,7 +24,9 @@ final class FileSection {
    */
   record Entry(String key, String path, Object content) {}
 
-  /** The entries of a mapping whose own path is given; that of the whole file is empty. */
+  /**
+   * Returns the entries of the mapping at the given path. The top-level mapping has an empty path.
+   */
   static List<Entry> entries(String path, Map<?, ?> mapping) {
     Map<String, TreeMap<String, Object>> spellings = new LinkedHashMap<>();
     mapping.forEach(

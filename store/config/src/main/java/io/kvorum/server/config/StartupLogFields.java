@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** The options that a member logs at its start, so that a user can see which values count. */
+/** The options that a member logs at startup, so that a user can see the effective values. */
 public final class StartupLogFields {
   private static final List<String> LOGGED =
       List.of(
@@ -32,7 +32,7 @@ public final class StartupLogFields {
 
   private StartupLogFields() {}
 
-  /** The given keys and values of a log line, followed by those of the options. */
+  /** Returns the given keys and values of a log line, followed by those of the options. */
   public static Object[] appendTo(ServerConfig config, Object... keysAndValues) {
     FlagTable table = FlagTable.create();
     FlagValues values = new FlagValues(table, true);

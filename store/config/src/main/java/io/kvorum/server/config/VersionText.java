@@ -2,11 +2,11 @@ package io.kvorum.server.config;
 
 import io.kvorum.server.base.Version;
 
-/** The answer to {@code --version}. */
+/** The output of {@code --version}. */
 public final class VersionText {
   private VersionText() {}
 
-  /** For the launcher: answers without loading the classes of a server. */
+  /** Lets the launcher print the version without loading the server's classes. */
   public static void main(String[] args) {
     System.out.print(text());
   }

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Arguments as Java hands them over in a locale that lacks their letters. */
+/** Uses arguments as Java decodes them in a locale that lacks their characters. */
 class ArgumentEncodingCheckTest {
   private static final String READ_AS_ASCII =
       new String("données".getBytes(StandardCharsets.UTF_8), StandardCharsets.US_ASCII);
@@ -39,7 +39,9 @@ class ArgumentEncodingCheckTest {
                 Map.of("ETCD_NAME", "m", "HOME", READ_AS_ASCII),
                 StandardCharsets.US_ASCII))
         .isEmpty();
-    assertThat(ArgumentEncodingCheck.check(List.of("--data-dir=données"), Map.of(), StandardCharsets.UTF_8))
+    assertThat(
+            ArgumentEncodingCheck.check(
+                List.of("--data-dir=données"), Map.of(), StandardCharsets.UTF_8))
         .isEmpty();
   }
 }

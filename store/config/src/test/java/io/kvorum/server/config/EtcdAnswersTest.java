@@ -10,8 +10,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
- * Command lines, and what etcd 3.7.4 answers to them: its exit code, 0 for those that it takes, and
- * the first error. Made by running it.
+ * Compares the parser with the recorded results of etcd 3.7.4 for the same command lines: the exit
+ * code, which is 0 if etcd accepts them, and the first error.
  */
 class EtcdAnswersTest {
   private static final String BETWEEN = " => ";

@@ -9,12 +9,13 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
- * The operator checks the options of a specification against a list of its own: this one. Written
- * anew with {@code -Dkvorum.options.write=true}.
+ * The operator validates a cluster's options against its own copy of the flag list. This test
+ * checks that copy, and regenerates it with {@code -Dkvorum.options.write=true}.
  */
 class OperatorOptionsTest {
   private static final Path LIST =
-      Path.of("../../operator/core/src/main/resources/io/kvorum/operator/desired/server-options.txt");
+      Path.of(
+          "../../operator/core/src/main/resources/io/kvorum/operator/desired/server-options.txt");
 
   @Test
   void theOperatorKnowsEachFlag() throws IOException {

@@ -6,6 +6,9 @@ public interface LeaseKeys {
   /** For requests in which no lease has keys. */
   LeaseKeys NONE = (_, _) -> null;
 
-  /** The lease's lowest key that is not below {@code from}; null if it has none or is unknown. */
+  /**
+   * Returns the lease's lowest key at or after {@code from}, or null if there is none or the lease
+   * is unknown.
+   */
   byte[] keyAtOrAfter(long lease, byte[] from);
 }

@@ -11,8 +11,8 @@ import java.util.function.BinaryOperator;
 import java.util.function.Supplier;
 
 /**
- * Durations of requests by the names that etcd gives to their kinds. What members agree on among
- * themselves and etcd does not know has no name and is not counted. Any thread.
+ * Latency histograms by operation, under etcd's operation names. Internal requests that etcd does
+ * not have are not recorded. Thread-safe.
  */
 public final class OperationTimes {
   private static final Map<RequestKind, String> NAMES =
@@ -35,7 +35,7 @@ public final class OperationTimes {
   private final Map<RequestKind, Outcomes> byKind = new EnumMap<>(RequestKind.class);
   private final Map<String, Outcomes> others = new ConcurrentHashMap<>();
 
-  /** Durations of one operation. */
+  /** The latencies of one operation, split into successes and failures. */
   public static final class Outcomes {
     private final Histogram succeeded;
     private final Histogram failed;
@@ -51,7 +51,7 @@ public final class OperationTimes {
   }
 
   /**
-   * @param histograms makes empty ones, all with the same buckets
+   * @param histograms creates empty histograms that all have the same buckets
    */
   OperationTimes(Supplier<Histogram> histograms) {
     this.histograms = histograms;
@@ -64,15 +64,15 @@ public final class OperationTimes {
     return NAMES.getOrDefault(kind, kind.name());
   }
 
-  /** Of a request's kind; null when that has no name. */
+  /** Returns the histograms for a request, or null if its kind is not recorded. */
   Outcomes of(RequestKind kind, LogRequest request) {
     return kind == RequestKind.AUTH ? named(authName(request)) : byKind.get(kind);
   }
 
   /**
-   * Of something else.
+   * Returns the histograms for a named operation.
    *
-   * @param operation one of a few names that the program has, never a caller's text
+   * @param operation one of a fixed set of names; never client input, which would be unbounded
    */
   Outcomes named(String operation) {
     return others.computeIfAbsent(operation, name -> new Outcomes(histograms));
@@ -89,9 +89,10 @@ public final class OperationTimes {
   }
 
   /**
-   * Shows what has happened at all.
+   * Writes the histograms that have at least one sample.
    *
-   * @param labels of an operation and its success, {@code true} or {@code false}
+   * @param labels builds the labels from the operation and its success, {@code true} or {@code
+   *     false}
    */
   void collect(MetricsText out, String family, String help, BinaryOperator<String> labels) {
     Map<String, Outcomes> all = new TreeMap<>(others);

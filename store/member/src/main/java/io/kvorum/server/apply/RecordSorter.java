@@ -11,14 +11,14 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * Finds the first records of a range in a sort order. It holds about twice as many as are wanted,
- * and compares values where they lie in the store.
+ * Finds the first records of a range in a sort order. It holds about twice as many records as are
+ * wanted, and compares values in place without copying them.
  */
 final class RecordSorter {
   /** What a record takes on the heap while it is held here; its key and value are not copied. */
   private static final int RECORD_BYTES = 240;
 
-  /** Sorting and cutting is not worth it for fewer records. */
+  /** The list is sorted and truncated only when it has at least this many surplus records. */
   private static final int SPARE_RECORDS = 128;
 
   private record Ranked(Record record, long number, MemorySegment value) {}
@@ -26,11 +26,12 @@ final class RecordSorter {
   private RecordSorter() {}
 
   /**
-   * Sorts records. Equal ones stay in key order, ascending or descending alike.
+   * Returns the first records in the sort order. Equal records stay in key order, in both
+   * directions.
    *
-   * @param records in key order
-   * @param wanted how many to return at most
-   * @throws ResponseTooLargeException if the reservation has no room for them
+   * @param records the records in key order
+   * @param wanted the maximum number of records to return
+   * @throws ResponseTooLargeException if they exceed the memory budget
    */
   static List<Record> first(
       Iterator<Record> records,

@@ -5,9 +5,9 @@ import io.kvorum.server.metrics.Histogram;
 import io.kvorum.server.metrics.MetricsText;
 
 /**
- * How long requests took this member, from the call to the answer: through the log, or as a read. A
- * request succeeds when it gets an answer from the store, also one that refuses it; it fails when
- * it is given up before.
+ * Request latencies on this member, from the call to the response, for both writes and reads. A
+ * request counts as successful when the store responds, even with an error. It counts as failed
+ * when it is abandoned before that.
  */
 public final class RequestTimes {
   private static final double FIRST_SECONDS = 0.001;
@@ -18,17 +18,17 @@ public final class RequestTimes {
   private final OperationTimes.Outcomes ranges = times.named("Range");
   private final OperationTimes.Outcomes readTxns = times.named("ReadonlyTxn");
 
-  /** Where the durations of such a request of the log belong; null for nowhere. */
+  /** Returns the histograms for a request in the Raft log, or null if it is not recorded. */
   public OperationTimes.Outcomes of(LogRequest request) {
     return times.of(RequestKind.of(request), request);
   }
 
-  /** Ranges that are no part of a transaction. */
+  /** Returns the histograms for range requests outside transactions. */
   public OperationTimes.Outcomes ranges() {
     return ranges;
   }
 
-  /** Transactions that only read. */
+  /** Returns the histograms for read-only transactions. */
   public OperationTimes.Outcomes readTxns() {
     return readTxns;
   }

@@ -17,7 +17,7 @@ public final class ResponseBudget {
     this.totalBytes = totalBytes;
   }
 
-  /** A budget with this JVM's share for responses. */
+  /** Returns a budget of this JVM's heap share for responses. */
   public static ResponseBudget ofProcess() {
     return new ResponseBudget(MemoryShares.ofProcess().responseHeapBytes());
   }
@@ -26,12 +26,12 @@ public final class ResponseBudget {
     return totalBytes;
   }
 
-  /** An empty reservation for one response. */
+  /** Returns an empty reservation for one response. */
   public Reservation open() {
     return new Reservation();
   }
 
-  /** The heap of one response. One thread uses it at a time. */
+  /** The heap that is reserved for one response. Only one thread uses it at a time. */
   public final class Reservation implements AutoCloseable {
     private long bytes;
     private long countedBytes;
@@ -39,9 +39,10 @@ public final class ResponseBudget {
     private Reservation() {}
 
     /**
-     * Reserves more, before it is allocated.
+     * Reserves more heap. Call this before allocating it.
      *
-     * @throws ResponseTooLargeException if there is no room; nothing was added then
+     * @throws ResponseTooLargeException if the budget is exhausted; the reservation is then
+     *     unchanged
      */
     public void add(long moreBytes) {
       long wanted = bytes + moreBytes;

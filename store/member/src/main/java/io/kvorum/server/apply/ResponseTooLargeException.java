@@ -2,7 +2,10 @@ package io.kvorum.server.apply;
 
 import io.grpc.Status;
 
-/** A response does not fit into memory, at all or beside those that are under way. */
+/**
+ * A response does not fit into the memory budget, either by itself or together with other responses
+ * in flight.
+ */
 public final class ResponseTooLargeException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
@@ -13,7 +16,7 @@ public final class ResponseTooLargeException extends RuntimeException {
     this.status = status;
   }
 
-  /** What to tell a client whose request has changed nothing. */
+  /** Returns the error for a client whose request has changed nothing. */
   public Status status() {
     return status;
   }

@@ -6,8 +6,9 @@ import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.ResponseOp;
 
 /**
- * Decides whether the response to one write is built. Only the member whose client waits builds it,
- * and that member gives it up when it outgrows its memory. The write goes on in either case.
+ * Builds the response to one write, if it is needed. Only the member whose client is waiting builds
+ * it, and that member drops it when it exceeds the memory budget. The write is applied in either
+ * case.
  */
 final class WriteResponseBuilder {
   private final boolean clientWaits;
@@ -23,7 +24,7 @@ final class WriteResponseBuilder {
     return clientWaits && !dropped;
   }
 
-  /** Whether these records are to be copied into the response. */
+  /** Reserves memory for these records, and returns whether to copy them into the response. */
   boolean takes(Iterable<Record> records) {
     try {
       if (wanted()) {
@@ -45,7 +46,10 @@ final class WriteResponseBuilder {
     }
   }
 
-  /** Ends the draft. The response is looked at only if it is {@link #wanted}. */
+  /**
+   * Releases the reservation and returns the result. The response is used only if it is {@link
+   * #wanted}.
+   */
   Result result(Message response, long revision) {
     long heapBytes = memory.bytes();
     memory.close();

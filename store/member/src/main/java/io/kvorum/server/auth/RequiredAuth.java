@@ -40,7 +40,7 @@ public final class RequiredAuth {
   private final ScheduledExecutorService timer;
 
   /**
-   * @param proposals the member's own, which need no permission
+   * @param proposals the member's internal proposals, which bypass permission checks
    * @param workers the threads that run bcrypt
    */
   public RequiredAuth(

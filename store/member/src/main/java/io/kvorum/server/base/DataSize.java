@@ -3,26 +3,26 @@ package io.kvorum.server.base;
 import io.kvorum.mvcc.MvccStore;
 
 /**
- * How large a member's data is, as it tells tools. They divide by it (etcdctl's {@code endpoint
- * status}, dashboards), so it is never 0, and what is in use is never more than all.
+ * The database size that a member reports. Tools such as {@code etcdctl endpoint status} and
+ * dashboards divide by it, so it is never 0, and the size in use never exceeds the total.
  *
- * @param bytes of records held
- * @param inUseBytes of those that are reachable
+ * @param bytes the size of all stored records
+ * @param inUseBytes the size of the live records
  */
 public record DataSize(long bytes, long inUseBytes) {
   /**
-   * What a store counts for that has fewer records than that, or none: etcd's file has pages then,
-   * too. Far below every quota that leaves room for a key.
+   * The smallest size that is reported; an empty etcd database also has some pages. It is far below
+   * any usable quota.
    */
-  static final long LEAST_BYTES = 4_096;
+  static final long MIN_BYTES = 4_096;
 
   public static DataSize of(MvccStore store) {
     return of(store.sizeBytes(), store.sizeInUseBytes());
   }
 
-  /** The two are measured one after the other while the store changes. */
+  /** Clamps the sizes, which can be inconsistent because they are read while the store changes. */
   static DataSize of(long bytes, long inUseBytes) {
-    long all = Math.max(LEAST_BYTES, bytes);
-    return new DataSize(all, Math.clamp(inUseBytes, LEAST_BYTES, all));
+    long all = Math.max(MIN_BYTES, bytes);
+    return new DataSize(all, Math.clamp(inUseBytes, MIN_BYTES, all));
   }
 }

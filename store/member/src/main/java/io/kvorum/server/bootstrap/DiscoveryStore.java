@@ -5,36 +5,33 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Keys of the cluster that members of a new one find each other through. What it does not answer is
- * an {@link IOException} and may be tried again; what trying again cannot change is a {@link
- * BootstrapException}.
+ * The keys of the discovery cluster, through which the members of a new cluster find each other.
+ * Methods throw {@link IOException} for failures that can be retried, and {@link
+ * BootstrapException} for permanent ones.
  */
 interface DiscoveryStore extends AutoCloseable {
   /**
-   * A key and what it holds.
+   * A key and its value.
    *
-   * @param created the revision that it was created at
+   * @param created the key's create revision
    */
   record Entry(String key, String value, long created) {}
 
   /**
-   * All keys that begin with a text.
+   * All keys with a prefix.
    *
-   * @param revision that they are of
+   * @param revision the revision at which they were read
    */
   record Listing(List<Entry> entries, long revision) {}
 
-  /** What a key holds; nothing when there is no such key. */
+  /** Returns the key's value, or an empty list if the key does not exist. */
   List<String> read(String key) throws IOException, BootstrapException;
 
   Listing list(String prefix) throws IOException, BootstrapException;
 
   void put(String key, String value) throws IOException, BootstrapException;
 
-  /**
-   * Returns when a key that begins with {@code prefix} has changed at a revision or behind it. That
-   * may take as long as it likes.
-   */
+  /** Waits, without a timeout, until a key with the prefix changes at or after the revision. */
   void awaitChange(String prefix, long revision)
       throws IOException, BootstrapException, InterruptedException;
 

@@ -10,7 +10,9 @@ import javax.naming.directory.Attribute;
 import javax.naming.directory.DirContext;
 import javax.naming.spi.NamingManager;
 
-/** Asks by the runtime's own resolver, which gives up after some fifteen seconds. */
+/**
+ * Looks up SRV records with the JDK's DNS provider, which times out after about fifteen seconds.
+ */
 final class DnsLookup implements SrvDiscovery.Lookup {
   private static final int PORT_FIELD = 2;
   private static final int HOST_FIELD = 3;
@@ -18,18 +20,21 @@ final class DnsLookup implements SrvDiscovery.Lookup {
   private final String server;
 
   /**
-   * @param server {@code HOST:PORT}; empty for those of this system
+   * @param server the name server as {@code HOST:PORT}; empty for the system's name servers
    */
   DnsLookup(String server) {
     this.server = server;
   }
 
-  /** The provider of this scheme gives text, and never makes objects of what a server answers. */
+  /**
+   * JNDI is safe here: the DNS provider returns only text and never deserializes objects from a
+   * response.
+   */
   @Override
   @SuppressWarnings("BanJNDI")
   public List<SrvDiscovery.Target> targets(String name) throws IOException {
     try {
-      // Not by an initial context, which is switched off in this process.
+      // InitialContext cannot be used, because it is disabled in this process.
       DirContext context = (DirContext) NamingManager.getURLContext("dns", new Hashtable<>());
       Attribute records =
           context.getAttributes("dns://" + server + "/" + name, new String[] {"SRV"}).get("SRV");
@@ -38,7 +43,7 @@ final class DnsLookup implements SrvDiscovery.Lookup {
       }
       List<SrvDiscovery.Target> targets = new ArrayList<>();
       for (Object record : Collections.list(records.getAll())) {
-        // Priority, weight, port, host.
+        // The fields are priority, weight, port and host.
         String[] fields = String.valueOf(record).split(" ");
         targets.add(
             new SrvDiscovery.Target(fields[HOST_FIELD], Integer.parseInt(fields[PORT_FIELD])));

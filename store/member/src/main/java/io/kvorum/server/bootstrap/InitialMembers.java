@@ -11,11 +11,14 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/** Who founds a cluster, or is in it already, wherever that is written. */
+/** Determines the initial members of a cluster from flags, DNS SRV records or v3 discovery. */
 public final class InitialMembers {
   private InitialMembers() {}
 
-  /** For the first start of a member. May wait for the others as long as they take to come. */
+  /**
+   * Returns the cluster flags for a member's first start. With v3 discovery, this waits without a
+   * timeout for the other members to register.
+   */
   public static ClusterFlags flags(ServerConfig config)
       throws BootstrapException, InterruptedException {
     ServerConfig.Cluster cluster = config.cluster();
@@ -25,13 +28,14 @@ public final class InitialMembers {
           case Discovery.Domain domain ->
               new SrvDiscovery(new DnsLookup(""), PeerUrls.Resolver.SYSTEM)
                   .members(domain, config.name(), cluster.advertisePeerUrls());
-          case Discovery.Registry registry -> meet(registry, config);
+          case Discovery.Registry registry -> discover(registry, config);
         };
     return new ClusterFlags(
         config.name(), cluster.advertisePeerUrls(), members, cluster.token(), cluster.existing());
   }
 
-  private static Map<String, List<String>> meet(Discovery.Registry settings, ServerConfig config)
+  private static Map<String, List<String>> discover(
+      Discovery.Registry settings, ServerConfig config)
       throws BootstrapException, InterruptedException {
     List<String> urls = config.cluster().advertisePeerUrls();
     if (config.cluster().existing()) {

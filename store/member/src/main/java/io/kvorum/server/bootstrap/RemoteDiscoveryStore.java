@@ -37,14 +37,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * A running cluster: each call is made to the next endpoint when one does not answer. One thread.
+ * Accesses a running discovery cluster. A call that fails at one endpoint is retried at the next.
+ * Not thread-safe.
  */
 final class RemoteDiscoveryStore implements DiscoveryStore {
   private final Discovery.Registry settings;
   private final List<Address> endpoints;
   private final ChannelCredentials tls;
   private final Duration timeout;
-  private int turn;
+  private int endpointIndex;
   private Connection connection;
 
   private RemoteDiscoveryStore(
@@ -56,9 +57,9 @@ final class RemoteDiscoveryStore implements DiscoveryStore {
   }
 
   /**
-   * Prepares calls; none is made yet.
+   * Creates the client without connecting.
    *
-   * @throws BootstrapException when an endpoint is none, or a file with certificates is wrong
+   * @throws BootstrapException if an endpoint or a TLS file is invalid
    */
   static RemoteDiscoveryStore open(Discovery.Registry settings) throws BootstrapException {
     Discovery.Security security = settings.security();
@@ -80,7 +81,8 @@ final class RemoteDiscoveryStore implements DiscoveryStore {
 
   private Connection connection() {
     if (connection == null) {
-      ManagedChannelBuilder<?> builder = endpoints.get(turn % endpoints.size()).connect(tls);
+      ManagedChannelBuilder<?> builder =
+          endpoints.get(endpointIndex % endpoints.size()).connect(tls);
       Discovery.Timeouts times = settings.timeouts();
       if (times.keepAliveTime().isPositive() && times.keepAlive().isPositive()) {
         builder.keepAliveTime(times.keepAliveTime().toNanos(), TimeUnit.NANOSECONDS);
@@ -100,13 +102,13 @@ final class RemoteDiscoveryStore implements DiscoveryStore {
     if (!login.token().isEmpty()) {
       return new Credentials.Bearer(login.token());
     }
-    // As etcd: a user without a password is nobody.
+    // As in etcd, a user without a password means no login.
     return login.user().isEmpty() || login.password().isEmpty()
         ? new Credentials.Nobody()
         : new Credentials.User(login.user(), login::password);
   }
 
-  private <T> T answer(Function<Channel, T> call) throws IOException, BootstrapException {
+  private <T> T invoke(Function<Channel, T> call) throws IOException, BootstrapException {
     String reason = "";
     for (int tried = 0; tried < endpoints.size(); tried++) {
       try {
@@ -119,7 +121,7 @@ final class RemoteDiscoveryStore implements DiscoveryStore {
                   + status.getDescription()
                   + "); check --discovery-user and --discovery-password");
         }
-        reason = endpoints.get(turn % endpoints.size()) + ": " + reason(status);
+        reason = endpoints.get(endpointIndex % endpoints.size()) + ": " + reason(status);
         next();
       }
     }
@@ -133,11 +135,11 @@ final class RemoteDiscoveryStore implements DiscoveryStore {
 
   private void next() {
     close();
-    turn++;
+    endpointIndex++;
   }
 
   private RangeResponse range(RangeRequest request) throws IOException, BootstrapException {
-    return answer(
+    return invoke(
         channel ->
             KVGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)
@@ -153,7 +155,7 @@ final class RemoteDiscoveryStore implements DiscoveryStore {
   @Override
   public Listing list(String prefix) throws IOException, BootstrapException {
     RangeResponse found =
-        range(RangeRequest.newBuilder().setKey(utf8(prefix)).setRangeEnd(behind(prefix)).build());
+        range(RangeRequest.newBuilder().setKey(utf8(prefix)).setRangeEnd(rangeEnd(prefix)).build());
     return new Listing(
         found.getKvsList().stream()
             .map(
@@ -169,7 +171,7 @@ final class RemoteDiscoveryStore implements DiscoveryStore {
   @Override
   public void put(String key, String value) throws IOException, BootstrapException {
     PutRequest request = PutRequest.newBuilder().setKey(utf8(key)).setValue(utf8(value)).build();
-    answer(
+    invoke(
         channel ->
             KVGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)
@@ -182,11 +184,11 @@ final class RemoteDiscoveryStore implements DiscoveryStore {
     WatchCreateRequest create =
         WatchCreateRequest.newBuilder()
             .setKey(utf8(prefix))
-            .setRangeEnd(behind(prefix))
+            .setRangeEnd(rangeEnd(prefix))
             .setStartRevision(revision)
             .build();
     BlockingClientCall<WatchRequest, WatchResponse> watch =
-        answer(channel -> WatchGrpc.newBlockingV2Stub(Headers.withLeader(channel)).watch());
+        invoke(channel -> WatchGrpc.newBlockingV2Stub(Headers.withLeader(channel)).watch());
     try {
       watch.write(WatchRequest.newBuilder().setCreateRequest(create).build());
       WatchResponse answer;
@@ -209,8 +211,8 @@ final class RemoteDiscoveryStore implements DiscoveryStore {
     return ByteString.copyFromUtf8(text);
   }
 
-  /** The first key behind all that begin with a text whose last character is a letter. */
-  private static ByteString behind(String prefix) {
+  /** Returns the range end for a prefix whose last character is a letter. */
+  private static ByteString rangeEnd(String prefix) {
     int last = prefix.length() - 1;
     return utf8(prefix.substring(0, last) + (char) (prefix.charAt(last) + 1));
   }

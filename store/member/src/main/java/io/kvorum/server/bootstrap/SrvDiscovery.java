@@ -13,24 +13,24 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The members of a new cluster by SRV records of a domain, as etcd finds them: {@code
- * _etcd-server-ssl._tcp.DOMAIN} names those with TLS, {@code _etcd-server._tcp.DOMAIN} those
- * without. The record whose address is one of this member's own URLs is this member; the others are
- * numbered until they tell their names.
+ * Finds the members of a new cluster through DNS SRV records, as etcd does. {@code
+ * _etcd-server-ssl._tcp.DOMAIN} lists the members with TLS, and {@code _etcd-server._tcp.DOMAIN}
+ * those without. The record that resolves to one of this member's peer URLs is this member. The
+ * other members get numbers as names until they announce their own.
  */
 final class SrvDiscovery {
   private static final Log LOG = Log.of(SrvDiscovery.class);
 
-  /** What a record leads to. */
+  /** The target of an SRV record. */
   record Target(String host, int port) {}
 
-  /** Asks name servers. */
+  /** Resolves SRV records. */
   @FunctionalInterface
   interface Lookup {
     /**
-     * The records of a name.
+     * Returns the targets of a name.
      *
-     * @throws IOException when there is none, or nobody answers
+     * @throws IOException if the name has no records, or no name server responds
      */
     List<Target> targets(String name) throws IOException;
   }
@@ -44,10 +44,10 @@ final class SrvDiscovery {
   }
 
   /**
-   * Peer URLs by name.
+   * Returns the peer URLs of all members, by member name.
    *
-   * @param name of this member
-   * @param ownUrls that it advertises to the others
+   * @param name the name of this member
+   * @param ownUrls the peer URLs that this member advertises
    */
   Map<String, List<String>> members(Discovery.Domain domain, String name, List<String> ownUrls)
       throws BootstrapException {
@@ -117,7 +117,9 @@ final class SrvDiscovery {
     }
   }
 
-  /** Empty for a name that has none. */
+  /**
+   * Returns the resolved address and the port, or the empty string if the host cannot be resolved.
+   */
   private String address(String host, int port) {
     try {
       return resolver.address(host) + " " + port;

@@ -13,49 +13,49 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Brings the members of a new cluster together through another one, by etcd's v3 discovery.
+ * Implements etcd's v3 discovery, in which the members of a new cluster register in another
+ * cluster.
  *
- * <pre>
- * /_etcd/registry/TOKEN/_config/size   how many members the new cluster has; its user writes it
- * /_etcd/registry/TOKEN/members/ID     NAME=URL,... of a member that has come
- * </pre>
+ * <p>The user writes the number of members to {@code /_etcd/registry/TOKEN/_config/size}. Each
+ * member writes {@code NAME=URL,...} to {@code /_etcd/registry/TOKEN/members/ID}.
  *
  * <ol>
- *   <li>Without a size, or when as many members have come as it says, the start is refused.
- *   <li>The member writes its own key. One that is started again finds it there and goes on.
- *   <li>It waits until all have come, however long that takes. When more come than wanted, the
- *       first ones found the cluster.
+ *   <li>The start fails if the size is missing, or if that many other members have already
+ *       registered.
+ *   <li>The member writes its own key. After a restart it finds that key and continues.
+ *   <li>It waits, without a timeout, until all members have registered. If too many register, the
+ *       first ones form the cluster.
  * </ol>
  *
- * <p>A registry that does not answer is asked again after 2 s, 4 s and so on up to 256 s.
+ * <p>A failed request is retried after 2 s, 4 s and so on, up to 256 s.
  */
 final class V3Discovery {
   private static final Log LOG = Log.of(V3Discovery.class);
   private static final String ROOT = "/_etcd/registry";
   private static final int DOUBLINGS_MAX = 8;
 
-  /** As etcd; at the longest pause that is some 35,000 years. */
+  /** The same limit as in etcd. At the longest backoff it amounts to about 35,000 years. */
   private static final long FAILURES_MAX = 4_294_967_295L;
 
-  private final DiscoveryStore registry;
+  private final DiscoveryStore store;
   private final Pause pause;
   private final String sizeKey;
   private final String membersPrefix;
   private final String ownKey;
   private long failures;
 
-  /** Waits. */
+  /** Sleeps between retries. Tests replace it. */
   @FunctionalInterface
   interface Pause {
     void seconds(long seconds) throws InterruptedException;
   }
 
   /**
-   * @param token names the new cluster
-   * @param member id of the member that starts
+   * @param token the discovery token of the new cluster
+   * @param member the id of this member
    */
-  V3Discovery(DiscoveryStore registry, Pause pause, String token, long member) {
-    this.registry = registry;
+  V3Discovery(DiscoveryStore store, Pause pause, String token, long member) {
+    this.store = store;
     this.pause = pause;
     String cluster = clean(ROOT + "/" + token);
     this.sizeKey = cluster + "/_config/size";
@@ -63,7 +63,7 @@ final class V3Discovery {
     this.ownKey = membersPrefix + "/" + MemberIds.hex(member);
   }
 
-  /** Without empty parts, {@code .} and {@code ..}, which a token may have for etcd. */
+  /** Removes empty, {@code .} and {@code ..} segments, which etcd allows in a token. */
   private static String clean(String path) {
     Deque<String> parts = new ArrayDeque<>();
     for (String part : path.split("/")) {
@@ -77,46 +77,46 @@ final class V3Discovery {
   }
 
   /**
-   * @param size of the new cluster
-   * @param members those that have come, the first one first
-   * @param revision of the registry
+   * @param size the size of the new cluster
+   * @param members the registered members, in order of registration
+   * @param revision the revision of the discovery cluster
    */
-  private record Found(int size, List<Entry> members, long revision) {}
+  private record Registrations(int size, List<Entry> members, long revision) {}
 
   /**
-   * Comes, and waits for the others.
+   * Registers this member and waits for the others.
    *
-   * @param member {@code NAME=URL,...}
-   * @return the same of all founders, comma-separated
+   * @param member this member as {@code NAME=URL,...}
+   * @return all initial members in the same form, separated by commas
    */
   String join(String member) throws BootstrapException, InterruptedException {
-    look();
+    readRegistrations();
     register(member);
-    Found found = look();
+    Registrations found = readRegistrations();
     while (found.members().size() < found.size()) {
-      say("waiting for peers from discovery service", found);
+      logProgress("waiting for peers from discovery service", found);
       try {
-        registry.awaitChange(membersPrefix, found.revision() + 1);
+        store.awaitChange(membersPrefix, found.revision() + 1);
       } catch (IOException broken) {
         failed("waiting for peers", broken);
       }
-      found = look();
+      found = readRegistrations();
     }
-    say("found all needed peers from discovery service", found);
+    logProgress("found all needed peers from discovery service", found);
     return found.members().stream()
         .limit(found.size())
         .map(Entry::value)
         .collect(Collectors.joining(","));
   }
 
-  private static void say(String event, Found found) {
+  private static void logProgress(String event, Registrations found) {
     LOG.info(event, "clusterSize", found.size(), "found-peers", found.members().size());
   }
 
   private void register(String member) throws BootstrapException, InterruptedException {
     while (true) {
       try {
-        registry.put(ownKey, member);
+        store.put(ownKey, member);
         failures = 0;
         LOG.info("register member itself successfully", "memberKey", ownKey, "memberInfo", member);
         return;
@@ -126,13 +126,13 @@ final class V3Discovery {
     }
   }
 
-  private Found look() throws BootstrapException, InterruptedException {
+  private Registrations readRegistrations() throws BootstrapException, InterruptedException {
     while (true) {
       try {
-        int size = size(registry.read(sizeKey));
-        Listing listing = registry.list(membersPrefix);
+        int size = size(store.read(sizeKey));
+        Listing listing = store.list(membersPrefix);
         failures = 0;
-        return checked(new Found(size, members(listing), listing.revision()));
+        return checked(new Registrations(size, members(listing), listing.revision()));
       } catch (IOException unanswered) {
         failed("cluster status check", unanswered);
       }
@@ -150,7 +150,7 @@ final class V3Discovery {
         return size;
       }
     } catch (NumberFormatException noNumber) {
-      // Refused below.
+      // The error is reported below.
     }
     throw refusal(
         "size key is bad", sizeKey + " must hold the number of members of the new cluster");
@@ -164,7 +164,7 @@ final class V3Discovery {
         .toList();
   }
 
-  private Found checked(Found found) throws BootstrapException {
+  private Registrations checked(Registrations found) throws BootstrapException {
     List<String> first = found.members().stream().limit(found.size()).map(Entry::key).toList();
     if (first.size() == found.size() && !first.contains(ownKey)) {
       throw refusal(
@@ -176,10 +176,10 @@ final class V3Discovery {
     return found;
   }
 
-  /** With etcd's words inside. */
-  static BootstrapException refusal(String etcds, String help) {
+  /** Returns an error that contains etcd's text, followed by advice. */
+  static BootstrapException refusal(String etcdText, String help) {
     return new BootstrapException(
-        "failed to join discovery cluster (discovery: " + etcds + "); " + help);
+        "failed to join discovery cluster (discovery: " + etcdText + "); " + help);
   }
 
   private void failed(String step, IOException reason)

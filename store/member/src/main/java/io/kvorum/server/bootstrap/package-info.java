@@ -1,5 +1,5 @@
 /**
- * How the members of a new cluster find each other when {@code --initial-cluster} does not name
- * them: through another cluster, or by records of a domain.
+ * Finds the members of a new cluster when {@code --initial-cluster} does not list them: through
+ * etcd's v3 discovery or through DNS SRV records.
  */
 package io.kvorum.server.bootstrap;

@@ -3,19 +3,20 @@ package io.kvorum.server.cluster;
 import io.kvorum.server.base.FeatureLevel;
 
 /**
- * Which cluster version the leader is to set, by the rules of etcd's monitor:
+ * Decides which cluster version the leader sets, by the rules of etcd's version monitor:
  *
  * <ol>
- *   <li>It is that of the member with the oldest software, and rises when all have risen.
- *   <li>While the software of some member is not known, it stays. A new cluster begins with the
- *       lowest that there is.
- *   <li>It falls by one minor version, and only when a downgrade was asked for.
+ *   <li>The cluster version is that of the oldest member, so it rises when all members are
+ *       upgraded.
+ *   <li>It does not change while any member's version is unknown. A new cluster starts with the
+ *       oldest version that exists.
+ *   <li>It falls by one minor version, and only after a downgrade was enabled.
  * </ol>
  *
- * What a member's software says it is follows from the feature level that it announced.
+ * <p>A member's version is derived from the feature level that it announced.
  */
 final class ClusterVersions {
-  /** What software below {@link FeatureLevel#ETCD_3_7} says; nothing older exists. */
+  /** The version of members below {@link FeatureLevel#ETCD_3_7}. No older version exists. */
   private static final MinorVersion OLDEST = new MinorVersion(3, 6);
 
   private static final MinorVersion NEWEST = new MinorVersion(3, 7);
@@ -24,15 +25,15 @@ final class ClusterVersions {
   private final MinorVersion own;
 
   /**
-   * @param self this member
-   * @param own what its software says
+   * @param self the id of this member
+   * @param own the etcd version that this member reports
    */
   ClusterVersions(long self, MinorVersion own) {
     this.self = self;
     this.own = own;
   }
 
-  /** Null when it is to stay. */
+  /** Returns the version to set, or null if it does not change. */
   MinorVersion next(ClusterView view) {
     MinorVersion now = MinorVersion.parse(view.clusterVersion());
     MinorVersion lowest = lowest(view);
@@ -53,7 +54,10 @@ final class ClusterVersions {
     return now.compareTo(lowest) < 0 ? lowest : null;
   }
 
-  /** Over all members, learners too; null while one of them has not announced itself. */
+  /**
+   * Returns the lowest version of all members, including learners, or null if one has not announced
+   * its version.
+   */
   private MinorVersion lowest(ClusterView view) {
     MinorVersion lowest = null;
     for (Member member : view.members().values()) {

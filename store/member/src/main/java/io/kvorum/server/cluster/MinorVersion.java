@@ -4,17 +4,12 @@ import java.util.Comparator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * A version of etcd without its patch.
- *
- * @param major before the first dot
- * @param minor behind it
- */
+/** An etcd version without the patch number. */
 public record MinorVersion(int major, int minor) implements Comparable<MinorVersion> {
   private static final Pattern TEXT =
       Pattern.compile("(0|[1-9]\\d{0,8})\\.(0|[1-9]\\d{0,8})(?:\\.(0|[1-9]\\d{0,8}))?");
 
-  /** Of X.Y or X.Y.Z; null when it is neither. */
+  /** Parses X.Y or X.Y.Z. Returns null for any other text. */
   public static MinorVersion parse(String version) {
     Matcher matcher = TEXT.matcher(version);
     return matcher.matches()
@@ -22,12 +17,12 @@ public record MinorVersion(int major, int minor) implements Comparable<MinorVers
         : null;
   }
 
-  /** The only one that a cluster of this version may be downgraded to. */
+  /** Returns the previous minor version, which is the only valid downgrade target. */
   public MinorVersion below() {
     return new MinorVersion(major, minor - 1);
   }
 
-  /** As stored: {@code 3.7.0}. */
+  /** Returns the version in its stored form, such as {@code 3.7.0}. */
   public String full() {
     return this + ".0";
   }

@@ -9,9 +9,9 @@ import io.grpc.Status;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Bounds the calls that are open at one time on all connections. Each takes heap for as long as its
- * client likes: a watch or keep-alive stream, a wait for a lock, a request that is never finished.
- * Streams may take only three quarters of the places, so that they cannot lock out other requests.
+ * Limits the number of open calls across all connections. A call holds heap for as long as its
+ * client keeps it open: a watch or keepalive stream, a wait for a lock, or an unfinished request.
+ * Streams may use only three quarters of the limit, so that they cannot lock out unary requests.
  */
 public final class OpenCallLimiter implements ServerInterceptor {
   private final long limit;
@@ -46,7 +46,7 @@ public final class OpenCallLimiter implements ServerInterceptor {
     }
   }
 
-  /** gRPC calls exactly one of the two methods. */
+  /** Decrements the count when the call closes. gRPC calls exactly one of the two methods. */
   private final class Counted<Q> extends SimpleForwardingServerCallListener<Q> {
     Counted(ServerCall.Listener<Q> listener) {
       super(listener);

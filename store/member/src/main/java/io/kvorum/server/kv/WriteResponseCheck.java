@@ -13,12 +13,12 @@ import io.kvorum.server.apply.TxnPath;
 import java.util.List;
 
 /**
- * Measures the response to a write before the write is proposed, so that one whose response cannot
- * fit into memory is refused while nothing has changed. It goes by this member's present state, and
- * apply measures again.
+ * Measures the response to a write before the write is proposed, so that a write whose response
+ * cannot fit into memory is rejected while nothing has changed. The check uses this member's
+ * current state; the response is measured again when the write is applied.
  */
 final class WriteResponseCheck {
-  /** Writes that return no more pairs than these are not worth measuring. */
+  /** Writes that return at most this many key-value pairs are not measured. */
   private static final long FEW_PAIRS = 8;
 
   private WriteResponseCheck() {}
@@ -67,15 +67,15 @@ final class WriteResponseCheck {
   /**
    * Measures the response without building it.
    *
-   * @param limitBytes the heap that apply allows for it
-   * @param sorting is charged for the records that are held while a range is sorted
-   * @throws ResponseTooLargeException if it does not fit
+   * @param limitBytes the heap that the response may use when the write is applied
+   * @param sorting the budget for the records that are held while a range is sorted
+   * @throws ResponseTooLargeException if the response does not fit
    */
   static void run(ReadView view, TxnRequest txn, long limitBytes, ResponseBudget sorting) {
     KeyReader reader = KeyReader.of(view);
     TxnPath path = TxnPath.of(reader, txn);
     if (path.refusal(reader, lease -> true, view.compactRevision()) != null) {
-      // Apply decides about that.
+      // The error is reported when the write is applied.
       return;
     }
     ResponseBudget.Reservation measured = new ResponseBudget(limitBytes).open();

@@ -35,7 +35,10 @@ final class SortedLeases {
     }
   }
 
-  /** One of the leases is {@link Lease#gone}. Their slots are freed once they are the majority. */
+  /**
+   * Records that a lease is {@link Lease#gone}. The slots of revoked leases are freed once they are
+   * the majority.
+   */
   void revoked() {
     if (++revoked > UNSORTED_MAX && revoked > slots() / 2) {
       sorted = stream().toArray(Lease[]::new);

@@ -19,14 +19,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * What a running member does once it has found a checksum mismatch in its own files. The operation
- * that found it has already failed.
+ * Reacts when a running member finds a checksum mismatch in its own files. The operation that found
+ * it has already failed.
  *
  * <ol>
- *   <li>It logs the file and what to do.
+ *   <li>The member logs the file and what to do.
  *   <li>It raises its CORRUPT alarm, and raises it again if it is disarmed while the member runs.
- *   <li>Whenever it leads, it transfers leadership to a voter without that alarm, because followers
- *       cannot catch up from damaged files. The voters are tried in turn.
+ *   <li>Whenever it is the leader, it transfers leadership to a voter without that alarm, because
+ *       followers cannot catch up from damaged files. The voters are tried in turn.
  * </ol>
  */
 public final class DamageAlarm {
@@ -39,13 +39,15 @@ public final class DamageAlarm {
   private final Alarms alarms;
   private final RaftNode node;
 
-  // Used on the timer's thread alone.
+  // Only the timer's thread uses these fields.
   private boolean logged;
   private int transfers;
 
   private volatile boolean transferring;
 
-  /** Takes in {@code damage} what the store and the Raft log have found so far. */
+  /**
+   * @param damage supplies the damage that the store or the Raft log has found, if any
+   */
   public DamageAlarm(
       long self,
       Supplier<Optional<IOException>> damage,
@@ -90,7 +92,10 @@ public final class DamageAlarm {
     }
   }
 
-  /** Not fenced by term, unlike a leader's comparison: any member knows its own damage. */
+  /**
+   * Unlike an alarm from the leader's hash comparison, this one is not fenced by term, because any
+   * member knows its own damage.
+   */
   private void raise() {
     AlarmRequest.Builder alarm =
         AlarmRequest.newBuilder()

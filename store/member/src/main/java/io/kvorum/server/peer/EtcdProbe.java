@@ -37,10 +37,12 @@ public final class EtcdProbe {
   private static final String PATH = "/raft/probing";
   private static final int CONNECT_MILLIS = 1_000;
 
-  /** From the TCP connection to the end of the response, including the TLS handshake. */
+  /**
+   * The timeout from the TCP connection to the end of the response, including the TLS handshake.
+   */
   private static final long RESPONSE_MILLIS = 3_000;
 
-  /** For everything, including the DNS lookup. */
+  /** The timeout for the whole probe, including the DNS lookup. */
   private static final long TOTAL_MILLIS = 6_000;
 
   private static final int RESPONSE_BYTES_MAX = 4_096;
@@ -119,7 +121,7 @@ public final class EtcdProbe {
             });
   }
 
-  /** One request and its response. Every way to end closes the connection. */
+  /** Sends one request and reads its response. The connection is closed whatever the outcome. */
   private final class Exchange extends SimpleChannelInboundHandler<ByteBuf> {
     private final PeerUrls.Endpoint endpoint;
     private final CompletableFuture<Boolean> verdict;

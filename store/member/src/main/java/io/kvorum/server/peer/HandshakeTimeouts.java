@@ -20,11 +20,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Bounds the steps of connections to one member behind TCP's: the TLS handshake, then the first
- * answer of HTTP/2. Proxies and load balancers accept connections for those who do not listen yet,
- * and keep quiet; gRPC would wait ten seconds for the first and, but for its pings, without end for
- * the second. The bound doubles with each silence, so that a member that is merely slow is waited
- * for, and starts anew with an answer. Belongs to one channel; used on its event loop alone.
+ * Applies timeouts to the TLS and HTTP/2 handshakes of connections to one member. A proxy or load
+ * balancer may accept a connection for a member that is not listening yet, and then stay silent.
+ * gRPC would wait ten seconds for the TLS handshake, and for the HTTP/2 handshake until its
+ * keepalive fails.
+ *
+ * <p>The timeout doubles each time it expires, so that a slow member can still connect, and is
+ * reset by a successful handshake. An instance belongs to one channel and runs on its event loop.
  */
 final class HandshakeTimeouts implements InternalProtocolNegotiator.ProtocolNegotiator {
   static final long TIMEOUT_MILLIS_MIN = 1_000;
@@ -36,15 +38,15 @@ final class HandshakeTimeouts implements InternalProtocolNegotiator.ProtocolNego
   private final InternalProtocolNegotiator.ProtocolNegotiator inner;
   private final Consumer<String> failed;
   private final boolean secure;
-  private long patienceMillis;
+  private long timeoutMillis;
 
   /**
-   * @param tls null for none
-   * @param failed hears why a connection did not come about, once for each
-   * @param patienceMillis the bound for each step of the first connection
+   * @param tls null for plaintext
+   * @param failed receives the reason, once for each connection that fails
+   * @param timeoutMillis the timeout for each handshake of the first connection
    */
-  HandshakeTimeouts(SslContext tls, Consumer<String> failed, long patienceMillis) {
-    this.patienceMillis = patienceMillis;
+  HandshakeTimeouts(SslContext tls, Consumer<String> failed, long timeoutMillis) {
+    this.timeoutMillis = timeoutMillis;
     this.inner =
         tls == null
             ? InternalProtocolNegotiators.plaintext()
@@ -67,7 +69,7 @@ final class HandshakeTimeouts implements InternalProtocolNegotiator.ProtocolNego
               @Override
               public void onSettingsRead(ChannelHandlerContext context, Http2Settings settings)
                   throws Http2Exception {
-                watch.answered(context);
+                watch.completed(context);
                 super.onSettingsRead(context, settings);
               }
             });
@@ -79,7 +81,7 @@ final class HandshakeTimeouts implements InternalProtocolNegotiator.ProtocolNego
     inner.close();
   }
 
-  /** Stands behind gRPC's own handlers until the other side has answered. */
+  /** Stays in the pipeline, after gRPC's handlers, until the peer's HTTP/2 settings arrive. */
   private final class Watch extends ChannelDuplexHandler {
     private final ChannelHandler first;
     private Future<?> deadline;
@@ -102,7 +104,7 @@ final class HandshakeTimeouts implements InternalProtocolNegotiator.ProtocolNego
         ChannelPromise promise) {
       SslHandler tls = context.pipeline().get(SslHandler.class);
       if (tls != null) {
-        // Its own bound of ten seconds would undercut ours.
+        // Netty's own timeout of ten seconds could expire before ours.
         tls.setHandshakeTimeoutMillis(0);
       }
       promise.addListener(
@@ -123,8 +125,8 @@ final class HandshakeTimeouts implements InternalProtocolNegotiator.ProtocolNego
         expect(context, "the TLS handshake");
         tls.handshakeFuture()
             .addListener(
-                shaken -> {
-                  if (shaken.isSuccess()) {
+                handshake -> {
+                  if (handshake.isSuccess()) {
                     expect(context, "the HTTP/2 handshake");
                   }
                 });
@@ -140,23 +142,23 @@ final class HandshakeTimeouts implements InternalProtocolNegotiator.ProtocolNego
       deadline =
           context
               .executor()
-              .schedule(() -> silent(context, step), patienceMillis, TimeUnit.MILLISECONDS);
+              .schedule(() -> timedOut(context, step), timeoutMillis, TimeUnit.MILLISECONDS);
     }
 
-    private void silent(ChannelHandlerContext context, String step) {
+    private void timedOut(ChannelHandlerContext context, String step) {
       fail(
           "the connection was accepted, but "
               + step
               + " did not complete in time; a proxy may have answered for a member that is down");
-      patienceMillis = Math.min(TIMEOUT_MILLIS_MAX, 2 * patienceMillis);
+      timeoutMillis = Math.min(TIMEOUT_MILLIS_MAX, 2 * timeoutMillis);
       context.close();
     }
 
-    void answered(ChannelHandlerContext context) {
+    void completed(ChannelHandlerContext context) {
       if (!ended) {
         ended = true;
         stopWaiting();
-        patienceMillis = TIMEOUT_MILLIS_MIN;
+        timeoutMillis = TIMEOUT_MILLIS_MIN;
         context.pipeline().remove(this);
       }
     }

@@ -11,27 +11,27 @@ import io.kvorum.server.base.Completion;
 import io.kvorum.server.lease.LeaseLeader;
 
 /**
- * The leader's side of one call of {@link RenewalBatches}. What it can answer at once goes back in
- * one message. A renewal that has to wait, such as that of a lease that is being revoked, follows
- * by itself and holds up no other.
+ * Serves one call of {@link RenewalBatches} on the leader. All renewals that complete at once are
+ * returned in one message. A renewal that has to wait, for example because its lease is being
+ * revoked, is returned separately and delays no other.
  */
 final class RenewalBatchResponder {
   static final int RENEWALS_MAX = 1_024;
 
-  /** In place of a TTL: the follower is to try again. */
+  /** Sent instead of a TTL to make the follower retry. */
   static final long REFUSED = -1;
 
   private final ServerCallStreamObserver<LeaseRenewed> observer;
   private final LeaseRenewed.Builder unsent = LeaseRenewed.newBuilder();
-  private int unanswered;
+  private int pending;
   private boolean gathering = true;
 
   private RenewalBatchResponder(int count, ServerCallStreamObserver<LeaseRenewed> observer) {
     this.observer = observer;
-    this.unanswered = count;
+    this.pending = count;
   }
 
-  /** To be called while the call is being taken. */
+  /** Must be called from the gRPC handler of the call, before it returns. */
   static void serve(
       LeaseLeader leases, LeaseRenewals request, ServerCallStreamObserver<LeaseRenewed> observer) {
     int count = request.getIdsCount();
@@ -40,15 +40,15 @@ final class RenewalBatchResponder {
       observer.onError(Status.INVALID_ARGUMENT.withDescription(why).asRuntimeException());
       return;
     }
-    // Without a handler a late answer to a cancelled call would throw.
+    // Without a handler, a late response to a cancelled call would throw.
     observer.setOnCancelHandler(() -> {});
-    RenewalBatchResponder answers = new RenewalBatchResponder(count, observer);
+    RenewalBatchResponder responder = new RenewalBatchResponder(count, observer);
     for (int position = 0; position < count; position++) {
       leases.renew(
           LeaseKeepAliveRequest.newBuilder().setID(request.getIds(position)).build(),
-          answers.at(position));
+          responder.at(position));
     }
-    answers.send();
+    responder.send();
   }
 
   private Completion<LeaseKeepAliveResponse> at(int position) {
@@ -67,7 +67,7 @@ final class RenewalBatchResponder {
 
   private synchronized void add(int position, long ttl) {
     unsent.addPositions(position).addTtls(ttl);
-    unanswered--;
+    pending--;
     if (!gathering) {
       send();
     }
@@ -79,7 +79,7 @@ final class RenewalBatchResponder {
       observer.onNext(unsent.build());
       unsent.clear();
     }
-    if (unanswered == 0) {
+    if (pending == 0) {
       observer.onCompleted();
     }
   }

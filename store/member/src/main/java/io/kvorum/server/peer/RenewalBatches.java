@@ -16,10 +16,11 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * Forwards lease renewals to the leader: those that come before the transport's thread has its turn
- * share one call. None waits for company, or for the answer to another.
+ * Forwards lease renewals to the leader in batches. Renewals that arrive before the transport's
+ * thread runs share one call. A renewal never waits for a batch to fill, or for the response to
+ * another renewal.
  *
- * <p>Bounds: one renewal of each keep-alive stream waits here, and a call has at most {@value
+ * <p>Each keepalive stream has at most one renewal waiting here, and a call carries at most {@value
  * RenewalBatchResponder#RENEWALS_MAX}.
  */
 final class RenewalBatches {
@@ -27,23 +28,25 @@ final class RenewalBatches {
   interface Calls {
     void one(long leader, LeaseKeepAliveRequest request, Completion<LeaseKeepAliveResponse> done);
 
-    void many(long leader, LeaseRenewals request, StreamObserver<LeaseRenewed> answers);
+    void many(long leader, LeaseRenewals request, StreamObserver<LeaseRenewed> responses);
   }
 
-  /** A stream that was ended meanwhile throws when it is answered, which must not hit the rest. */
+  /**
+   * One renewal. Responding on a closed stream throws, which must not affect the rest of the batch.
+   */
   private record Renewal(LeaseKeepAliveRequest request, Completion<LeaseKeepAliveResponse> stream)
       implements Completion<LeaseKeepAliveResponse> {
     @Override
     public void done(LeaseKeepAliveResponse answer) {
-      tell(() -> stream.done(answer));
+      deliver(() -> stream.done(answer));
     }
 
     @Override
     public void failed(StatusRuntimeException reason) {
-      tell(() -> stream.failed(reason));
+      deliver(() -> stream.failed(reason));
     }
 
-    private static void tell(Runnable outcome) {
+    private static void deliver(Runnable outcome) {
       try {
         outcome.run();
       } catch (IllegalStateException ended) {
@@ -63,7 +66,7 @@ final class RenewalBatches {
     this.loop = loop;
   }
 
-  /** From any thread. The answer may lack its header. */
+  /** Queues a renewal. Any thread may call this. The response may have no header. */
   void renew(long leader, LeaseKeepAliveRequest request, Completion<LeaseKeepAliveResponse> done) {
     if (!addFirst(leader, new Renewal(request, done))) {
       return;
@@ -75,7 +78,7 @@ final class RenewalBatches {
     }
   }
 
-  /** Adds it, and tells whether no other waited. */
+  /** Queues the renewal and returns whether the queue was empty. */
   private synchronized boolean addFirst(long leader, Renewal renewal) {
     boolean first = waitingByLeader.isEmpty();
     waitingByLeader.computeIfAbsent(leader, _ -> new ArrayList<>()).add(renewal);
@@ -100,7 +103,7 @@ final class RenewalBatches {
 
   private void send(long leader, List<Renewal> batch) {
     if (batch.size() == 1) {
-      alone(leader, batch.getFirst());
+      sendSingle(leader, batch.getFirst());
       return;
     }
     LeaseRenewals.Builder request = LeaseRenewals.newBuilder();
@@ -108,7 +111,7 @@ final class RenewalBatches {
     calls.many(leader, request.build(), new Batch(leader, batch));
   }
 
-  private void alone(long leader, Renewal renewal) {
+  private void sendSingle(long leader, Renewal renewal) {
     calls.one(leader, renewal.request, renewal);
   }
 
@@ -116,7 +119,7 @@ final class RenewalBatches {
     renewal.failed(reason.asRuntimeException());
   }
 
-  /** One call on its way. */
+  /** One call in flight. */
   private final class Batch implements StreamObserver<LeaseRenewed> {
     private final long leader;
     private final Map<Integer, Renewal> unanswered;
@@ -128,10 +131,10 @@ final class RenewalBatches {
     }
 
     @Override
-    public void onNext(LeaseRenewed answers) {
-      for (int i = 0; i < answers.getPositionsCount(); i++) {
-        long ttl = answers.getTtls(i);
-        Renewal renewal = unanswered.remove(answers.getPositions(i));
+    public void onNext(LeaseRenewed responses) {
+      for (int i = 0; i < responses.getPositionsCount(); i++) {
+        long ttl = responses.getTtls(i);
+        Renewal renewal = unanswered.remove(responses.getPositions(i));
         if (renewal != null) {
           answer(renewal, ttl);
         }
@@ -152,7 +155,7 @@ final class RenewalBatches {
       Status status = Status.fromThrowable(reason);
       for (Renewal renewal : unanswered.values()) {
         if (status.getCode() == Status.Code.UNIMPLEMENTED) {
-          alone(leader, renewal); // The leader is of a release that takes only one at a time.
+          sendSingle(leader, renewal); // Older leaders do not accept batches.
         } else {
           fail(renewal, status);
         }

@@ -4,8 +4,8 @@ import io.kvorum.protocol.internal.RaftMessages;
 
 /**
  * The response side of the stream that another member has opened to this one. It carries the
- * messages for that member while no connection to it comes about, for example because the proxy in
- * front of it has stopped accepting connections. Any thread may call.
+ * messages for that member while this member cannot connect to it, for example because the proxy in
+ * front of it has stopped accepting connections. Thread-safe.
  */
 interface ReturnPath {
   /** Whether the stream still exists. */

@@ -19,14 +19,15 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongUnaryOperator;
 
 /**
- * Keeps requests out of the log that the disk could not take when they are applied. A committed
- * entry cannot be refused, and a member that cannot write it stops. Any thread.
+ * Rejects requests that would not fit on the disk when they are applied. This must happen before
+ * they are proposed: a committed entry cannot be rejected, and a member that cannot write it stops.
+ * Thread-safe.
  *
  * <ul>
- *   <li>Free space does not show the writes that are still in flight, so on a volume with little
- *       headroom their bytes are bounded.
- *   <li>The reserve has room for the tombstones of all keys. If something else has taken that room,
- *       a delete or a lease revocation is measured first.
+ *   <li>Free space does not reflect the writes in flight, so their total size is limited on a
+ *       volume with little headroom.
+ *   <li>The reserve has space for the tombstones of all keys. If something else has used that
+ *       space, a delete or a lease revocation is measured first.
  * </ul>
  */
 final class DiskAdmission {
@@ -75,8 +76,9 @@ final class DiskAdmission {
 
   private <T> Completion<T> admitDeletes(
       LogRequest.Builder request, DiskSpace space, Completion<T> completion) {
-    long room = space.freeBytes() - Math.min(space.workBytes() / 4, space.freeBytes() / 2);
-    if (space.tombstoneBytes() <= room) {
+    long availableBytes =
+        space.freeBytes() - Math.min(space.workBytes() / 4, space.freeBytes() / 2);
+    if (space.tombstoneBytes() <= availableBytes) {
       return completion;
     }
     long bytes;
@@ -90,7 +92,8 @@ final class DiskAdmission {
       return completion;
     }
     Completion<T> counted = new Counted<>(completion, tombstoneBytes, bytes);
-    long bytesMax = store.canAllocate() ? Math.max(room, SMALL_DELETE_BYTES) : room;
+    long bytesMax =
+        store.canAllocate() ? Math.max(availableBytes, SMALL_DELETE_BYTES) : availableBytes;
     if (tombstoneBytes.addAndGet(bytes) > bytesMax) {
       counted.failed(tooLarge(space, bytesMax));
       return null;
@@ -98,8 +101,8 @@ final class DiskAdmission {
     return counted;
   }
 
-  private static StatusRuntimeException tooLarge(DiskSpace space, long room) {
-    long keys = space.keys().tombstonesIn(room);
+  private static StatusRuntimeException tooLarge(DiskSpace space, long availableBytes) {
+    long keys = space.keys().tombstonesIn(availableBytes);
     String advice =
         keys == 0
             ? "free some space on the volume or enlarge it"
@@ -145,7 +148,7 @@ final class DiskAdmission {
     }
   }
 
-  /** Takes a request's bytes off a counter when the request ends. */
+  /** Subtracts a request's bytes from a counter when the request completes. */
   private record Counted<T>(Completion<T> completion, AtomicLong counter, long bytes)
       implements Completion<T> {
     @Override

@@ -16,15 +16,17 @@ import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Refuses puts and lease grants before the log while the key index and the leases fill their share
- * of the heap. Once committed, they would end every member with that heap size, at each start too.
- * No alarm is raised: writes are accepted again as soon as a compaction or the end of leases has
- * made room.
+ * Rejects puts and lease grants before they are proposed while the key index and the leases exceed
+ * their share of the heap. Once committed, such writes would crash every member with that heap
+ * size, also at each restart. No alarm is raised: writes are accepted again as soon as a compaction
+ * or the removal of leases has freed memory.
  */
 public final class HeapQuota implements Proposals {
   private static final Log LOG = Log.of(HeapQuota.class);
 
-  /** A lease with its entries in the lessor, the expiry queue and a checkpoint. */
+  /**
+   * The heap usage of a lease, with its entries in the lessor, the expiry queue and a checkpoint.
+   */
   private static final long LEASE_BYTES = 250;
 
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -37,7 +39,7 @@ public final class HeapQuota implements Proposals {
   private final AtomicLong warnedNanos;
 
   /**
-   * Guards a way into the log.
+   * Creates a quota in front of {@code log}.
    *
    * @param storeBytes the heap that the store's data takes
    * @param leases the number of leases

@@ -5,9 +5,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Tells whether a shortage of disk space is about to end by itself. Under fast writes checkpoints
- * fall behind, and the WAL files that wait for one take the free space. That must slow writers down
- * instead of raising an alarm that somebody has to disarm. Any thread.
+ * Decides whether a shortage of disk space is temporary. Under heavy writes, checkpoints fall
+ * behind, and the WAL files that wait for one use up the free space. That must slow writers down
+ * instead of raising an alarm that somebody has to disarm. Thread-safe.
  */
 public final class WalBacklog {
   /** The files are deleted in the background, so they can outlive their checkpoint this long. */
@@ -22,13 +22,18 @@ public final class WalBacklog {
   private long firstSeen;
   private long lastSeen;
 
-  /** Takes the WAL's own judgement of its backlog, and a monotonic clock. */
+  /**
+   * @param checkpointOverdue whether the WAL is waiting for a checkpoint
+   * @param nanoTime a monotonic clock
+   */
   public WalBacklog(BooleanSupplier checkpointOverdue, LongSupplier nanoTime) {
     this.checkpointOverdue = checkpointOverdue;
     this.nanoTime = nanoTime;
   }
 
-  /** To be asked only while disk space is short. */
+  /**
+   * Returns whether a checkpoint is about to free space. Call this only while disk space is short.
+   */
   synchronized boolean freesSpaceSoon() {
     long now = nanoTime.getAsLong();
     if (checkpointOverdue.getAsBoolean()) {
@@ -41,7 +46,7 @@ public final class WalBacklog {
     return waiting && now - firstSeen < WAIT_NANOS_MAX;
   }
 
-  /** Ends the wait, because a write found room. */
+  /** Resets the wait, because there was enough space for a write. */
   void spaceFreed() {
     if (waiting) {
       synchronized (this) {

@@ -45,7 +45,7 @@ final class EtcdDirectoryGuard {
   private final Path member;
   private final Path log;
 
-  /** Takes the data directory and the directory of the Raft log, which may be inside it. */
+  /** Takes the data directory and the WAL directory, which may be inside it. */
   EtcdDirectoryGuard(Path root, Path log) {
     this.root = root;
     this.member = root.resolve("member");

@@ -75,7 +75,10 @@ final class EtcdPeerGuard {
     requireNone(probe, flags.otherPeerUrls());
   }
 
-  /** Refuses a founder that has never had a leader, after an import for example, in that case. */
+  /**
+   * Refuses to start a founder that has never had a leader, for example after an import, if one of
+   * its peers is etcd.
+   */
   void requireNone() throws StartException {
     if (founding.getAsBoolean()) {
       requireNone(probe, unconnectedUrls());
@@ -100,7 +103,7 @@ final class EtcdPeerGuard {
             + " member (docs/migration.md)");
   }
 
-  /** Looks for etcd peers that come up later. {@code stop} ends this member. */
+  /** Keeps checking for etcd peers that start later. {@code stop} shuts this member down. */
   void watch(ScheduledExecutorService timer, Consumer<Throwable> stop) {
     var _ =
         timer.scheduleWithFixedDelay(
@@ -160,7 +163,7 @@ final class EtcdPeerGuard {
     return HttpResponse.error(PRECONDITION_FAILED, "this peer is Kvorum, and " + EVENT);
   }
 
-  /** In the JSON form of etcd, which leaves out false and empty attributes. */
+  /** Returns the members in etcd's JSON format, which omits false and empty attributes. */
   private HttpResponse memberList() {
     var view = members.view();
     JsonArray list = new JsonArray();

@@ -19,9 +19,10 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Keeps other users out of files that are there already: copied, restored by other tools, or on a
- * volume whose files were opened to a group. They hold values, hashes of passwords and tokens. What
- * cannot be changed is told of and stops nobody.
+ * Removes group and world permissions from a member's existing files, which hold values, password
+ * hashes and tokens. Files can have such permissions after they were copied or restored by other
+ * tools, or when a volume was made accessible to a group. A permission that cannot be changed
+ * causes a warning and does not stop the member.
  */
 final class FilePermissionFixer {
   private static final Set<PosixFilePermission> OTHERS =
@@ -29,12 +30,12 @@ final class FilePermissionFixer {
 
   private final List<String> warnings = new ArrayList<>();
 
-  /** What stays open, and why. */
+  /** The paths whose permissions could not be changed, with the reason. */
   private final Map<Path, String> open = new LinkedHashMap<>();
 
   /**
-   * Takes all rights of others from a directory that is the member's own, and from all in it. What
-   * a link leads to is left alone, and so is what this process cannot read itself.
+   * Restricts a directory that belongs to the member, and everything in it. Symbolic links are not
+   * followed, and files that this process cannot read are skipped.
    */
   void restrictAll(Path member) throws IOException {
     Files.walkFileTree(
@@ -60,29 +61,29 @@ final class FilePermissionFixer {
   }
 
   /**
-   * Takes all rights of others from the files of a directory, and from the directory itself when
-   * nothing else is in it and it belongs to whom the member's data belongs to.
+   * Restricts the member's files in a directory. The directory itself is restricted only if it
+   * contains nothing else and has the same owner as the member's data.
    *
-   * @param own tells a member's files by their names; others are left alone
-   * @param member a directory that the member has made
+   * @param own recognizes the member's files by name; other files are not changed
+   * @param member a directory that the member has created
    */
   void restrict(Path directory, Predicate<String> own, Path member) throws IOException {
     List<Path> files;
     try (Stream<Path> all = Files.list(directory)) {
       files = all.toList();
     }
-    boolean alone = true;
+    boolean onlyOwnFiles = true;
     for (Path file : files) {
       if (own.test(file.getFileName().toString())) {
         restrict(file);
       } else {
-        alone = false;
+        onlyOwnFiles = false;
       }
     }
     if (!isExposed(directory)) {
       return;
     }
-    if (alone && Files.getOwner(directory).equals(Files.getOwner(member))) {
+    if (onlyOwnFiles && Files.getOwner(directory).equals(Files.getOwner(member))) {
       restrict(directory);
     } else {
       warnings.add(
@@ -117,7 +118,7 @@ final class FilePermissionFixer {
     return !given.isEmpty();
   }
 
-  /** What stays open to others, for the member's user. */
+  /** Returns warnings about everything that other users can still access. */
   List<String> warnings() {
     List<String> all = new ArrayList<>(warnings);
     open.entrySet().stream()

@@ -3,11 +3,11 @@ package io.kvorum.server.runtime;
 import java.util.Map;
 
 /**
- * File systems on which a file that is allocated ahead of time reserves no space, so that a disk
- * that others fill ends a member in the middle of a write.
+ * Warns about file systems on which preallocating a file reserves no space. If other programs fill
+ * such a disk, the member fails in the middle of a write.
  */
 final class PreallocationWarning {
-  private static final Map<String, String> WAYS_OUT =
+  private static final Map<String, String> REMEDIES =
       Map.of(
           "zfs",
           "give it a dataset of its own with a reservation (zfs set reservation=SIZE DATASET)",
@@ -18,13 +18,14 @@ final class PreallocationWarning {
   private PreallocationWarning() {}
 
   /**
-   * @param type of the file system, as the kernel names it
-   * @param place what is kept there
-   * @return null where space is reserved
+   * Returns the warning, or null if the file system reserves space.
+   *
+   * @param type the kernel's name for the file system type
+   * @param place describes the directory in the message
    */
   static String warning(String type, String place) {
-    String wayOut = WAYS_OUT.get(type);
-    return wayOut == null
+    String remedy = REMEDIES.get(type);
+    return remedy == null
         ? null
         : place
             + " is on "
@@ -32,6 +33,6 @@ final class PreallocationWarning {
             + ", which does not reserve space for preallocated files. If something else fills the"
             + " disk, this member stops and cannot start until there is free space again."
             + " Acknowledged writes are kept. To prevent this, "
-            + wayOut;
+            + remedy;
   }
 }

@@ -20,16 +20,16 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Two members in this process whose data is worth nothing: a leader and a follower. They listen on
- * Unix sockets in a folder that only this user can enter, with TLS of their own where the real
- * member has TLS.
+ * A throwaway cluster of two members inside this process, for the warm-up. The members listen on
+ * Unix sockets in a directory that only this user can enter. They use self-signed certificates
+ * wherever the real member uses TLS.
  */
 final class ScratchCluster implements AutoCloseable {
   private static final Tls ANY_SERVER = new Tls(Optional.empty(), Optional.empty(), true);
   private static final String SOCKETS_PREFIX = "kvorum-warm-up";
 
-  /** A file in the data folder that holds the path of the sockets' folder. */
-  private static final String SOCKETS_NOTE = "sockets";
+  /** A file in the data directory that holds the path of the socket directory. */
+  private static final String SOCKETS_PATH_FILE = "sockets";
 
   private final Path data;
   private final Path sockets;
@@ -37,15 +37,18 @@ final class ScratchCluster implements AutoCloseable {
   private final boolean peerTls;
   private final List<Server> members = new ArrayList<>();
 
-  /** Has no member yet. The caller calls {@link #delete} afterwards. */
+  /**
+   * Creates the directories but starts no member. The caller must call {@link #delete} afterwards.
+   */
   ScratchCluster(ServerConfig real, Path data) throws IOException {
     this.data = data;
     this.clientTls = real.listen().clientUrls().stream().anyMatch(ServerTls::isHttps);
     this.peerTls = real.listen().peerUrls().stream().anyMatch(ServerTls::isHttps);
-    // Not beside the data: a socket's path has at most 107 bytes.
+    // The sockets are not in the data directory, because a socket's path is limited to 107 bytes.
     this.sockets = Files.createTempDirectory(SOCKETS_PREFIX).toAbsolutePath();
     try {
-      Files.writeString(Files.createDirectories(data).resolve(SOCKETS_NOTE), sockets.toString());
+      Files.writeString(
+          Files.createDirectories(data).resolve(SOCKETS_PATH_FILE), sockets.toString());
     } catch (IOException e) {
       Files.delete(sockets);
       throw e;
@@ -54,10 +57,10 @@ final class ScratchCluster implements AutoCloseable {
 
   /** Deletes the data of a scratch cluster, and its sockets if its process was killed. */
   static void delete(Path data) throws IOException {
-    Path note = data.resolve(SOCKETS_NOTE);
-    if (Files.isRegularFile(note)) {
-      String path = new String(Files.readAllBytes(note), StandardCharsets.UTF_8);
-      // A crash may have left any part of the note, and a part names some other folder.
+    Path pathFile = data.resolve(SOCKETS_PATH_FILE);
+    if (Files.isRegularFile(pathFile)) {
+      String path = new String(Files.readAllBytes(pathFile), StandardCharsets.UTF_8);
+      // A crash may have truncated the path, which would then name another directory.
       if (path.matches("/[^\\x00]*" + SOCKETS_PREFIX + "[0-9]+")
           && Files.isDirectory(Path.of(path), LinkOption.NOFOLLOW_LINKS)) {
         FileTrees.delete(Path.of(path));

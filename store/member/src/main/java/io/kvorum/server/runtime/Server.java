@@ -129,7 +129,7 @@ public final class Server implements AutoCloseable {
       member.listen();
       WarmUp warmUp = new WarmUp(config, directory.warmUp());
       if (!config.warmUpTime().isZero()) {
-        member.content().health().awaitWarmUp(warmUp::isOver);
+        member.content().health().awaitWarmUp(warmUp::isFinished);
       }
       ClientPorts ports = ClientPorts.open(config, tls.client(), member.content());
       Server server = new Server(config, directory, member, ports, warmUp, rootPassword);

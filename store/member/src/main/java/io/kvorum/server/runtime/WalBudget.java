@@ -9,7 +9,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.BooleanSupplier;
 
-/** Opens the WAL with files that suit its volume, and that give way before writes are refused. */
+/**
+ * Opens the WAL with a file size that suits its volume. On a nearly full volume, old WAL files are
+ * deleted before writes are rejected.
+ */
 final class WalBudget {
   /** More than the WAL and the store together allocate between two checkpoints. */
   private static final int HEADROOM_FILES = 8;
@@ -21,7 +24,8 @@ final class WalBudget {
     options.disk().createDirectory(walDir);
     VolumeBudget volume = VolumeBudget.of(walDir);
     long headroom = (long) HEADROOM_FILES * volume.fileBytes();
-    // Two volumes of exactly one size are taken for one, which only deletes WAL files earlier.
+    // Two volumes of exactly the same size are treated as one, which only deletes WAL files
+    // earlier.
     boolean shared = volume.equals(VolumeBudget.of(storeDir));
     BooleanSupplier nearlyFull =
         () ->

@@ -14,50 +14,60 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Has Java compile the paths of requests before clients take them, by load on a {@link
- * ScratchCluster}. The member itself gets none of it and votes, replicates and serves meanwhile; it
- * only does not say that it is ready. A warm-up that fails is a warning and nothing else.
+ * Warms up the JIT compiler by running load against a {@link ScratchCluster}. The real member
+ * receives none of that load. It votes, replicates and serves during the warm-up, but does not
+ * report ready. A failed warm-up only logs a warning.
  */
 final class WarmUp implements AutoCloseable {
   private static final Log LOG = Log.of(WarmUp.class);
 
-  /** By then Java has compiled what it will. It also bounds the files. */
+  /**
+   * After this many writes the JIT has compiled the hot paths. The limit also bounds the disk
+   * usage.
+   */
   private static final long WRITES_MAX = 100_000;
 
-  /** Room for the scratch members beside the reserve of the real one. */
-  private static final long FREE_BYTES_LEAST = 1L << 30;
+  /** The free space needed for the scratch members in addition to the real member's reserve. */
+  private static final long FREE_BYTES_MIN = 1L << 30;
 
-  /** Beyond its time, for the scratch members to stop. Then the member is ready all the same. */
+  /**
+   * The extra time for the scratch members to stop. After it, the member becomes ready in any case.
+   */
   private static final Duration GRACE = Duration.ofSeconds(10);
 
-  /** Of a member that stops. What is left then is deleted by the next start. */
+  /**
+   * How long a stopping member waits for the warm-up. The next start deletes any files that are
+   * left.
+   */
   private static final long STOP_SECONDS = 5;
 
   private final ServerConfig config;
   private final Path directory;
-  private final CompletableFuture<Void> over = new CompletableFuture<>();
+  private final CompletableFuture<Void> finished = new CompletableFuture<>();
   private volatile boolean stopped;
 
-  /** Makes nothing yet; the directory is its own. */
+  /** Creates no files yet. The warm-up owns the directory and deletes it. */
   WarmUp(ServerConfig config, Path directory) {
     this.config = config;
     this.directory = directory;
   }
 
-  /** Whether the member need not wait for it any longer. */
-  boolean isOver() {
-    return over.isDone();
+  /** Whether the warm-up no longer delays the member's readiness. */
+  boolean isFinished() {
+    return finished.isDone();
   }
 
-  /** Begins in the background, if one is wanted and this program is compiled while it runs. */
+  /**
+   * Starts the warm-up in the background, if it is configured and this runtime has a JIT compiler.
+   */
   void start() {
     Duration time = config.warmUpTime();
     if (time.isZero() || !compilesWhileRunning()) {
       deleteLeftovers();
-      over.complete(null);
+      finished.complete(null);
       return;
     }
-    over.completeOnTimeout(null, time.plus(GRACE).toMillis(), TimeUnit.MILLISECONDS);
+    finished.completeOnTimeout(null, time.plus(GRACE).toMillis(), TimeUnit.MILLISECONDS);
     Thread.ofPlatform().daemon().name("warm-up").start(() -> run(time));
   }
 
@@ -68,10 +78,13 @@ final class WarmUp implements AutoCloseable {
 
   private void run(Duration time) {
     long began = System.nanoTime();
-    LOG.info("warming up; this member is not ready until the warm-up has finished", "warm-up-time-ms", time.toMillis());
+    LOG.info(
+        "warming up; this member is not ready until the warm-up has finished",
+        "warm-up-time-ms",
+        time.toMillis());
     try {
       deleteLeftovers();
-      if (Files.getFileStore(directory.getParent()).getUsableSpace() < FREE_BYTES_LEAST) {
+      if (Files.getFileStore(directory.getParent()).getUsableSpace() < FREE_BYTES_MIN) {
         throw new IOException("it needs 1 GiB of free space in the data directory");
       }
       long writes = load(() -> !stopped && System.nanoTime() - began < time.toNanos());
@@ -84,19 +97,20 @@ final class WarmUp implements AutoCloseable {
           String.valueOf(failed.getMessage()));
     } finally {
       deleteLeftovers();
-      over.complete(null);
+      finished.complete(null);
     }
   }
 
   /** Returns how many writes the scratch members took. */
-  private long load(BooleanSupplier goOn) throws IOException, StartException, InterruptedException {
-    // Their lines would be taken for the member's, by people and by scripts.
+  private long load(BooleanSupplier keepRunning)
+      throws IOException, StartException, InterruptedException {
+    // People and scripts would mistake the scratch members' log lines for the real member's.
     try (var _ = ThreadLogFilter.muteCurrentThread();
         ScratchCluster scratch = new ScratchCluster(config, directory);
-        TrainingLoad one = new TrainingLoad(scratch.start(0), goOn);
-        TrainingLoad other = new TrainingLoad(scratch.start(1), goOn)) {
+        TrainingLoad one = new TrainingLoad(scratch.start(0), keepRunning);
+        TrainingLoad other = new TrainingLoad(scratch.start(1), keepRunning)) {
       long writes = 0;
-      while (writes < WRITES_MAX && goOn.getAsBoolean()) {
+      while (writes < WRITES_MAX && keepRunning.getAsBoolean()) {
         writes += one.round() + other.round();
       }
       return writes;
@@ -121,6 +135,6 @@ final class WarmUp implements AutoCloseable {
   @Override
   public void close() {
     stopped = true;
-    over.completeOnTimeout(null, STOP_SECONDS, TimeUnit.SECONDS).join();
+    finished.completeOnTimeout(null, STOP_SECONDS, TimeUnit.SECONDS).join();
   }
 }

@@ -13,11 +13,11 @@ import java.io.IOException;
 import java.io.InputStream;
 
 /**
- * A watch response from a cluster whose events are not decoded yet. Small events take ten times as
- * much heap when they are, so a receiver passes them on as they are, or looks at their number
+ * A watch response from a cluster, with its events still encoded. Decoding makes small events ten
+ * times as large on the heap, so a receiver either forwards them encoded or checks their number
  * first.
  *
- * @param head all fields but the events
+ * @param head all fields except the events
  * @param events the encoded event fields
  */
 public record EncodedWatchResponse(WatchResponse head, ByteString events, int eventCount) {
@@ -27,7 +27,7 @@ public record EncodedWatchResponse(WatchResponse head, ByteString events, int ev
               WatchGrpc.getWatchMethod().getRequestMarshaller(), new Marshaller())
           .build();
 
-  /** The whole response. */
+  /** Returns the response with its events decoded. */
   public WatchResponse decode() throws InvalidProtocolBufferException {
     return head.toBuilder().mergeFrom(events).build();
   }

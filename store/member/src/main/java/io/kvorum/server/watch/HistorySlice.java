@@ -5,7 +5,10 @@ import io.kvorum.mvcc.Record;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Whole revisions of the history, as many as the {@link WatchBounds} allow on the heap. */
+/**
+ * A run of complete revisions from the history, as long as the {@link WatchBounds} allow on the
+ * heap.
+ */
 final class HistorySlice {
   private final ReadView view;
   private final WatchBounds bounds;
@@ -27,7 +30,7 @@ final class HistorySlice {
   /**
    * Reads from a revision on, and stops before a large revision.
    *
-   * @param withPrevious whether previous pairs count too
+   * @param withPrevious whether the previous key-value pairs count against the bounds
    */
   static HistorySlice read(ReadView view, long from, WatchBounds bounds, boolean withPrevious) {
     HistorySlice slice = new HistorySlice(view, bounds, withPrevious);
@@ -59,7 +62,7 @@ final class HistorySlice {
     return !stoppedAtLarge;
   }
 
-  /** Valid as long as the view. */
+  /** Returns the records, which are valid while the view is open. */
   List<Record> records() {
     return records;
   }

@@ -24,13 +24,13 @@ import java.util.List;
  * </ol>
  */
 final class LargeRevisions {
-  /** More than the header and the other fields of a response take. */
+  /** An upper bound for the size of a response without its events. */
   private static final int HEAD_BYTES = 128;
 
   private final WatchCore core;
   private final WatchBounds bounds;
 
-  /** The events of one watcher in one revision that are not sent yet, by sub-revision. */
+  /** The range of sub-revisions that one watcher has not been sent yet, within one revision. */
   static final class Part {
     private int first;
     private int last;

@@ -6,54 +6,57 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The responses of one stream that wait for its client, in order.
+ * The queue of responses that the client of one watch stream has not read yet.
  *
- * <p>When many wait, events are merged into their watcher's newest response: a client's work goes
- * mostly by responses, so that it catches up. They only ever pass events of other watchers. Had
- * they passed a progress notification, its revision would go back.
+ * <p>When the queue is long, new events are merged into their watcher's newest response. A client's
+ * cost is mostly per response, so merging lets it catch up. Merged events overtake only the events
+ * of other watchers, never a progress notification, because the client would then see the revision
+ * go backwards.
  */
 final class ResponseBacklog {
-  /** Of a merged response. Etcd's hold at most as many revisions. */
+  /** The maximum number of events in a merged response. etcd has the same limit for revisions. */
   static final int MERGED_EVENTS = 1_000;
 
   static final int MERGED_BYTES = 64 << 10;
 
-  private final Deque<Waiting> responses = new ArrayDeque<>();
-  private final Map<Watcher, Waiting> newest = new HashMap<>();
+  private final Deque<Queued> responses = new ArrayDeque<>();
+  private final Map<Watcher, Queued> newest = new HashMap<>();
   private final int unmerged;
   private int size;
   private long bytes;
 
-  private static final class Waiting {
-    /** Null for a response that takes no more events. */
+  private static final class Queued {
+    /** Null if no more events may be merged into this response. */
     private final Watcher watcher;
 
     private WatchMessage message;
     private int parts = 1;
 
-    Waiting(Watcher watcher, WatchMessage message) {
+    Queued(Watcher watcher, WatchMessage message) {
       this.watcher = watcher;
       this.message = message;
     }
   }
 
-  /** Merges nothing while fewer responses than these wait. */
+  /**
+   * @param unmerged the queue length below which nothing is merged
+   */
   ResponseBacklog(int unmerged) {
     this.unmerged = unmerged;
   }
 
-  /** Adds a response that nothing later may pass. */
+  /** Adds a response that later events must not overtake. */
   void add(WatchMessage message) {
     size++;
     newest.clear();
-    responses.add(new Waiting(null, message));
+    responses.add(new Queued(null, message));
     bytes += message.length();
   }
 
-  /** Adds whole revisions of one watcher. */
+  /** Adds a response with complete revisions for one watcher, and merges it if possible. */
   void addEvents(Watcher watcher, WatchMessage message) {
     size++;
-    Waiting earlier = responses.size() < unmerged ? null : newest.get(watcher);
+    Queued earlier = responses.size() < unmerged ? null : newest.get(watcher);
     if (earlier != null && fit(earlier.message, message)) {
       earlier.parts++;
       bytes -= earlier.message.length();
@@ -61,7 +64,7 @@ final class ResponseBacklog {
       bytes += earlier.message.length();
       return;
     }
-    Waiting own = new Waiting(watcher, message);
+    Queued own = new Queued(watcher, message);
     newest.put(watcher, own);
     responses.add(own);
     bytes += message.length();
@@ -72,14 +75,14 @@ final class ResponseBacklog {
         && (long) earlier.length() + later.length() <= MERGED_BYTES;
   }
 
-  /** Bytes of the oldest response. */
+  /** Returns the size of the oldest response in bytes. */
   int oldestLength() {
     return responses.element().message.length();
   }
 
-  /** Takes out the oldest response. */
+  /** Removes and returns the oldest response. */
   WatchMessage remove() {
-    Waiting oldest = responses.remove();
+    Queued oldest = responses.remove();
     newest.remove(oldest.watcher, oldest);
     size -= oldest.parts;
     bytes -= oldest.message.length();
@@ -97,7 +100,7 @@ final class ResponseBacklog {
     return responses.isEmpty();
   }
 
-  /** Responses as they were added: merged ones count each. */
+  /** Returns the number of queued responses, counted as they were before merging. */
   int size() {
     return size;
   }

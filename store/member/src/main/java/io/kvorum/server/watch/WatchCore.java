@@ -231,7 +231,7 @@ final class WatchCore {
         watcher.quiet = true;
       }
     }
-    times.progressed(began);
+    times.recordProgress(began);
   }
 
   /**

@@ -258,7 +258,7 @@ public final class WatchHub implements ChangeListener, MetricSource, AutoCloseab
           if (!stream.closed()) {
             long began = times.now();
             action.run();
-            times.answered(began);
+            times.recordControl(began);
             stream.requestDone();
           }
         });

@@ -11,14 +11,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Bounds the heap that all watch streams take together, and remembers the streams that wait for
- * network buffers. Belongs to the watch thread.
+ * Limits the heap that all watch streams use together, and tracks the streams that wait for network
+ * buffers. Watch thread only.
  */
 final class WatchMemory {
   /** Other calls release buffers too, so a waiting stream asks again at this interval. */
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /** By then the gateway has turned a response into JSON, which its connection is charged for. */
+  /**
+   * After this time the gateway has converted a response to JSON, which counts against its
+   * connection's budget instead.
+   */
   private static final long LOCAL_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
 
   /** What a watcher and its index entries take, without its keys. */
@@ -72,7 +75,9 @@ final class WatchMemory {
     return backlogBytes + bytes <= shares.watchQueueBytes();
   }
 
-  /** Whether responses that could not be refused have taken the backlogs far above their bound. */
+  /**
+   * Whether responses that could not be rejected have grown the backlogs far beyond their limit.
+   */
   boolean isOverdrawn() {
     return backlogBytes > shares.responseHeapBytes();
   }
@@ -102,7 +107,7 @@ final class WatchMemory {
     waiting.add(stream);
   }
 
-  /** Lets the waiting streams try again when that is due, in the order in which they came. */
+  /** Retries the waiting streams in arrival order, if the retry interval has passed. */
   void retry(long nowNanos) {
     if (!waiting.isEmpty() && Math.abs(nowNanos - retriedNanos) >= RETRY_NANOS) {
       retriedNanos = nowNanos;

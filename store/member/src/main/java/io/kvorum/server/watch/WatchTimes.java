@@ -4,7 +4,7 @@ import io.kvorum.server.metrics.Histogram;
 import io.kvorum.server.metrics.MetricsText;
 import java.util.function.LongSupplier;
 
-/** How long the watch thread takes for responses, by the names of etcd's send loop. */
+/** Latency histograms of the watch thread, under the metric names of etcd's send loop. */
 final class WatchTimes {
   private static final double FIRST_SECONDS = 0.001;
   private static final int BOUNDS = 14;
@@ -12,11 +12,11 @@ final class WatchTimes {
   private final LongSupplier nanoClock;
   private final Histogram events = new Histogram(FIRST_SECONDS, BOUNDS);
   private final Histogram perEvent = new Histogram(FIRST_SECONDS, BOUNDS);
-  private final Histogram answers = new Histogram(FIRST_SECONDS, BOUNDS);
+  private final Histogram control = new Histogram(FIRST_SECONDS, BOUNDS);
   private final Histogram progress = new Histogram(FIRST_SECONDS, BOUNDS);
 
   /**
-   * @param nanoClock monotonic
+   * @param nanoClock a monotonic clock
    */
   WatchTimes(LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
@@ -26,20 +26,23 @@ final class WatchTimes {
     return nanoClock.getAsLong();
   }
 
-  /** A response with events, begun at a time of {@link #now}, is with its stream. */
+  /**
+   * Records that a response with events was handed to its stream. {@code began} is from {@link
+   * #now}.
+   */
   void sent(long began, int count) {
     long nanos = now() - began;
     events.record(nanos);
     perEvent.record(nanos / count);
   }
 
-  /** A request of a client is answered. */
-  void answered(long began) {
-    answers.record(now() - began);
+  /** Records the response to a client's request. */
+  void recordControl(long began) {
+    control.record(now() - began);
   }
 
-  /** A stream has had its round of progress notifications. */
-  void progressed(long began) {
+  /** Records one round of progress notifications for a stream. */
+  void recordProgress(long began) {
     progress.record(now() - began);
   }
 
@@ -59,7 +62,7 @@ final class WatchTimes {
             prefix + "control_stream_duration_seconds",
             "The total duration in seconds of running through the send loop control stream"
                 + " response.",
-            answers)
+            control)
         .histogram(
             prefix + "progress_duration_seconds",
             "The total duration in seconds of running through the progress loop control stream"

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Calls from inside this process, as the gateway makes them: their message is there as soon as the
- * service asks for it.
+ * Tests in-process calls such as the gateway's, whose message is available as soon as the service
+ * requests it.
  */
 class DelayedCallTest {
   private static final long SECONDS = 20;

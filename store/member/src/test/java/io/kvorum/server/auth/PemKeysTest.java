@@ -12,7 +12,7 @@ import java.util.Base64;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Keys for tokens from files that were damaged. */
+/** Fuzzes the parser of JWT key files. */
 class PemKeysTest {
   private static final int TRIES = 300;
 

@@ -11,14 +11,16 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
-/** With a name server of this test's own. */
+/** Runs against a name server inside the test. */
 class DnsLookupTest {
   private static final int HEADER_BYTES = 12;
   private static final int ANSWER = 0x8180;
   private static final int NAME_ERROR = 0x8183;
   private static final int SRV = 33;
 
-  /** Answers one question: with a record when it is for {@code _etcd-server}, else with none. */
+  /**
+   * Responds to one query: with a record for {@code _etcd-server}, and with none for other names.
+   */
   private static void answer(DatagramSocket server) {
     try {
       DatagramPacket packet = new DatagramPacket(new byte[512], 512);
@@ -26,7 +28,7 @@ class DnsLookupTest {
       ByteBuffer question = ByteBuffer.wrap(packet.getData(), 0, packet.getLength());
       String text = new String(packet.getData(), StandardCharsets.ISO_8859_1);
       boolean known = text.contains("_etcd-server\u0004_tcp");
-      // Behind the name are its type and class; what else comes is not repeated.
+      // The type and class follow the name. The rest of the query is not echoed.
       int end = text.indexOf('\0', HEADER_BYTES) + 5;
       ByteBuffer out = ByteBuffer.allocate(512);
       out.putShort(question.getShort()).putShort((short) (known ? ANSWER : NAME_ERROR));
@@ -40,7 +42,7 @@ class DnsLookupTest {
       }
       server.send(new DatagramPacket(out.array(), out.position(), packet.getSocketAddress()));
     } catch (IOException closed) {
-      // The test has ended.
+      // The test has closed the socket.
     }
   }
 

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** With a registry of this test's own, whose other members come one with each wait. */
+/** Runs against a fake discovery store, in which one more member registers during each wait. */
 class V3DiscoveryTest {
   private static final String CLUSTER = "/_etcd/registry/t";
   private static final String SIZE = CLUSTER + "/_config/size";
@@ -48,7 +48,7 @@ class V3DiscoveryTest {
           for (Map.Entry<String, String> pair : keys.entrySet()) {
             created++;
             if (pair.getKey().startsWith(prefix)) {
-              // Answers are sorted by key, not by age.
+              // A real listing is sorted by key, not by create revision.
               found.addFirst(new Entry(pair.getKey(), pair.getValue(), created));
             }
           }

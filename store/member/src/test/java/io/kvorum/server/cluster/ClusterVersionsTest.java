@@ -8,13 +8,15 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** The cases of etcd's monitor, with members that say by their feature level what they are. */
+/**
+ * The cases of etcd's version monitor. Members report their version through their feature level.
+ */
 class ClusterVersionsTest {
   private static final int UNKNOWN = 0;
   private static final int OLD = 2;
   private static final int NEW = 3;
 
-  /** As the first of the members, which runs this software, sees it. */
+  /** Returns the decision of the first member, which runs this release. */
   private static String next(String version, DowngradeInfoSetRequest downgrade, int... others) {
     TreeMap<Long, Member> members = new TreeMap<>();
     members.put(1L, new Member(1, "self", List.of(), List.of(), false, UNKNOWN));

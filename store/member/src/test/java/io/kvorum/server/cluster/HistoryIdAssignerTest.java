@@ -21,8 +21,8 @@ class HistoryIdAssignerTest {
 
   private final ServiceRig leader = new ServiceRig(null, FOUNDERS);
   private final ServiceRig follower = new ServiceRig(null, FOUNDERS);
-  private final HistoryIdAssigner leaderDuty = duty(leader);
-  private final HistoryIdAssigner followerDuty = duty(follower);
+  private final HistoryIdAssigner leaderAssigner = duty(leader);
+  private final HistoryIdAssigner followerAssigner = duty(follower);
 
   private static HistoryIdAssigner duty(ServiceRig rig) {
     return new HistoryIdAssigner(rig.members, rig::status, rig, new Random(1));
@@ -56,13 +56,13 @@ class HistoryIdAssignerTest {
     rig.members.restore(state.clearHistoryId().clearHistoryOrigin().build());
   }
 
-  /** Runs both duties for some rounds, and returns how many entries they proposed. */
+  /** Runs both assigners for some rounds, and returns how many entries they proposed. */
   private int settle() {
     int entries = 0;
     for (int round = 0; round < 5; round++) {
-      followerDuty.run();
+      followerAssigner.run();
       entries += replicate(follower, leader);
-      leaderDuty.run();
+      leaderAssigner.run();
       entries += replicate(leader, follower);
     }
     return entries;
@@ -112,8 +112,8 @@ class HistoryIdAssignerTest {
   void a_follower_asks_a_leader_of_an_older_release_only_once() {
     announce(1, 0);
     announce(2, 20);
-    followerDuty.run();
-    followerDuty.run();
+    followerAssigner.run();
+    followerAssigner.run();
     assertThat(follower.proposed).hasSize(1);
     assertThat(follower.members.history()).isEqualTo(History.UNKNOWN);
   }

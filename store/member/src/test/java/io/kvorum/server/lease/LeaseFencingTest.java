@@ -13,7 +13,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A lease never ends before the time that a renewal has promised. */
+/** A lease never expires before the time that a renewal has promised. */
 class LeaseFencingTest {
   private static final String NOT_PRIMARY = EtcdError.NOT_PRIMARY_LESSOR.text();
 
@@ -26,7 +26,7 @@ class LeaseFencingTest {
     timer.shutdownNow();
   }
 
-  /** Consensus has moved to another term, and the lessor has not been told yet. */
+  /** Moves Raft to another term without notifying the lessor. */
   private void deposeSilently() {
     rig.status = new RaftStatus(0xa, Role.FOLLOWER, 3, 9, 0, 0, 0, Membership.EMPTY, 0, Map.of());
   }

@@ -26,7 +26,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Snapshots that were damaged and whose digest nobody looked at. */
+/** Fuzzes the import with damaged snapshots whose integrity hash is not checked. */
 class DamagedSnapshotTest {
   private static final byte[] KEY = {'a'};
 
@@ -50,7 +50,7 @@ class DamagedSnapshotTest {
     return KeyValueCodec.put(KEY, 2, main, main - 1, new byte[(int) main], 7);
   }
 
-  /** The pages alone. */
+  /** Damages only the page structure. */
   @Test
   void pages() throws Exception {
     Path file = directory.resolve("pages.db");
@@ -73,7 +73,7 @@ class DamagedSnapshotTest {
     assertThat(refused).isPositive();
   }
 
-  /** Sound pages with a row that is none. */
+  /** Uses intact pages that contain a malformed row. */
   @Test
   void leases_users_roles_and_marks() throws Exception {
     ByteString name = ByteString.copyFromUtf8("me");

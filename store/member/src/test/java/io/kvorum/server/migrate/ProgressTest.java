@@ -15,7 +15,7 @@ class ProgressTest {
   private final PrintStream out = new PrintStream(told, true, UTF_8);
   private final AtomicLong now = new AtomicLong();
 
-  /** The lines of work that does a megabyte in each step. */
+  /** Returns the progress lines for work that processes one megabyte per step. */
   private List<String> lines(Progress progress, int steps, long stepSeconds) {
     for (int i = 0; i < steps; i++) {
       now.addAndGet(TimeUnit.SECONDS.toNanos(stepSeconds));

@@ -26,11 +26,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a member is told about a connection that did not come about. */
+/** Tests the reasons that a member is given for a failed connection. */
 class HandshakeTimeoutsTest {
   private static final long SHORT_MILLIS = HandshakeTimeouts.TIMEOUT_MILLIS_MIN;
 
-  /** A busy machine must not turn a refused handshake into a silent one. */
+  /** Long enough that a busy machine does not turn a rejected handshake into a timeout. */
   private static final long LONG_MILLIS = 15_000;
 
   @TempDir Path temp;

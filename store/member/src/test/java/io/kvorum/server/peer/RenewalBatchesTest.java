@@ -124,7 +124,7 @@ class RenewalBatchesTest implements RenewalBatches.Calls, LeaseLeader {
     return LeaseKeepAliveResponse.newBuilder().setID(id).setTTL(ttl).build();
   }
 
-  /** Completes with the answer, or with the code of the failure. */
+  /** Completes with the response, or with the status code of the failure. */
   private static CompletableFuture<Object> ask(RenewalBatches batches, long leader, long id) {
     CompletableFuture<Object> outcome = new CompletableFuture<>();
     batches.renew(

@@ -9,8 +9,10 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** Starts members one after another under the same name and URLs, so with the same cluster id. */
-public final class SameAddress {
+/**
+ * Starts members one after another with the same name and URLs, and therefore the same cluster id.
+ */
+public final class FixedAddressMembers {
   public final String clientUrl = LoneMember.freeUrl();
   private final String peerUrl = LoneMember.freeUrl();
 

@@ -61,7 +61,7 @@ public final class LoneMember implements AutoCloseable {
    *
    * @param peerPort where the forwarder leads to
    */
-  public static List<LoneMember> threeWithOneBehind(QuietForwarder forwarder, int peerPort, Path directory) throws Exception {
+  public static List<LoneMember> threeWithOneBehind(SilentProxy forwarder, int peerPort, Path directory) throws Exception {
     Map<String, String> peers = Map.of("m0", freeUrl(), "m1", freeUrl(), "m2", "http://127.0.0.1:" + forwarder.port());
     List<LoneMember> members =
         List.of(

@@ -13,17 +13,17 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * What load balancers, meshes and port forwarders do: accepts every connection on loopback, and
- * when nobody listens behind it, keeps it open and quiet.
+ * A TCP proxy that behaves like load balancers, service meshes and port forwarders: it accepts
+ * every connection, and keeps it open and silent if the target is not listening.
  */
-public final class QuietForwarder implements AutoCloseable {
+public final class SilentProxy implements AutoCloseable {
   private final ServerSocket front;
   private final int target;
   private final Set<Socket> open = ConcurrentHashMap.newKeySet();
   private volatile CountDownLatch gate = new CountDownLatch(0);
   private volatile Duration connectDelay = Duration.ZERO;
 
-  public QuietForwarder(int target) throws IOException {
+  public SilentProxy(int target) throws IOException {
     this.target = target;
     this.front = new ServerSocket(0, 100, InetAddress.getLoopbackAddress());
     Thread.ofVirtual().start(this::accept);
@@ -33,7 +33,7 @@ public final class QuietForwarder implements AutoCloseable {
     return front.getLocalPort();
   }
 
-  /** Keeps back what comes from now on, on all connections, which stay open. */
+  /** Stops forwarding data on all connections, which stay open. */
   public void hold() {
     gate = new CountDownLatch(1);
   }
@@ -43,7 +43,7 @@ public final class QuietForwarder implements AutoCloseable {
     connectDelay = delay;
   }
 
-  /** Hands on what was held, and what comes. */
+  /** Forwards the data that was held back, and resumes forwarding. */
   public void release() {
     gate.countDown();
   }
@@ -56,7 +56,7 @@ public final class QuietForwarder implements AutoCloseable {
         Thread.ofVirtual().start(() -> serve(caller));
       }
     } catch (IOException closed) {
-      // The end.
+      // The proxy was closed.
     }
   }
 
@@ -84,7 +84,7 @@ public final class QuietForwarder implements AutoCloseable {
         out.write(buffer, 0, length);
       }
     } catch (IOException | InterruptedException ended) {
-      // So do both.
+      // When one side closes, both are closed.
     } finally {
       open.remove(from);
       open.remove(to);

@@ -10,7 +10,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a client gets that has two watchers and stopped reading for a while. */
+/** Tests the responses for a client that has two watchers and stopped reading for a while. */
 class MergedResponsesTest extends OneStream {
   @BeforeEach
   void stall() {
@@ -26,7 +26,7 @@ class MergedResponsesTest extends OneStream {
     }
   }
 
-  /** Reads on, and sees that each watcher gets each revision once and in order. */
+  /** Resumes reading, and asserts that each watcher gets each revision once and in order. */
   private List<WatchResponse> read() {
     sink.credit = Long.MAX_VALUE;
     stream.drain();

@@ -31,8 +31,8 @@ import java.util.stream.Stream;
  * downcall RESULT PARAMETER... OPTION=VALUE...
  * </pre>
  */
-public final class Accesses {
-  private Accesses() {}
+public final class AccessNames {
+  private AccessNames() {}
 
   static String of(String owner, String method, Object self, Object a, Object b, Object c)
       throws ReflectiveOperationException {
@@ -124,10 +124,10 @@ public final class Accesses {
   private static String foreign(FunctionDescriptor function, Object options) {
     Stream<String> given =
         options instanceof Linker.Option[] all
-            ? Arrays.stream(all).map(Accesses::option).sorted()
+            ? Arrays.stream(all).map(AccessNames::option).sorted()
             : Stream.empty();
-    return function.returnLayout().map(Accesses::layout).orElse("void")
-        + Stream.concat(function.argumentLayouts().stream().map(Accesses::layout), given)
+    return function.returnLayout().map(AccessNames::layout).orElse("void")
+        + Stream.concat(function.argumentLayouts().stream().map(AccessNames::layout), given)
             .map(word -> " " + word)
             .collect(joining());
   }

@@ -26,9 +26,9 @@ import java.util.jar.JarFile;
 import java.util.regex.Pattern;
 
 /**
- * Makes the JDK's reflective methods tell the {@link Recorder} what they are asked for. Started by
- * {@code -agentlib:instrument=JAR=DIRECTORY}, which keeps the start-up cache usable where {@code
- * -javaagent} does not.
+ * Instruments the JDK's reflective methods to report their arguments to the {@link Recorder}. It is
+ * started with {@code -agentlib:instrument=JAR=DIRECTORY}, which unlike {@code -javaagent} keeps
+ * the AOT cache usable.
  */
 public final class Agent implements ClassFileTransformer {
   private static final String RECORDER = "io.kvorum.graal.recorder.Recorder";
@@ -57,7 +57,7 @@ public final class Agent implements ClassFileTransformer {
 
   public static void premain(String directory, Instrumentation jvm) throws Exception {
     Path jar = Path.of(Agent.class.getProtectionDomain().getCodeSource().getLocation().toURI());
-    // Loaded now: later the boot class loader would find it first, apart from this class.
+    // Load it now. Later, the boot class loader would load it separately from this class.
     Class.forName(Prefix.class.getName());
     jvm.appendToBootstrapClassLoaderSearch(new JarFile(jar.toFile()));
     Class<?> recorder = Class.forName(RECORDER, true, null);

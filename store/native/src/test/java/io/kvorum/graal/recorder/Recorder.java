@@ -12,11 +12,14 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Writes each new access at once, since processes get killed: its {@link Accesses name}, a tab, and
- * the class that asked. Its state is static because the JDK's own methods call it.
+ * Writes each new access immediately, because processes may be killed. A line has the {@link
+ * AccessNames name} of the access, a tab, and the calling class. The state is static because the
+ * JDK's own methods call this class.
  */
 public final class Recorder {
-  /** These only pass on what their caller asks for. */
+  /**
+   * These classes only pass on their caller's request, so the access is attributed to that caller.
+   */
   private static final List<String> GO_BETWEENS =
       List.of(
           "io.kvorum.graal.recorder.Recorder",
@@ -29,7 +32,10 @@ public final class Recorder {
           "java.util.concurrent.atomic.",
           "jdk.internal.foreign.abi.AbstractLinker");
 
-  /** Quarkus registers what it and its libraries need, and the compiler is substituted. */
+  /**
+   * These callers need no entries: Quarkus registers what it and its libraries need, and the
+   * compiler is substituted.
+   */
   private static final List<String> PROVIDED_FOR =
       List.of(
           "io.quarkus.",
@@ -39,7 +45,7 @@ public final class Recorder {
           "jakarta.",
           "net.openhft.compiler.");
 
-  /** Looks up each method of a handler, and calls none of them. */
+  /** This class looks up each method of a handler, but calls none of them. */
   private static final String READS_ANNOTATIONS = "io.netty.channel.ChannelHandlerMask";
 
   private static final Set<String> SEEN = ConcurrentHashMap.newKeySet();
@@ -60,26 +66,26 @@ public final class Recorder {
     if (out == null || BUSY.get() != null) {
       return;
     }
-    // Each copy of an array comes here; a type that the JDK has made once is in the executable.
+    // Every array copy comes here. An array type needs to be recorded only once.
     if (owner.equals("Array") && !ARRAYS.add(a)) {
       return;
     }
     BUSY.set(true);
     try {
       Class<?> caller = caller();
-      // What the JDK does on its own account is native-image's business.
+      // native-image handles the JDK's own reflection.
       if (!caller.getModule().isNamed()
           && !Proxy.isProxyClass(caller)
           && !isIn(PROVIDED_FOR, caller)) {
         if (self instanceof Class<?> asked && method.startsWith("get")) {
-          write(Accesses.type(asked), caller);
+          write(AccessNames.type(asked), caller);
         }
         if (!caller.getName().startsWith(READS_ANNOTATIONS)) {
-          write(Accesses.of(owner, method, self, a, b, c), caller);
+          write(AccessNames.of(owner, method, self, a, b, c), caller);
         }
       }
     } catch (ReflectiveOperationException | NoClassDefFoundError absent) {
-      // What a JVM does not find, the executable need not find either.
+      // A lookup that fails on the JVM needs no metadata.
     } finally {
       BUSY.remove();
     }

@@ -38,7 +38,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** Runs the program's commands. Without one, the program is a member. */
+/** Runs the program's subcommands. Without a subcommand, the program runs a member. */
 final class CommandDispatcher {
   private static final int USAGE = 2;
   private static final Set<String> CLIENT_COMMANDS =
@@ -86,12 +86,14 @@ final class CommandDispatcher {
 
   /** Returns the exit code. */
   int run(List<String> arguments) {
-    String verb = arguments.getFirst();
+    String subcommand = arguments.getFirst();
     List<String> rest = arguments.subList(1, arguments.size());
     String second = rest.isEmpty() ? "" : rest.getFirst();
-    return switch (verb) {
+    return switch (subcommand) {
       case "help" ->
-          startsWithCommand(rest) && !second.equals("help") ? helpOf(rest) : print(CommandList.help(name));
+          startsWithCommand(rest) && !second.equals("help")
+              ? helpOf(rest)
+              : print(CommandList.help(name));
       case "version" -> print(VersionText.text());
       case "completion" -> completion(rest);
       case "agent" -> agent(rest);
@@ -100,26 +102,27 @@ final class CommandDispatcher {
           fail(
               name
                   + " "
-                  + verb
+                  + subcommand
                   + ": this installation has only the store. The command is part of the release"
                   + " archive, and of ./kvorum in the source tree.");
       case "gateway", "grpc-proxy" ->
           fail(
               name
                   + " "
-                  + verb
+                  + subcommand
                   + ": not supported. For a local proxy that follows the members and can cache"
                   + " keys, see "
                   + name
                   + " agent --help. etcd's own "
-                  + verb
+                  + subcommand
                   + " also works in front of Kvorum.");
       default -> {
-        int words = verb.equals("backup") && Set.of("list", "delete").contains(second) ? 2 : 1;
+        int words =
+            subcommand.equals("backup") && Set.of("list", "delete").contains(second) ? 2 : 1;
         String command = String.join(" ", arguments.subList(0, words));
         yield parser(command)
             .map(line -> execute(line, command, arguments.subList(words, arguments.size())))
-            .orElseGet(() -> fail(CommandList.unknown(name, verb)));
+            .orElseGet(() -> fail(CommandList.unknown(name, subcommand)));
       }
     };
   }
@@ -163,7 +166,7 @@ final class CommandDispatcher {
     return HaltingFailPoint.of(shell.environment().get(HaltingFailPoint.VARIABLE));
   }
 
-  /** Serves until a signal, by which the process then ends as a member does. */
+  /** Serves until a signal arrives. The process then exits by that signal, as a member does. */
   private int agent(List<String> arguments) {
     if (!arguments.isEmpty() && arguments.getFirst().equals("deregister")) {
       return Deregister.run(
@@ -208,7 +211,10 @@ final class CommandDispatcher {
     return print(AutoComplete.bash(name, new CommandLine(program)));
   }
 
-  /** A mistake or a failure is reported in a line or two, without a stack trace or all the help. */
+  /**
+   * Runs a command. An error is reported in one or two lines, without a stack trace or the full
+   * help.
+   */
   private int execute(CommandLine line, String command, List<String> arguments) {
     String called = name + " " + command;
     line.getCommandSpec().name(called);

@@ -6,7 +6,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 
-/** The program's commands as the help lists them, and the advice for a word that is none. */
+/** Lists the commands for the help, and suggests a command for an unknown word. */
 final class CommandList {
   private static final int TYPOS_MAX = 2;
 

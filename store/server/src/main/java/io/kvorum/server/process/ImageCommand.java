@@ -69,7 +69,8 @@ final class ImageCommand {
       return flags;
     }
     List<String> all = new ArrayList<>(List.of("--data-dir=" + dataDir));
-    // Whoever configures anything gets etcd's default, and is never exposed by surprise.
+    // A user who configures anything gets etcd's loopback default, so that no port is exposed by
+    // surprise.
     if (flags.isEmpty() && table.values().stream().noneMatch(f -> isSet(f, flags, environment))) {
       all.add("--listen-client-urls=http://0.0.0.0:2379");
       all.add("--advertise-client-urls=http://localhost:2379");

@@ -128,7 +128,7 @@ class ClientCommandsTest {
       CommandRun.of(at(all), "put", "w1", "a").output();
       watch.await(watch::out, "w1");
       members.removeLast().close();
-      // The others have lost their leader, or not: a read waits for one.
+      // The other members may have lost their leader. A read waits until there is one.
       CommandRun.of(at(all), "get", "w1").output();
       CommandRun.of(at(all), "put", "w2", "b").output();
       watch.await(watch::out, "w2");
@@ -200,7 +200,11 @@ class ClientCommandsTest {
   void everyCommandReadsAKeyAsKubeadmWritesIt() throws Exception {
     TestCertificate ca = new TestCertificate.Recipe("CN=ca").authority(0).selfSigned();
     TestCertificate own =
-        new TestCertificate.Recipe("CN=m").keys("RSA", 2048).names("127.0.0.1").purposes(TestCertificate.BOTH).by(ca);
+        new TestCertificate.Recipe("CN=m")
+            .keys("RSA", 2048)
+            .names("127.0.0.1")
+            .purposes(TestCertificate.BOTH)
+            .by(ca);
     ca.write(temp.resolve("ca"), temp.resolve("ca.key"));
     Path cert = temp.resolve("cert");
     Path key = temp.resolve("key");

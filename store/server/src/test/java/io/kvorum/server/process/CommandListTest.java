@@ -48,7 +48,8 @@ class CommandListTest {
 
   @Test
   void aMembersFlagsAreNeverTakenForACommand() {
-    CommandDispatcher verbs = new CommandDispatcher("kvorum", new CommandContext(null, null, null, Map.of(), null));
+    CommandDispatcher verbs =
+        new CommandDispatcher("kvorum", new CommandContext(null, null, null, Map.of(), null));
     for (List<String> member :
         List.of(List.of("--name", "get"), List.of("--discovery-srv", "status", "--name=m"))) {
       assertThat(verbs.withCommandFirst(member)).isEqualTo(member);

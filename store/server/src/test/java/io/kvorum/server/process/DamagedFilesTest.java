@@ -33,9 +33,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Data directories in which one file was damaged, in whatever way. */
+/** Fuzzes data directories by damaging one file at a time. */
 class DamagedFilesTest {
-  /** Held, or its level would be forgotten: it tells of each torn write. */
+  /**
+   * This logger reports each torn write. The field keeps it from being collected, which would reset
+   * its level.
+   */
   private static final Logger QUIET = Logger.getLogger("io.kvorum.raft.log");
 
   static {
@@ -67,7 +70,7 @@ class DamagedFilesTest {
     return new Entry(1 + index / 20, index, EntryType.NORMAL, index, data);
   }
 
-  /** What is read is what was written, as far as it goes. */
+  /** The entries that can be read must be a prefix of those that were written. */
   @Test
   void a_log_is_refused_or_ends_earlier() throws Exception {
     Path directory = temp.resolve("log");
@@ -145,7 +148,10 @@ class DamagedFilesTest {
     }
   }
 
-  /** What {@code histories -members 5 -window 200 -clients 4 -seed 501} does to a member. */
+  /**
+   * Reproduces the fault that {@code histories -members 5 -window 200 -clients 4 -seed 501}
+   * injects.
+   */
   @Test
   void a_flipped_bit_in_a_value_is_refused() throws Exception {
     try (MvccStore store = VersionedStore.open(temp, MvccOptions.DEFAULT)) {

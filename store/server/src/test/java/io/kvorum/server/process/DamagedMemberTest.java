@@ -136,7 +136,7 @@ class DamagedMemberTest {
   void a_follower_catches_up_although_the_leaders_segment_is_damaged() throws Exception {
     String[] shortLog = {"--max-wals=1"};
     writeWhileOneIsDown(shortLog);
-    // A clean stop seals the segment and cuts the log.
+    // A clean stop seals the segment and truncates the log.
     stop(0);
     stop(1);
     start(0, shortLog);
@@ -267,7 +267,7 @@ class DamagedMemberTest {
     kv(0).compact(CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
   }
 
-  /** Reads the member's own copy; a member lets clients in only when it has caught up. */
+  /** Reads the member's local value. A member accepts clients only after it has caught up. */
   private String value(int member) {
     RangeRequest.Builder range = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(KEY));
     return kv(member)
@@ -277,7 +277,7 @@ class DamagedMemberTest {
         .toStringUtf8();
   }
 
-  /** Asks the first member until it knows one. */
+  /** Waits until the first member knows a leader. */
   private int leader() throws InterruptedException {
     await(() -> knownLeader() >= 0);
     return knownLeader();

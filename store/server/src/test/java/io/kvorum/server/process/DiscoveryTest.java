@@ -44,7 +44,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members of a new cluster that find each other through another one. */
+/** Tests v3 discovery, in which the members of a new cluster register in another cluster. */
 @Timeout(120)
 class DiscoveryTest {
   private static final String SIZE = "/_etcd/registry/%s/_config/size";
@@ -83,7 +83,7 @@ class DiscoveryTest {
     return ByteString.copyFromUtf8(text);
   }
 
-  /** Three members that know nothing of each other, and who they are in the end. */
+  /** Starts three members that know nothing of each other, and checks the resulting membership. */
   private void meet(ManagedChannel registry, String endpoints) throws Exception {
     put(registry, SIZE.formatted("new"), "3");
     List<Integer> ports = FreePorts.some(3);

@@ -53,7 +53,7 @@ class DumpLogIT {
         writer.join();
       }
       for (int member = 0; member < MEMBERS; member++) {
-        // It is never forced: a power failure may take it.
+        // The commit mark is never fsynced, so a power failure may lose it.
         Files.deleteIfExists(processes.dataDirectory(member).resolve("member/log/committed"));
       }
 
@@ -76,7 +76,7 @@ class DumpLogIT {
         acknowledged.add(prefix + i);
       }
     } catch (StatusRuntimeException killed) {
-      // Whether the last one counts is unknown.
+      // The outcome of the last write is unknown.
     }
   }
 

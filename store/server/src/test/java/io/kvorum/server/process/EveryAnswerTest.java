@@ -22,8 +22,8 @@ import io.kvorum.server.base.FreePorts;
 import io.kvorum.server.logging.Logging;
 import io.kvorum.server.runtime.LoneMember;
 import io.kvorum.server.runtime.MemberFlags;
-import io.kvorum.server.runtime.QuietForwarder;
 import io.kvorum.server.runtime.Server;
+import io.kvorum.server.runtime.SilentProxy;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.FileVisitResult;
@@ -53,22 +53,22 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Whatever state a member is in, and whatever it is asked: clients get answers that are documented,
- * never an exception of ours.
+ * In every state of a member, every call must get a documented response, never an internal
+ * exception.
  */
 @Tag("integration")
 class EveryAnswerTest {
-  /** The request limit with this file's election timeouts, and time to spare on a busy machine. */
+  /** The request timeout for this file's election timeouts, plus a margin for a busy machine. */
   private static final long ANSWER_MILLIS = 60_000;
 
   private static final long SHORT_MILLIS = 300;
 
-  /** What may wait for something to happen. */
+  /** The calls that may block until something happens. */
   private static final List<String> WAITING = List.of("/Watch", "/Observe", "/Lock", "/Campaign");
 
   /**
-   * As in etcd a leader takes one at a time. Others that come to it through another member wait for
-   * the request limit.
+   * As in etcd, a leader accepts one membership change at a time. Further changes that another
+   * member forwards wait until the request timeout.
    */
   private static final Pattern CHANGE_OF_MEMBERS =
       Pattern.compile("Cluster/Member(Add|Remove|Update|Promote)");
@@ -76,8 +76,8 @@ class EveryAnswerTest {
   @TempDir Path temp;
 
   /**
-   * What the log has with a stack trace: nothing that clients do, or a stop, may look like a fault
-   * of the server.
+   * The log lines that have a stack trace. Neither a client's action nor a shutdown may look like a
+   * server fault.
    */
   private final Queue<String> traces = new ConcurrentLinkedQueue<>();
 
@@ -125,10 +125,10 @@ class EveryAnswerTest {
   }
 
   /**
-   * Calls again and again, from before the action until it has ended and every call was made once
-   * more or once at least.
+   * Repeats all calls from before the action begins until it has finished. Each call is made at
+   * least once.
    */
-  private static void meanwhile(EveryCall calls, Action action) throws Exception {
+  private static void meanwhile(RpcSweep calls, Action action) throws Exception {
     AtomicBoolean over = new AtomicBoolean();
     CountDownLatch begun = new CountDownLatch(1);
     CompletableFuture<Void> calling =
@@ -161,7 +161,7 @@ class EveryAnswerTest {
   void without_a_leader_and_while_it_stops_then() throws Exception {
     List<LoneMember> pair = LoneMember.pair(temp, "--election-timeout=500");
     LoneMember left = pair.getFirst();
-    try (EveryCall calls = new EveryCall(left.url)) {
+    try (RpcSweep calls = new RpcSweep(left.url)) {
       pair.getLast().close();
       assertThat(withoutStreams(calls.all(ANSWER_MILLIS, false))).isEmpty();
       assertThat(calls.undocumented).isEmpty();
@@ -173,15 +173,15 @@ class EveryAnswerTest {
   }
 
   /**
-   * It follows, but does not have what the leader has: what needs the newest state waits for it,
-   * and the rest is answered from the older one.
+   * The member follows the leader but lags. Calls that need the newest state wait for it, and the
+   * others are served from the older state.
    */
   @Test
   void as_a_voter_that_is_behind() throws Exception {
     int peerPort = FreePorts.one();
-    try (QuietForwarder way = new QuietForwarder(peerPort)) {
+    try (SilentProxy way = new SilentProxy(peerPort)) {
       List<LoneMember> members = LoneMember.threeWithOneBehind(way, peerPort, temp);
-      try (EveryCall calls = new EveryCall(members.getLast().url)) {
+      try (RpcSweep calls = new RpcSweep(members.getLast().url)) {
         way.hold();
         ByteString key = ByteString.copyFromUtf8("newest");
         KVGrpc.newBlockingStub(members.getFirst().channel)
@@ -212,7 +212,8 @@ class EveryAnswerTest {
                     .getCount())
             .isEqualTo(1);
       } finally {
-        // The patient one first: as the last leader it would look for a successor for long.
+        // Stop the member with the long election timeout first. As the last leader, it would look
+        // for a successor for a long time.
         for (LoneMember member : members.reversed()) {
           member.close();
         }
@@ -250,7 +251,7 @@ class EveryAnswerTest {
             new Metadata());
         call.sendMessage(all);
         call.halfClose();
-        // Its connection takes a part of the answer; the rest waits in the member.
+        // The connection buffers a part of the response, and the rest waits in the member.
         assertThat(answering.await(ANSWER_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
         call.cancel("gone", null);
       }
@@ -259,12 +260,13 @@ class EveryAnswerTest {
   }
 
   /**
-   * As from another member that is ahead: this one waits for the token as long as for any request.
+   * The token looks like one from a member that is ahead, so this member waits for it until the
+   * request timeout.
    */
   @Test
   void with_a_token_that_it_cannot_know() throws Exception {
     try (LoneMember member = new LoneMember(temp, "--bcrypt-cost=4");
-        EveryCall calls = new EveryCall(member.url, "madeupmadeupmade.999999999")) {
+        RpcSweep calls = new RpcSweep(member.url, "madeupmadeupmade.999999999")) {
       AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(member.channel);
       auth.userAdd(AuthUserAddRequest.newBuilder().setName("root").setPassword("pw").build());
       auth.userGrantRole(
@@ -281,7 +283,7 @@ class EveryAnswerTest {
     String clientUrl = LoneMember.freeUrl();
     String peerUrl = LoneMember.freeUrl();
     try (LoneMember first = new LoneMember(temp.resolve("m0"));
-        EveryCall calls = new EveryCall(clientUrl)) {
+        RpcSweep calls = new RpcSweep(clientUrl)) {
       var members =
           ClusterGrpc.newBlockingStub(first.channel)
               .memberAdd(
@@ -334,12 +336,12 @@ class EveryAnswerTest {
           answer.get(ANSWER_MILLIS, TimeUnit.MILLISECONDS);
         }
       }
-      // As after a power cut: a member that is closed leaves nothing to apply.
+      // The copy simulates a power failure. A cleanly closed member would leave nothing to apply.
       copy(temp.resolve("m0"), cut);
     }
     String clientUrl = LoneMember.freeUrl();
     String peerUrl = LoneMember.freeUrl();
-    try (EveryCall calls = new EveryCall(clientUrl)) {
+    try (RpcSweep calls = new RpcSweep(clientUrl)) {
       Server[] member = new Server[1];
       meanwhile(calls, () -> member[0] = start("m0", cut, clientUrl, peerUrl, "m0=" + peerUrl));
       meanwhile(calls, () -> member[0].close());

@@ -34,8 +34,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Real processes that are killed: whoever asks from the first moment of the next start on is told
- * of no revision below the last one.
+ * Kills real processes, and checks that no client sees an older revision than before, even at the
+ * first moment of the restart.
  */
 class FirstAnswerIT {
   private static final int WRITES = 20_000;
@@ -51,7 +51,7 @@ class FirstAnswerIT {
           .connectTimeout(Duration.ofSeconds(5))
           .build();
 
-  /** Writes and returns the highest revision that was told. */
+  /** Writes, and returns the highest revision that was acknowledged. */
   private static long write(Processes processes, int member) throws InterruptedException {
     AtomicLong newest = new AtomicLong();
     Semaphore room = new Semaphore(UNDER_WAY);
@@ -147,8 +147,8 @@ class FirstAnswerIT {
   }
 
   /**
-   * What each way of asking is told first, by many callers that begin at once and go on until they
-   * are answered.
+   * Returns the first response for each kind of read. Many clients start at once and retry until
+   * they get one.
    */
   private List<Long> firstAnswers(Processes processes, int member) throws Exception {
     List<Callable<Long>> ways =
@@ -211,8 +211,8 @@ class FirstAnswerIT {
   }
 
   /**
-   * Asks for health where metrics are, which is open before clients are let in; completes with the
-   * log as of the first time that it is good.
+   * Polls /health on the metrics port, which opens before the client ports. Completes with the
+   * member's log as of the first healthy response.
    */
   private void untilHealthy(int port, CompletableFuture<String> log) {
     try {
@@ -223,7 +223,7 @@ class FirstAnswerIT {
             return;
           }
         } catch (IOException notListening) {
-          // Tried again.
+          // The loop retries.
         }
         Thread.sleep(2);
       }

@@ -14,8 +14,8 @@ import io.kvorum.protocol.etcdserverpb.MemberRemoveRequest;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.server.base.FreePorts;
 import io.kvorum.server.runtime.MemberFlags;
-import io.kvorum.server.runtime.QuietForwarder;
 import io.kvorum.server.runtime.Server;
+import io.kvorum.server.runtime.SilentProxy;
 import io.kvorum.server.tls.Authority;
 import java.io.InputStream;
 import java.net.URI;
@@ -37,19 +37,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Whole members with TLS between them, each advertised at a forwarder that accepts connections
- * before the member listens, and keeps quiet.
+ * Tests members with peer TLS, each behind a proxy that accepts connections before the member
+ * listens and then stays silent.
  */
 @Tag("integration")
 class ForwardedPeersTest {
-  /** Waiting for the time-outs of gRPC and Netty takes 15 s. */
+  /** Waiting for the timeouts of gRPC and Netty would take 15 s. */
   private static final Duration FEW_SECONDS = Duration.ofSeconds(8);
 
   @TempDir Path temp;
 
   private final List<Integer> clientPorts = FreePorts.some(3);
   private final List<Integer> peerPorts = FreePorts.some(3);
-  private final List<QuietForwarder> forwarders = new ArrayList<>();
+  private final List<SilentProxy> forwarders = new ArrayList<>();
   private final Map<Integer, Server> running = new TreeMap<>();
   private final List<ManagedChannel> channels = new ArrayList<>();
 
@@ -61,7 +61,7 @@ class ForwardedPeersTest {
         .write(temp.resolve("cert"), temp.resolve("key"));
     Authority.write(temp.resolve("ca"), Authority.pem(authority.certificate));
     for (int i = 0; i < 3; i++) {
-      forwarders.add(new QuietForwarder(peerPorts.get(i)));
+      forwarders.add(new SilentProxy(peerPorts.get(i)));
       channels.add(
           NettyChannelBuilder.forAddress("127.0.0.1", clientPorts.get(i)).usePlaintext().build());
     }
@@ -73,7 +73,7 @@ class ForwardedPeersTest {
       channel.shutdownNow().awaitTermination(5, TimeUnit.SECONDS);
     }
     running.values().forEach(Server::close);
-    for (QuietForwarder forwarder : forwarders) {
+    for (SilentProxy forwarder : forwarders) {
       forwarder.close();
     }
   }
@@ -100,9 +100,9 @@ class ForwardedPeersTest {
                 "--peer-key-file=" + temp.resolve("key"),
                 "--peer-trusted-ca-file=" + temp.resolve("ca"),
                 "--peer-client-cert-auth",
-                // So that a clean stop cuts the log.
+                // This makes a clean stop truncate the WAL.
                 "--max-wals=1",
-                // Which would want five quiet seconds first.
+                // The check would require five quiet seconds first.
                 "--strict-reconfig-check=false")));
   }
 
@@ -213,7 +213,7 @@ class ForwardedPeersTest {
           MemberRemoveRequest.newBuilder().setID(running.get(2).memberId()).build());
       running.remove(2).close();
       cluster.memberAdd(MemberAddRequest.newBuilder().addPeerURLs(advertised(2)).build());
-      // Long enough that the others are trying it.
+      // Wait until the other members are trying to connect to it.
       TimeUnit.MILLISECONDS.sleep(500);
       Instant returned = Instant.now();
       start(2, "existing");

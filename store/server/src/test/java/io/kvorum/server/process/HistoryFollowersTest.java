@@ -22,8 +22,8 @@ import io.kvorum.server.agent.copy.CopyRig;
 import io.kvorum.server.agent.copy.WatchClient;
 import io.kvorum.server.agent.dns.WatchedServices;
 import io.kvorum.server.mirror.MirrorCommand;
+import io.kvorum.server.runtime.FixedAddressMembers;
 import io.kvorum.server.runtime.LoneMember;
-import io.kvorum.server.runtime.SameAddress;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -48,7 +48,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
-/** Agents, DNS and mirrors when another history answers under the same URLs and cluster id. */
+/**
+ * Tests agents, DNS and mirrors when a different history is served under the same URLs and cluster
+ * id.
+ */
 @Timeout(180)
 @Tag("integration")
 class HistoryFollowersTest {
@@ -60,7 +63,7 @@ class HistoryFollowersTest {
           .build();
 
   @TempDir Path temp;
-  private final SameAddress address = new SameAddress();
+  private final FixedAddressMembers address = new FixedAddressMembers();
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
 
   @AfterEach
@@ -222,7 +225,7 @@ class HistoryFollowersTest {
     }
   }
 
-  /** A member that is not asked for its history id answers as etcd does. */
+  /** A member that is not asked for its history id responds as etcd does. */
   private static Channel withoutId(Channel channel) {
     return ClientInterceptors.intercept(
         channel,

@@ -144,7 +144,7 @@ class HistoryIT {
     assertThat(parent).isEmptyDirectory();
   }
 
-  /** Returns whether a run has its folder, and the folders of earlier runs are gone. */
+  /** Returns whether a run has its scratch directory, and those of earlier runs are gone. */
   private static boolean hasLockedFolder(Path scratch, List<String> earlier) {
     List<String> names = List.of(scratch.toFile().list());
     return names.size() == 1

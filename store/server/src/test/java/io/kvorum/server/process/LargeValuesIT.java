@@ -1,12 +1,12 @@
 package io.kvorum.server.process;
 
-import static io.kvorum.server.process.SmallHeap.assertExhausted;
-import static io.kvorum.server.process.SmallHeap.delete;
-import static io.kvorum.server.process.SmallHeap.key;
-import static io.kvorum.server.process.SmallHeap.on;
-import static io.kvorum.server.process.SmallHeap.range;
-import static io.kvorum.server.process.SmallHeap.readFragments;
-import static io.kvorum.server.process.SmallHeap.watch;
+import static io.kvorum.server.process.SmallHeapMember.assertExhausted;
+import static io.kvorum.server.process.SmallHeapMember.delete;
+import static io.kvorum.server.process.SmallHeapMember.key;
+import static io.kvorum.server.process.SmallHeapMember.on;
+import static io.kvorum.server.process.SmallHeapMember.range;
+import static io.kvorum.server.process.SmallHeapMember.readFragments;
+import static io.kvorum.server.process.SmallHeapMember.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -40,11 +40,11 @@ class LargeValuesIT {
   private static final String TOO_LARGE = "response is too large";
 
   @TempDir static Path temp;
-  private static SmallHeap member;
+  private static SmallHeapMember member;
 
   @BeforeAll
   static void start() throws Exception {
-    member = new SmallHeap(temp);
+    member = new SmallHeapMember(temp);
     member.fill("big", KEYS, VALUE_BYTES, 0);
   }
 
@@ -88,7 +88,7 @@ class LargeValuesIT {
   void concurrentReadsThatEachFitAloneAreAnsweredOrRefused() throws Exception {
     TxnRequest txn = ranges(1, range("big").setLimit(100)).build();
     KVGrpc.KVBlockingStub kv = member.kv();
-    SmallHeap.assertAnsweredOrRefused(12, () -> kv.txn(txn));
+    SmallHeapMember.assertAnsweredOrRefused(12, () -> kv.txn(txn));
   }
 
   @Test
@@ -99,7 +99,7 @@ class LargeValuesIT {
     TxnRequest tooLargeAsJson = ranges(1, range("big").setLimit(150)).build();
     assertThat(member.post("/v3/kv/txn", tooLargeAsJson).body()).contains(TOO_LARGE);
     TxnRequest txn = ranges(1, range("big").setLimit(70)).build();
-    assertThat(SmallHeap.concurrently(8, () -> member.post("/v3/kv/txn", txn)))
+    assertThat(SmallHeapMember.concurrently(8, () -> member.post("/v3/kv/txn", txn)))
         .anyMatch(response -> response.statusCode() == 200)
         .allMatch(response -> response.statusCode() == 200 || response.body().contains("too many"));
     var answered = member.post("/v3/kv/range", range("big").setLimit(50).build());

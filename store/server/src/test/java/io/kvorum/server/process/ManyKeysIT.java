@@ -1,12 +1,12 @@
 package io.kvorum.server.process;
 
-import static io.kvorum.server.process.SmallHeap.assertExhausted;
-import static io.kvorum.server.process.SmallHeap.delete;
-import static io.kvorum.server.process.SmallHeap.key;
-import static io.kvorum.server.process.SmallHeap.on;
-import static io.kvorum.server.process.SmallHeap.range;
-import static io.kvorum.server.process.SmallHeap.readFragments;
-import static io.kvorum.server.process.SmallHeap.watch;
+import static io.kvorum.server.process.SmallHeapMember.assertExhausted;
+import static io.kvorum.server.process.SmallHeapMember.delete;
+import static io.kvorum.server.process.SmallHeapMember.key;
+import static io.kvorum.server.process.SmallHeapMember.on;
+import static io.kvorum.server.process.SmallHeapMember.range;
+import static io.kvorum.server.process.SmallHeapMember.readFragments;
+import static io.kvorum.server.process.SmallHeapMember.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -40,14 +40,14 @@ class ManyKeysIT {
   @Test
   @Timeout(300)
   void theyAreReadComparedDeletedAndWatchedAndTheDeleteIsReplayed() throws Exception {
-    try (SmallHeap member = new SmallHeap(temp)) {
+    try (SmallHeapMember member = new SmallHeapMember(temp)) {
       member.fill("k", KEYS, 0, 0);
       assertThat(member.kv().range(range("k").setKeysOnly(true).build()).getKvsCount())
           .isEqualTo(KEYS);
       RangeResponse filtered =
           member.kv().range(range("k").setMinModRevision(3).setLimit(5_000).build());
       assertThat(filtered.getKvsCount()).isEqualTo(5_000);
-      assertThat(filtered.getKvs(0).getKey()).isEqualTo(key("k", SmallHeap.OPS_PER_TXN));
+      assertThat(filtered.getKvs(0).getKey()).isEqualTo(key("k", SmallHeapMember.OPS_PER_TXN));
       assertThat(filtered.getMore()).isTrue();
       RangeRequest.Builder descending = range("k").setSortOrder(RangeRequest.SortOrder.DESCEND);
       assertExhausted("response is too large", () -> member.kv().range(descending.build()));
@@ -87,7 +87,7 @@ class ManyKeysIT {
   @Test
   @Timeout(300)
   void keysThatOutgrowTheHeapAreRefusedUntilACompactionMakesRoom() throws Exception {
-    try (SmallHeap member = new SmallHeap(temp)) {
+    try (SmallHeapMember member = new SmallHeapMember(temp)) {
       LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(member.channel());
       LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setTTL(600).build();
       long lease = leases.leaseGrant(grant).getID();
@@ -125,7 +125,7 @@ class ManyKeysIT {
   @Test
   @Timeout(300)
   void anAgentWithLessMemoryThanItsResponsesLives() throws Exception {
-    try (SmallHeap member = new SmallHeap(temp)) {
+    try (SmallHeapMember member = new SmallHeapMember(temp)) {
       member.fill("big", 80, 100_000, 0);
       member.fill("m", 30_000, 0, 0);
       member.fill("relayed", 100_000, 0, 0);
@@ -151,7 +151,7 @@ class ManyKeysIT {
         KVGrpc.KVBlockingStub kv =
             KVGrpc.newBlockingStub(channel).withMaxInboundMessageSize(Integer.MAX_VALUE);
         RangeRequest some = range("big").setLimit(35).build();
-        SmallHeap.assertAnsweredOrRefused(16, () -> kv.range(some));
+        SmallHeapMember.assertAnsweredOrRefused(16, () -> kv.range(some));
 
         kv.deleteRange(delete("m").build());
         assertThat(kv.range(range("m").setSerializable(true).build()).getCount()).isZero();
@@ -168,7 +168,7 @@ class ManyKeysIT {
   @Timeout(300)
   void aLeaseWithManyKeysIsRevoked() throws Exception {
     int keys = KEYS / 2;
-    try (SmallHeap member = new SmallHeap(temp)) {
+    try (SmallHeapMember member = new SmallHeapMember(temp)) {
       LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(member.channel());
       long lease = leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build()).getID();
       member.fill("k", keys, 0, lease);

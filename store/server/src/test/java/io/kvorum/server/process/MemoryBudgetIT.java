@@ -57,7 +57,8 @@ class MemoryBudgetIT {
         kv.txn(batch(first));
       }
 
-      // The table of the newest segment leaves the heap with the checkpoint of a quiet member.
+      // The newest segment's offset table leaves the heap at the checkpoint that an idle member
+      // takes.
       long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SETTLE_SECONDS);
       long live = liveBytes(member);
       while (live > budget && System.nanoTime() < deadline) {
@@ -81,7 +82,7 @@ class MemoryBudgetIT {
     return ByteString.copyFromUtf8("/registry/pods/" + (10_000_000 + i));
   }
 
-  /** What is left after a collection. */
+  /** Returns the heap usage after a full collection. */
   private static long liveBytes(Process member) throws IOException {
     String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
     Process histogram =

@@ -25,8 +25,9 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /**
- * An authority that was renewed has the subject of the former one, and both are trusted until all
- * certificates are new. The members here know no call: one that arrives is refused for that.
+ * A renewed CA has the same subject as the previous one, and both are trusted until all
+ * certificates are replaced. The fake members implement no method, so a call that reaches them
+ * fails with UNIMPLEMENTED.
  */
 @Timeout(60)
 class RenewedAuthorityTest {
@@ -39,7 +40,7 @@ class RenewedAuthorityTest {
     return new ByteArrayInputStream(Authority.pem(content).getBytes(UTF_8));
   }
 
-  /** What a command says about a member with a certificate of each authority. */
+  /** Checks a command's output against one member for each CA. */
   private void assertArrives(String words, Command command) throws Exception {
     String former = Authority.pem(authorities.get(0).certificate);
     String renewed = Authority.pem(authorities.get(1).certificate);

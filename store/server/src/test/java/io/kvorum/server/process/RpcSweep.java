@@ -50,15 +50,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Every call of {@link PermissionTable}, over gRPC and the gateway, all at the same time. Remembers
- * the answers that nobody documents.
+ * Makes every call of {@link PermissionTable} concurrently, over gRPC and the gateway, and collects
+ * the undocumented responses.
  */
-final class EveryCall implements AutoCloseable {
+final class RpcSweep implements AutoCloseable {
   private static final String LET_THROUGH = "root";
   private static final Metadata.Key<String> TOKEN =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
-  /** The services of etcd's recipes give every error one code. */
+  /** etcd's lock and election services use one status code for all errors. */
   private static final Set<String> RECIPES = Set.of("v3lockpb.Lock", "v3electionpb.Election");
 
   private static final Pattern RECIPE_TEXT =
@@ -81,21 +81,21 @@ final class EveryCall implements AutoCloseable {
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
-  /** What came and is no answer of ours: for the message of the test that fails. */
+  /** The undocumented responses, for the failure message. */
   final Set<String> undocumented = new ConcurrentSkipListSet<>();
 
-  /** Codes that came, to see that the calls met the state that they were meant for. */
+  /** The status codes that were received, which show that the calls met the intended state. */
   final Set<String> seen = new ConcurrentSkipListSet<>();
 
-  /** Without credentials. */
-  EveryCall(String url) {
+  /** Makes the calls without credentials. */
+  RpcSweep(String url) {
     this(url, "");
   }
 
   /**
-   * @param token that each call brings, or empty
+   * @param token the auth token for each call, or empty
    */
-  EveryCall(String url, String token) {
+  RpcSweep(String url, String token) {
     this.url = url;
     this.token = token;
     this.channel =
@@ -130,24 +130,24 @@ final class EveryCall implements AutoCloseable {
                     method.getFullMethodName(), (MethodDescriptor<Message, Message>) method));
   }
 
-  /** As the other method, with nothing to do in between. */
+  /** Makes all calls and waits for all their responses. */
   Set<String> all(long millis, boolean mayBeGone) throws Exception {
     return all(millis, mayBeGone, () -> {}, call -> true);
   }
 
   /**
-   * Makes all calls and waits for their answers.
+   * Makes all calls and waits for their responses.
    *
-   * @param mayBeGone the member may not listen yet, or no more: then the client's own words are
-   *     right
-   * @param made runs when all calls are made, before their answers are waited for
-   * @param awaited calls whose answers are waited for; of others those that are there in the end
-   *     count
-   * @return calls with one answer that had none in time
+   * @param mayBeGone whether the member may not be listening, which makes the client's own
+   *     connection errors acceptable
+   * @param made runs after all calls were made and before the wait
+   * @param awaited selects the calls to wait for; other calls count only if their response has
+   *     arrived
+   * @return the unary calls that got no response in time
    */
   Set<String> all(long millis, boolean mayBeGone, Runnable made, Predicate<String> awaited)
       throws Exception {
-    // Else the channel would not look again for a while after the member was not there.
+    // Otherwise the channel would back off for a while after the member was unreachable.
     channel.resetConnectBackoff();
     Map<String, CompletableFuture<String>> answers = new HashMap<>();
     List<Runnable> cancels = new ArrayList<>();
@@ -221,7 +221,7 @@ final class EveryCall implements AutoCloseable {
     return headers;
   }
 
-  /** Empty, or what is wrong with the first answer. */
+  /** Completes with what is wrong with the first response, or with the empty string. */
   private CompletableFuture<String> call(
       MethodDescriptor<Message, Message> method,
       Message request,

@@ -39,7 +39,7 @@ import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
 /** One member as a process whose heap is smaller than the data that tests give it. */
-final class SmallHeap implements AutoCloseable {
+final class SmallHeapMember implements AutoCloseable {
   static final String JVM_OPTIONS = "-Xms64m -Xmx64m -Xmn8m";
   static final int OPS_PER_TXN = 2_000;
   private static final int BYTES_PER_TXN = 1_000_000;
@@ -51,7 +51,7 @@ final class SmallHeap implements AutoCloseable {
   final Processes processes;
   private Process process;
 
-  SmallHeap(Path directory) throws Exception {
+  SmallHeapMember(Path directory) throws Exception {
     processes = new Processes(directory, 1);
     start();
   }

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clusters that listen on Unix sockets alone. */
+/** Tests clusters that listen only on Unix sockets. */
 @Timeout(120)
 @EnabledOnOs(value = OS.LINUX, disabledReason = "Unix sockets need Netty's epoll transport")
 class SocketsTest {
@@ -93,7 +93,7 @@ class SocketsTest {
 
   @Test
   void three_members_serve_a_client_of_grpc_and_replace_sockets_that_were_left() throws Exception {
-    // As a killed member leaves it.
+    // A killed member leaves such a socket file behind.
     ServerSocketChannel.open(StandardProtocolFamily.UNIX)
         .bind(UnixDomainSocketAddress.of(temp.resolve("localhost:1")))
         .close();

@@ -99,7 +99,10 @@ final class DeltaBase {
     }
   }
 
-  /** The first entry of a leader has no time and no data, so it is equal in many histories. */
+  /**
+   * Skips entries without a time: a leader's first entry has no time and no data, so it is equal in
+   * many histories.
+   */
   private static Optional<Entry> lastEntryWithTime(Repository repository, Chain chain)
       throws IOException {
     AtomicReference<Entry> found = new AtomicReference<>();

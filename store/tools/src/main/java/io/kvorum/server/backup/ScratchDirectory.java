@@ -19,7 +19,7 @@ import java.time.Instant;
  * removed at the end of the run, on SIGINT and SIGTERM, and after a kill by the next run.
  *
  * <p>A run holds the lock on a file in its directory. A directory whose lock is free is abandoned.
- * What has no lock file, as older releases left it, is abandoned after a day.
+ * A directory without a lock file, as older releases created it, is abandoned after a day.
  */
 final class ScratchDirectory implements AutoCloseable {
   private static final String LOCK = "lock";
@@ -107,7 +107,8 @@ final class ScratchDirectory implements AutoCloseable {
         FileTrees.delete(directory);
       } catch (IOException failed) {
         if (attempt >= DELETE_ATTEMPTS) {
-          err.println("warning: cannot remove the temporary directory " + directory + ": " + failed);
+          err.println(
+              "warning: cannot remove the temporary directory " + directory + ": " + failed);
           return;
         }
       }

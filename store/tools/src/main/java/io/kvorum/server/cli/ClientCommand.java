@@ -19,7 +19,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
-/** What the commands share: etcdctl's global flags and variables, and how a failure is reported. */
+/**
+ * The base class of the client commands. It handles etcdctl's global flags and environment
+ * variables, and reports failures.
+ */
 public abstract class ClientCommand implements Callable<Integer> {
   static final int FAILED = 1;
   private static final int USAGE = 2;
@@ -71,8 +74,8 @@ public abstract class ClientCommand implements Callable<Integer> {
         .abbreviateSynopsis(true)
         .sortOptions(false)
         .footer(
-            "%nThe connection flags can also be set as environment variables: ETCDCTL_ENDPOINTS, ETCDCTL_USER"
-                + " and so on.");
+            "%nThe connection flags can also be set as environment variables: ETCDCTL_ENDPOINTS,"
+                + " ETCDCTL_USER and so on.");
     return line;
   }
 

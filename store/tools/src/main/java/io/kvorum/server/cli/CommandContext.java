@@ -6,7 +6,7 @@ import java.io.PrintStream;
 import java.util.List;
 import java.util.Map;
 
-/** What a command gets from the process that runs it. */
+/** The standard streams, environment variables and DNS resolver that a command uses. */
 public record CommandContext(
     InputStream in,
     PrintStream out,

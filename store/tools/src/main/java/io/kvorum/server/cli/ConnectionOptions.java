@@ -42,7 +42,11 @@ final class ConnectionOptions {
       description = "client certificate for mTLS")
   private Path certificate;
 
-  @Option(order = AFTER_OWN, names = "--key", paramLabel = "FILE", description = "private key of the client certificate")
+  @Option(
+      order = AFTER_OWN,
+      names = "--key",
+      paramLabel = "FILE",
+      description = "private key of the client certificate")
   private Path key;
 
   @Option(

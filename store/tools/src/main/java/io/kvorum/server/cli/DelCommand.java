@@ -11,7 +11,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code kvorum del}. */
-@Command(name = "del", description = "Deletes a key or a range of keys, and prints how many it deleted.")
+@Command(
+    name = "del",
+    description = "Deletes a key or a range of keys, and prints how many it deleted.")
 public final class DelCommand extends ClientCommand {
   private static final Duration TIME_TO_CANCEL = Duration.ofSeconds(2);
 

@@ -55,19 +55,33 @@ public final class GetCommand extends ClientCommand {
   @Option(
       names = "--consistency",
       paramLabel = "l|s",
-      description = "l for linearizable (default); s for serializable, which needs no leader but may be stale")
+      description =
+          "l for linearizable (default); s for serializable, which needs no leader but may be"
+              + " stale")
   private String consistency = "l";
 
-  @Option(names = "--min-create-rev", paramLabel = "REVISION", description = "skip keys created before this revision")
+  @Option(
+      names = "--min-create-rev",
+      paramLabel = "REVISION",
+      description = "skip keys created before this revision")
   private long minCreateRevision;
 
-  @Option(names = "--max-create-rev", paramLabel = "REVISION", description = "skip keys created after this revision")
+  @Option(
+      names = "--max-create-rev",
+      paramLabel = "REVISION",
+      description = "skip keys created after this revision")
   private long maxCreateRevision;
 
-  @Option(names = "--min-mod-rev", paramLabel = "REVISION", description = "skip keys last modified before this revision")
+  @Option(
+      names = "--min-mod-rev",
+      paramLabel = "REVISION",
+      description = "skip keys last modified before this revision")
   private long minModRevision;
 
-  @Option(names = "--max-mod-rev", paramLabel = "REVISION", description = "skip keys last modified after this revision")
+  @Option(
+      names = "--max-mod-rev",
+      paramLabel = "REVISION",
+      description = "skip keys last modified after this revision")
   private long maxModRevision;
 
   /** etcdctl's names for the API's sort targets. */

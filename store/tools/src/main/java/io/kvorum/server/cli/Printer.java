@@ -57,7 +57,10 @@ final class Printer {
     }
   }
 
-  /** Fails if the output is a full disk or a closed pipe, which a PrintStream keeps to itself. */
+  /**
+   * Flushes the output, and fails on a full disk or a closed pipe, which PrintStream does not
+   * report by itself.
+   */
   void flush() throws IOException {
     out.flush();
     if (target.checkError()) {

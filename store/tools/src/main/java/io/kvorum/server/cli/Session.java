@@ -100,7 +100,7 @@ final class Session implements AutoCloseable {
     }
   }
 
-  /** Prefers an endpoint that has not failed yet, so that a fast but isolated one is passed by. */
+  /** Prefers an endpoint that has not failed yet, so that a fast but isolated member is skipped. */
   Member next(Member failed, List<Address> untried, List<Address> all)
       throws IOException, InterruptedException {
     untried.remove(failed.address());

@@ -131,7 +131,7 @@ public final class WatchCommand extends ClientCommand {
     return KeyRange.of(keys.getFirst(), keys.size() == 2 ? keys.getLast() : null, prefix, false);
   }
 
-  /** Waits for the first response, because a token that has expired shows there. */
+  /** Waits for the first response, because an expired token is reported there. */
   private BlockingClientCall<WatchRequest, WatchResponse> create(Channel channel, KeyRange range) {
     WatchCreateRequest.Builder request =
         WatchCreateRequest.newBuilder()

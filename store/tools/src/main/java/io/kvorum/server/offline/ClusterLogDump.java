@@ -9,55 +9,61 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Looks at the logs of several stopped members of one cluster, all of them locked meanwhile. */
+/**
+ * Prints the committed entries from the Raft logs of several stopped members of one cluster. All
+ * their data directories are locked while it runs.
+ */
 final class ClusterLogDump {
-  /** A member's data directory, and where its log is; null for where the member had it. */
-  record Place(Path dataDirectory, Path walDirectory) {}
+  /**
+   * A member's data directory and WAL directory. The latter is null if the WAL has not been moved.
+   */
+  record Directories(Path dataDirectory, Path walDirectory) {}
 
-  private final List<Place> places;
+  private final List<Directories> members;
   private final EntryPrinter lines;
   private final PrintStream err;
 
   /**
-   * @param err what is missing in the result
+   * @param err receives warnings about entries that are missing from the output
    */
-  ClusterLogDump(List<Place> places, EntryPrinter lines, PrintStream err) {
-    this.places = List.copyOf(places);
+  ClusterLogDump(List<Directories> members, EntryPrinter lines, PrintStream err) {
+    this.members = List.copyOf(members);
     this.lines = lines;
     this.err = err;
   }
 
   /**
-   * Prints each entry that the logs together prove to be committed and still hold, once and in
-   * order.
+   * Prints, once and in order, each entry that the logs still hold and together prove to be
+   * committed.
    *
-   * @throws DataDirectory.RefusedException when these are not different members of one cluster
+   * @throws DataDirectory.RefusedException if the directories are not distinct members of one
+   *     cluster
    */
   void dump() throws IOException, DataDirectory.RefusedException {
     dump(List.of());
   }
 
   private void dump(List<OfflineLog> opened) throws IOException, DataDirectory.RefusedException {
-    if (opened.size() == places.size()) {
+    if (opened.size() == members.size()) {
       print(opened);
       return;
     }
-    try (OfflineLog next = open(places.get(opened.size()), opened)) {
+    try (OfflineLog next = open(members.get(opened.size()), opened)) {
       List<OfflineLog> all = new ArrayList<>(opened);
       all.add(next);
       dump(all);
     }
   }
 
-  private static OfflineLog open(Place place, List<OfflineLog> opened)
+  private static OfflineLog open(Directories member, List<OfflineLog> opened)
       throws IOException, DataDirectory.RefusedException {
-    Path root = place.dataDirectory();
+    Path root = member.dataDirectory();
     for (OfflineLog other : opened) {
-      if (Files.exists(root) && Files.isSameFile(root, other.place())) {
+      if (Files.exists(root) && Files.isSameFile(root, other.path())) {
         throw new DataDirectory.RefusedException(root + " is given twice");
       }
     }
-    OfflineLog next = OfflineLog.open(root, DataReport.open(root, place.walDirectory()));
+    OfflineLog next = OfflineLog.open(root, DataReport.open(root, member.walDirectory()));
     boolean fits = false;
     try {
       for (OfflineLog other : opened) {
@@ -74,7 +80,7 @@ final class ClusterLogDump {
 
   private static void check(OfflineLog next, OfflineLog other)
       throws DataDirectory.RefusedException {
-    String both = other.place() + " and " + next.place();
+    String both = other.path() + " and " + next.path();
     if (next.clusterId() != other.clusterId()) {
       throw new DataDirectory.RefusedException(
           both
@@ -99,26 +105,27 @@ final class ClusterLogDump {
     }
   }
 
-  @SuppressWarnings("ReferenceEquality") // Each log has one picture.
+  @SuppressWarnings("ReferenceEquality") // Each log has exactly one summary.
   private void print(List<OfflineLog> opened) {
-    CommittedEntries shared = new CommittedEntries(opened.stream().map(OfflineLog::summary).toList());
+    CommittedEntries shared =
+        new CommittedEntries(opened.stream().map(OfflineLog::summary).toList());
     long end = 0;
-    for (CommittedEntries.Piece piece : shared.pieces()) {
-      if (end > 0 && piece.from() > end + 1) {
-        String gap = (end + 1) + " to " + (piece.from() - 1);
+    for (CommittedEntries.Range range : shared.ranges()) {
+      if (end > 0 && range.from() > end + 1) {
+        String gap = (end + 1) + " to " + (range.from() - 1);
         warn("entries " + gap + " are missing: these logs no longer hold them");
       }
-      end = piece.to();
+      end = range.to();
       opened.stream()
-          .filter(log -> log.summary() == piece.log())
-          .forEach(log -> log.print(lines, piece.from(), piece.to()));
+          .filter(log -> log.summary() == range.log())
+          .forEach(log -> log.print(lines, range.from(), range.to()));
     }
     if (shared.undecided() > 0 && !shared.absent().isEmpty()) {
       List<String> absent = shared.absent().stream().map(MemberIds::hex).toList();
-      String behind = shared.undecided() + " entries after entry " + shared.committed();
+      String entries = shared.undecided() + " entries after entry " + shared.committed();
       warn(
           "up to "
-              + behind
+              + entries
               + " are left out: whether they were committed cannot be told without"
               + " the data of "
               + String.join(", ", absent));

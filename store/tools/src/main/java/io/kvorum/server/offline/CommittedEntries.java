@@ -11,23 +11,26 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * What the logs of several members of one cluster prove to be committed, whether a member noted it
- * or not. Pure.
+ * Determines which entries the Raft logs of several members of one cluster prove to be committed,
+ * even if no member recorded that. Pure.
  *
  * <ol>
- *   <li>What a member noted as committed is.
- *   <li>Behind that, an entry is when a majority of the voters hold it and no log has an entry of a
- *       later term without it. The majority alone is not enough: a leader may spread an entry of an
- *       earlier term and die, and one that has an entry of a term in between is elected and
- *       replaces it (figure 8 of the Raft paper). With both, nobody can be elected without the
- *       entry, for each majority has a member that holds it and is ahead of all that do not.
- *   <li>A voter's log that was not given may have such an entry of a later term. Then a majority of
- *       the voters must also prove that they elected nobody who lacked the entry. A voter does so
- *       up to its own term: it votes for nobody who is behind it.
- *   <li>The voters are those as of the last entry that is known to be committed, or those before
- *       the last change up to there: they decide about the change and what follows it, which is as
- *       good, for the majorities before and after one change overlap. The next change but one is
- *       not theirs: it waits until the one between is known to be committed.
+ *   <li>An entry is committed if any member recorded it as committed.
+ *   <li>A later entry is committed if a majority of the voters hold it, and no log lacks it while
+ *       having an entry of a later term. A majority is not enough by itself: a leader may replicate
+ *       an entry of an earlier term and crash, and a member with an entry of a term in between may
+ *       then be elected and overwrite it (figure 8 of the Raft paper). With both conditions, no
+ *       member can be elected without the entry, because every majority includes a member that
+ *       holds it and whose log is more up to date than all logs that lack it.
+ *   <li>If the log of a voter is not given, it may have such an entry of a later term. A majority
+ *       of the voters must then also prove that they elected no leader that lacked the entry. A
+ *       voter proves this up to its own term, because it never votes for a member whose log is less
+ *       up to date.
+ *   <li>The voters are those at the last entry that is known to be committed, or those before the
+ *       last membership change up to there. The earlier voters commit that change and the entries
+ *       after it, which is safe because the majorities before and after a single change overlap.
+ *       They cannot commit the change after that, because it waits until the previous change is
+ *       known to be committed.
  * </ol>
  */
 final class CommittedEntries {
@@ -37,9 +40,9 @@ final class CommittedEntries {
   private long committed;
 
   /**
-   * Judges.
+   * Computes the commit index.
    *
-   * @param logs of different members, at least one
+   * @param logs the logs of distinct members; at least one
    */
   CommittedEntries(List<LogSummary> logs) {
     this.logs = List.copyOf(logs);
@@ -57,22 +60,22 @@ final class CommittedEntries {
     } while (committed > before);
   }
 
-  /** Index of the last entry that is known to be committed. */
+  /** Returns the index of the last entry that is proven to be committed. */
   long committed() {
     return committed;
   }
 
-  /** A log that has it, or was cut right behind it. */
+  /** Returns a log that contains the last committed entry, or that begins directly after it. */
   LogSummary holder() {
     return holder;
   }
 
-  /** How many entries there are behind it. */
+  /** Returns the number of entries after the last committed one. */
   long undecided() {
     return logs.stream().mapToLong(LogSummary::last).max().orElseThrow() - committed;
   }
 
-  /** Voters whose logs were not given. */
+  /** Returns the voters whose logs were not given. */
   SortedSet<Long> absent() {
     SortedSet<Long> absent = new TreeSet<>(Long::compareUnsigned);
     absent.addAll(holder.membership(committed).voters());
@@ -80,14 +83,14 @@ final class CommittedEntries {
     return absent;
   }
 
-  /** As far as the voters as of one committed entry can tell. */
+  /** Advances the commit index as far as the voters at one committed entry can prove. */
   private void advance(long from, long term) {
     for (LogSummary log : logs) {
       if (!log.holds(from, term)) {
         continue;
       }
       for (long change : log.deciding(from)) {
-        // Who holds an entry changes only behind the last one that two logs share.
+        // The set of logs that hold an entry changes only where two logs diverge.
         for (LogSummary other : logs) {
           long at = Math.min(log.end(change), log.common(other, from));
           if (at > committed && isCommitted(log, at, log.membership(change))) {
@@ -109,7 +112,7 @@ final class CommittedEntries {
     if (complete) {
       return true;
     }
-    // The first term whose leader may have lacked the entry: no log shows what it had.
+    // Find the first term whose leader may have lacked the entry, because no log shows otherwise.
     long open = term + 1;
     while (hasLeader(open, holds)) {
       open++;
@@ -128,22 +131,22 @@ final class CommittedEntries {
     return logs.stream().filter(log -> members.isVoter(log.id()) && which.test(log)).count();
   }
 
-  /** Entries {@code from} to {@code to} of one log. */
-  record Piece(LogSummary log, long from, long to) {}
+  /** The entries from {@code from} to {@code to}, inclusive, in one log. */
+  record Range(LogSummary log, long from, long to) {}
 
   /**
-   * Where all committed entries are that the logs still hold, in order. Logs are cut at different
-   * places: what one lacks is taken from another that has the entry before, or, behind a gap, from
-   * one that noted it as committed.
+   * Returns the ranges, in order, of all committed entries that the logs still hold. The logs begin
+   * at different indexes. Entries that one log no longer has come from a log that shares the entry
+   * just before its start or, across a gap, from a log that recorded them as committed.
    */
-  List<Piece> pieces() {
-    LinkedList<Piece> pieces = new LinkedList<>();
+  List<Range> ranges() {
+    LinkedList<Range> ranges = new LinkedList<>();
     LogSummary log = holder;
     long to = committed;
     while (log != null) {
       LogSummary longest = longest(to, log.term(to));
       if (longest.base() < to) {
-        pieces.addFirst(new Piece(longest, longest.base() + 1, to));
+        ranges.addFirst(new Range(longest, longest.base() + 1, to));
         log = longest;
         to = log.base();
       } else {
@@ -151,7 +154,7 @@ final class CommittedEntries {
         to = log == null ? 0 : log.known();
       }
     }
-    return pieces;
+    return ranges;
   }
 
   private LogSummary longest(long index, long term) {

@@ -11,13 +11,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kvorum dump-log}: the committed entries in the logs of members that do not run. */
+/** {@code kvorum dump-log}: prints the committed entries in the Raft logs of stopped members. */
 @Command(
     sortOptions = false,
     description = {
       "Prints the committed Raft log entries of a stopped member, one per line, in base64.",
       "Given several members of one cluster, it prints the entries that their logs together"
- + " prove to be committed."
+          + " prove to be committed."
     })
 public final class DumpLogCommand implements Callable<Integer> {
   @Parameters(
@@ -37,7 +37,7 @@ public final class DumpLogCommand implements Callable<Integer> {
               + " member, in the order of the data directories")
   private List<Path> walDirectories = List.of();
 
-  /** Taken since dump-log and inspect had the same options. */
+  /** Accepted and ignored, so that command lines for earlier releases keep working. */
   @Option(names = "--json", hidden = true)
   private boolean json;
 
@@ -51,8 +51,8 @@ public final class DumpLogCommand implements Callable<Integer> {
   private final PrintStream err;
 
   /**
-   * @param out the entries
-   * @param err what is missing among them
+   * @param out receives the entries
+   * @param err receives warnings about missing entries
    */
   public DumpLogCommand(PrintStream out, PrintStream err) {
     this.out = out;
@@ -70,20 +70,22 @@ public final class DumpLogCommand implements Callable<Integer> {
               + " times --wal-dir: give it"
               + " once for each data directory, or not at all");
     }
-    List<ClusterLogDump.Place> places = IntStream.range(0, members).mapToObj(this::place).toList();
+    List<ClusterLogDump.Directories> directories =
+        IntStream.range(0, members).mapToObj(this::directoriesOf).toList();
     EntryPrinter lines = new EntryPrinter(out, index);
     if (members == 1) {
-      new DataReport(places.getFirst().dataDirectory(), places.getFirst().walDirectory(), out)
+      new DataReport(
+              directories.getFirst().dataDirectory(), directories.getFirst().walDirectory(), out)
           .dump(lines);
     } else {
-      new ClusterLogDump(places, lines, err).dump();
+      new ClusterLogDump(directories, lines, err).dump();
     }
     out.flush();
     return 0;
   }
 
-  private ClusterLogDump.Place place(int member) {
+  private ClusterLogDump.Directories directoriesOf(int member) {
     Path wal = walDirectories.isEmpty() ? null : walDirectories.get(member);
-    return new ClusterLogDump.Place(dataDirectories.get(member), wal);
+    return new ClusterLogDump.Directories(dataDirectories.get(member), wal);
   }
 }

@@ -7,10 +7,10 @@ import java.io.PrintStream;
 import java.util.Base64;
 
 /**
- * Prints entries of a log, a line for each: base64 of the request, whose fields below 2000 are
- * those of etcd's InternalRaftRequest. Entries that carry no request (a leader's first entry,
- * membership changes) have none; a lease granted together with its key has two, the grant and the
- * put.
+ * Prints Raft log entries, one per line, as the base64 of the request. The request's fields below
+ * 2000 are those of etcd's InternalRaftRequest. Entries without a request (a leader's first entry,
+ * membership changes) print nothing. A lease that was granted together with its key prints two
+ * lines: the grant and the put.
  */
 public final class EntryPrinter {
   private static final long CHUNK_BYTES = 16L << 20;
@@ -19,14 +19,14 @@ public final class EntryPrinter {
   private final boolean withIndex;
 
   /**
-   * @param withIndex whether the entry's index and a space come first
+   * @param withIndex whether each line begins with the entry's index and a space
    */
   public EntryPrinter(PrintStream out, boolean withIndex) {
     this.out = out;
     this.withIndex = withIndex;
   }
 
-  /** Prints the entries {@code from} to {@code to}, which the log has. */
+  /** Prints the entries from {@code from} to {@code to}, inclusive. The log must contain them. */
   void print(SegmentedLog log, long from, long to) {
     for (long next = from; next <= to; ) {
       for (Entry entry : log.entries(next, to + 1, CHUNK_BYTES)) {

@@ -7,8 +7,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kvorum inspect}: says who a member that does not run is, and how far it came. */
-@Command(sortOptions = false, description = "Prints the identity and the Raft state of a stopped member as JSON.")
+/** {@code kvorum inspect}: prints the identity and the Raft state of a stopped member. */
+@Command(
+    sortOptions = false,
+    description = "Prints the identity and the Raft state of a stopped member as JSON.")
 public final class InspectCommand implements Callable<Integer> {
   @Parameters(paramLabel = "DATADIR", description = "the member's data directory")
   private Path dataDirectory;

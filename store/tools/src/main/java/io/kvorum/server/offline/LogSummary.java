@@ -5,14 +5,16 @@ import java.util.List;
 import java.util.NavigableMap;
 
 /**
- * What one member's log says of terms and voters, without the content of its entries.
+ * The terms and memberships in one member's Raft log, without the content of its entries.
  *
- * @param id the member
- * @param term the newest term that it took part in
- * @param known last entry of which it noted that it is committed
- * @param terms the term from an index on; the first index is that of the entry before the log
- * @param last index of the last entry
- * @param memberships who takes part from an entry on. The first one is not behind {@code known}
+ * @param id the member's id
+ * @param term the member's current term
+ * @param known the last index that the member recorded as committed
+ * @param terms the term that begins at each index; the first index is that of the entry before the
+ *     log
+ * @param last the index of the last entry
+ * @param memberships the membership that takes effect at each index; the first index is at most
+ *     {@code known}
  */
 record LogSummary(
     long id,
@@ -22,7 +24,7 @@ record LogSummary(
     long last,
     NavigableMap<Long, Membership> memberships) {
 
-  /** Index of the entry before the log's first one. */
+  /** Returns the index of the entry just before the log's first entry. */
   long base() {
     return terms.firstKey();
   }
@@ -35,12 +37,17 @@ record LogSummary(
     return terms.lastEntry().getValue();
   }
 
-  /** Whether the log has this very entry, and so all before it that belong to it. */
+  /**
+   * Whether the log has an entry with this index and term, which implies the same entries before
+   * it.
+   */
   boolean holds(long index, long termOfEntry) {
     return index >= base() && index <= last && term(index) == termOfEntry;
   }
 
-  /** The last entry that both logs have, as far as it is behind {@code from}; else that. */
+  /**
+   * Returns the index of the last entry that both logs share, or {@code from} if that is higher.
+   */
   long common(LogSummary other, long from) {
     long at = Math.min(last, other.last);
     while (at > from && term(at) != other.term(at)) {
@@ -54,8 +61,9 @@ record LogSummary(
   }
 
   /**
-   * The changes of the membership whose members may have decided about what follows an entry: the
-   * last one up to there, and the one before, whose members decided about that and maybe more.
+   * Returns the indexes of the membership changes whose voters may have committed the entries after
+   * {@code index}: the last change up to there, and the change before it. The earlier voters
+   * committed the last change, and possibly entries after it.
    */
   List<Long> deciding(long index) {
     Long last = memberships.floorKey(index);
@@ -64,7 +72,8 @@ record LogSummary(
   }
 
   /**
-   * The last entry that the members since a change decide about: the second next change ends it.
+   * Returns the last index that the voters of a membership change can commit. It lies just before
+   * the second change after theirs.
    */
   long end(long change) {
     return memberships.tailMap(change, false).keySet().stream()
@@ -74,7 +83,10 @@ record LogSummary(
         .orElse(last);
   }
 
-  /** Whether the two call different entries committed, as members of one cluster never do. */
+  /**
+   * Whether the two logs record different entries as committed, which members of one cluster never
+   * do.
+   */
   boolean contradicts(LogSummary other) {
     long at = Math.min(known, other.known);
     return at >= base() && at >= other.base() && term(at) != other.term(at);

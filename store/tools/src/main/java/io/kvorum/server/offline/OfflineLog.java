@@ -19,19 +19,19 @@ import java.nio.file.Path;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** The log of a stopped or killed member. Its directory is locked while this is open. */
+/** The Raft log of a stopped or killed member. Its data directory is locked while this is open. */
 final class OfflineLog implements AutoCloseable {
   private static final long CHUNK_BYTES = 16L << 20;
 
-  private final Path place;
+  private final Path path;
   private final DataDirectory directory;
   private final SegmentedLog log;
   private final long clusterId;
   private final LogSummary summary;
 
   private OfflineLog(
-      Path place, DataDirectory directory, SegmentedLog log, long clusterId, LogSummary summary) {
-    this.place = place;
+      Path path, DataDirectory directory, SegmentedLog log, long clusterId, LogSummary summary) {
+    this.path = path;
     this.directory = directory;
     this.log = log;
     this.clusterId = clusterId;
@@ -39,18 +39,18 @@ final class OfflineLog implements AutoCloseable {
   }
 
   /**
-   * Opens and looks through the log.
+   * Opens and scans the log.
    *
-   * @throws DataDirectory.RefusedException when no member ever started here, or one runs
+   * @throws DataDirectory.RefusedException if the member has never started, or is running
    */
-  static OfflineLog open(Path place, DataDirectory directory)
+  static OfflineLog open(Path path, DataDirectory directory)
       throws IOException, DataDirectory.RefusedException {
     SegmentedLog log = null;
     boolean opened = false;
     try {
       Genesis genesis = new GenesisFile(directory.member()).read();
       if (genesis == null) {
-        throw new DataDirectory.RefusedException(place + " belongs to a member that never started");
+        throw new DataDirectory.RefusedException(path + " belongs to a member that never started");
       }
       log = SegmentedLog.open(directory.log(), LogOptions.defaults());
       MvccStore.Checkpoint checkpoint;
@@ -59,7 +59,7 @@ final class OfflineLog implements AutoCloseable {
       }
       LogSummary summary = summary(genesis, log, checkpoint);
       opened = true;
-      return new OfflineLog(place, directory, log, genesis.clusterId(), summary);
+      return new OfflineLog(path, directory, log, genesis.clusterId(), summary);
     } finally {
       if (!opened) {
         close(directory, log);
@@ -67,7 +67,10 @@ final class OfflineLog implements AutoCloseable {
     }
   }
 
-  /** A checkpoint that the log does not know came as a snapshot: the log counts as cut there. */
+  /**
+   * Whether a snapshot has superseded the log. That is the case if the log does not contain the
+   * checkpoint's entry; the log then counts as empty from the checkpoint on.
+   */
   static boolean isSuperseded(SegmentedLog log, MvccStore.Checkpoint checkpoint) {
     long index = checkpoint.index();
     return index > log.lastIndex()
@@ -108,8 +111,8 @@ final class OfflineLog implements AutoCloseable {
     return new LogSummary(genesis.memberId(), term, known, terms, last, memberships);
   }
 
-  Path place() {
-    return place;
+  Path path() {
+    return path;
   }
 
   long clusterId() {

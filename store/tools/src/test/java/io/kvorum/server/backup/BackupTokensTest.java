@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Backups of a cluster whose tokens end, while the backup runs, and at a time of their own. */
+/** Tests backups of a cluster whose auth tokens expire or are invalidated while the backup runs. */
 @Tag("integration")
 class BackupTokensTest {
   private static final long DEADLINE_SECONDS = 30;
@@ -30,7 +30,8 @@ class BackupTokensTest {
   @TempDir Path temp;
 
   /**
-   * A member with a segment in its checkpoint and users, whose tokens live for two seconds at most.
+   * Starts a member with users and a segment in its checkpoint. Its tokens are valid for at most
+   * two seconds.
    */
   private LoneMember secured() throws Exception {
     Path data = temp.resolve("source");
@@ -58,7 +59,7 @@ class BackupTokensTest {
         .getToken();
   }
 
-  /** Returns when all tokens have ended that were given before. */
+  /** Waits until all tokens that were issued so far have expired. */
   private static void awaitEndOfTokens(LoneMember member) {
     var admin =
         AdminGrpc.newBlockingStub(member.channel)

@@ -12,8 +12,8 @@ import io.kvorum.protocol.etcdserverpb.SnapshotRequest;
 import io.kvorum.protocol.v1.AdminGrpc;
 import io.kvorum.protocol.v1.DescribeRequest;
 import io.kvorum.server.offline.ImportCommand;
+import io.kvorum.server.runtime.FixedAddressMembers;
 import io.kvorum.server.runtime.LoneMember;
-import io.kvorum.server.runtime.SameAddress;
 import java.io.ByteArrayOutputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -37,7 +37,7 @@ import picocli.CommandLine;
 @Timeout(180)
 class HistoryBackupTest {
   @TempDir Path temp;
-  private final SameAddress address = new SameAddress();
+  private final FixedAddressMembers address = new FixedAddressMembers();
 
   private JsonObject backup(BackupWorld world, int code, String id, String type) {
     return world.run(
@@ -48,13 +48,13 @@ class HistoryBackupTest {
     return result.get(field).getAsString();
   }
 
-  private static void put(SameAddress.Running member, String prefix, int keys) {
+  private static void put(FixedAddressMembers.Running member, String prefix, int keys) {
     for (int i = 0; i < keys; i++) {
       BackupWorld.put(member.channel(), prefix + i, 10);
     }
   }
 
-  /** Makes a manifest what an older release would have written. */
+  /** Rewrites a manifest as an older release would have written it. */
   private static void removeHistoryId(BackupWorld world, String id) throws Exception {
     Path manifest = world.repository.resolve("backups/" + id + ".json");
     Files.writeString(
@@ -182,7 +182,8 @@ class HistoryBackupTest {
 
   @Test
   void checksums_alone_refuse_what_the_manifests_show_and_warn_of_the_rest() throws Exception {
-    new BackupWorld(BackupWorld.copyOfMixed("restored", temp)).run(4, "verify", "--latest", "--checksums-only");
+    new BackupWorld(BackupWorld.copyOfMixed("restored", temp))
+        .run(4, "verify", "--latest", "--checksums-only");
     BackupWorld refounded = new BackupWorld(BackupWorld.copyOfMixed("refounded", temp));
     refounded.run(0, "verify", "--latest", "--checksums-only");
     assertThat(refounded.err()).contains("deltas without a history id");

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Answers of an etcd that seldom come, as its source has them. */
+/** Tests rare responses of etcd, taken from its source code. */
 class RemoteTest {
   private final Queue<Status> refusals = new ArrayDeque<>();
   private final ByteArrayOutputStream err = new ByteArrayOutputStream();

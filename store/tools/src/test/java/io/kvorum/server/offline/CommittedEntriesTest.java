@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Which entries several logs prove to be committed, though no member noted it. */
+/** Tests which entries several logs prove to be committed although no member recorded that. */
 class CommittedEntriesTest {
   private static final long SEED = Long.getLong("kvorum.seed", 1);
   private static final int TRIES = Integer.getInteger("kvorum.tries", 1_500);
@@ -27,7 +27,10 @@ class CommittedEntriesTest {
     return new Membership(voters, new TreeSet<>());
   }
 
-  /** A log from index 1 on whose member noted nothing, and took part in no later term. */
+  /**
+   * Returns a log that begins at index 1. Its member recorded no commit index and has seen no later
+   * term.
+   */
   private static LogSummary log(long id, Membership founders, long... terms) {
     NavigableMap<Long, Long> starts = new TreeMap<>();
     starts.put(0L, 0L);
@@ -109,7 +112,7 @@ class CommittedEntriesTest {
   void two_of_three_logs_are_enough_when_their_members_elected_nobody_since() {
     Membership three = voters(1, 2, 3);
     assertThat(committed(log(1, three, 1, 2, 2, 2), log(2, three, 1, 2, 2))).isEqualTo(3);
-    // The first and the third may have elected the third one since, before the first had the entry.
+    // Members 1 and 3 may have elected member 3 before member 1 had the entry.
     assertThat(committed(after(log(1, three, 1, 2, 2), 7), log(2, three, 1, 2, 2))).isZero();
   }
 
@@ -126,7 +129,8 @@ class CommittedEntriesTest {
     LogSummary first = with(log(1, two, 1, 1, 1, 1, 1), 3, three);
     LogSummary second = with(log(2, two, 1, 1, 1), 3, three);
     LogSummary third = with(log(3, two, 1, 1, 1, 1), 3, three);
-    // The old two commit its entry, it and the first one the next.
+    // The two old voters commit the entry that adds the third. The third and the first commit the
+    // next one.
     assertThat(committed(first, second, third)).isEqualTo(4);
     assertThat(committed(first, log(2, two, 1, 1), third)).isEqualTo(2);
   }
@@ -137,8 +141,9 @@ class CommittedEntriesTest {
     LogSummary whole = log(1, three, 1, 1, 1, 2, 2, 2);
     LogSummary cut = cut(log(2, three, 1, 1, 1, 2, 2, 2, 2, 2), 5, 7);
     CommittedEntries shared = new CommittedEntries(List.of(cut, whole));
-    assertThat(shared.pieces())
-        .containsExactly(new CommittedEntries.Piece(whole, 1, 5), new CommittedEntries.Piece(cut, 6, 7));
+    assertThat(shared.ranges())
+        .containsExactly(
+            new CommittedEntries.Range(whole, 1, 5), new CommittedEntries.Range(cut, 6, 7));
   }
 
   @Test
@@ -146,8 +151,9 @@ class CommittedEntriesTest {
     Membership three = voters(1, 2, 3);
     LogSummary behind = noted(log(1, three, 1, 1, 1, 1), 2);
     LogSummary cut = cut(log(2, three, 1, 1, 2, 2, 2, 2, 2, 2), 6, 8);
-    assertThat(new CommittedEntries(List.of(behind, cut)).pieces())
-        .containsExactly(new CommittedEntries.Piece(behind, 1, 2), new CommittedEntries.Piece(cut, 7, 8));
+    assertThat(new CommittedEntries(List.of(behind, cut)).ranges())
+        .containsExactly(
+            new CommittedEntries.Range(behind, 1, 2), new CommittedEntries.Range(cut, 7, 8));
   }
 
   @Test
@@ -158,8 +164,8 @@ class CommittedEntriesTest {
   }
 
   /**
-   * Members die at any moment. With all logs, nothing that was acknowledged is missing; with any of
-   * them, all that is told is still there however the members go on.
+   * Members crash at any moment. Given all logs, the output must contain every acknowledged entry.
+   * Given any subset, every entry in the output must survive however the members continue.
    */
   @Test
   void nothing_acknowledged_is_missing_and_nothing_told_is_lost() {
@@ -173,7 +179,7 @@ class CommittedEntriesTest {
       Collections.shuffle(given, random);
       boolean all = random.nextBoolean();
       given = all ? given : given.subList(0, 1 + random.nextInt(given.size()));
-      List<LogSummary> logs = given.stream().map(model::picture).toList();
+      List<LogSummary> logs = given.stream().map(model::summary).toList();
       CommittedEntries shared = new CommittedEntries(logs);
       List<RaftModel.Item> told =
           List.copyOf(model.log(shared.holder().id()).subList(0, (int) shared.committed()));

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** The command on directories of members that were killed before they noted what is committed. */
+/** Runs the command on members that were killed before they recorded their commit index. */
 class DumpLogCommandTest {
   private static final long CLUSTER = 9;
 
@@ -50,7 +50,7 @@ class DumpLogCommandTest {
     return line.execute(List.of(arguments).stream().map(Object::toString).toArray(String[]::new));
   }
 
-  /** What was printed, each request as the text that it is here. */
+  /** Returns the output with each request decoded to its text. */
   private List<String> lines() {
     return out.toString(UTF_8)
         .lines()
@@ -72,7 +72,7 @@ class DumpLogCommandTest {
     return new Member(id, "m" + id, List.of("http://m" + id + ":1"), List.of(), false, 0);
   }
 
-  /** One of three members, which noted no entry as committed, with the terms of its entries. */
+  /** Creates one of three members, with entries of the given terms and no recorded commit index. */
   private Path member(String name, long cluster, long id, long... terms) throws Exception {
     Path root = temp.resolve(name);
     List<Member> founders =
@@ -146,7 +146,7 @@ class DumpLogCommandTest {
     assertThat(lines()).containsExactly("t1e1", "t1e2");
   }
 
-  /** Killed between the two steps that install a snapshot. */
+  /** The member was killed between the two steps that install a snapshot. */
   @Test
   void a_log_that_ends_before_the_members_snapshot_shows_what_it_noted_itself() throws Exception {
     Path first = member("m1", CLUSTER, 1, 1, 1);

@@ -15,8 +15,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Raft as the paper has it, with one change of the membership at a time that counts when it is
- * applied. A step is one exchange between two members; any of them may be cut short.
+ * A model of Raft as in the paper, with one membership change at a time that takes effect when it
+ * is applied. A step is one exchange between two members, and any step may be interrupted.
  */
 final class RaftModel {
   private static final int MEMBERS_MAX = 6;
@@ -62,7 +62,7 @@ final class RaftModel {
       concludeCommit();
     }
 
-    /** A leader takes a change in only when the one before is committed. */
+    /** A leader accepts a membership change only after the previous one is committed. */
     private void concludeCommit() {
       boolean later = false;
       for (int at = log.size(); at > commit; at--) {
@@ -97,7 +97,7 @@ final class RaftModel {
     voters.forEach(id -> members.put(id, new Member(id, List.of())));
   }
 
-  /** The same members as they would start again, in another future. */
+  /** Copies the members as they would restart, to explore another future. */
   RaftModel(RaftModel other, Random random) {
     this.random = random;
     this.founders = other.founders;
@@ -112,17 +112,17 @@ final class RaftModel {
     acknowledged.addAll(other.acknowledged);
   }
 
-  /** From now on each leader has to have these entries. */
+  /** Requires every future leader to have these entries. */
   void promise(List<Item> entries) {
     promised = entries;
   }
 
-  /** As much of a log as the other list is long. */
+  /** Returns the prefix of the log that is at most as long as the other list. */
   static List<Item> beginning(List<Item> log, List<Item> other) {
     return log.subList(0, Math.min(log.size(), other.size()));
   }
 
-  /** All that some client may have been told. */
+  /** Returns all entries that may have been acknowledged to a client. */
   List<Item> acknowledged() {
     return acknowledged;
   }
@@ -226,7 +226,7 @@ final class RaftModel {
     Kind added = random.nextBoolean() ? Kind.ADD_VOTER : Kind.ADD_LEARNER;
     Kind kind = now.isVoter(id) ? Kind.REMOVE : now.isLearner(id) ? Kind.PROMOTE : added;
     if (!now.contains(id) && members.containsKey(id)) {
-      // Who was removed does not come back.
+      // A removed member never rejoins.
       return;
     }
     members.computeIfAbsent(id, fresh -> new Member(fresh, List.of()));
@@ -284,7 +284,9 @@ final class RaftModel {
     }
   }
 
-  /** Each member's term, what it noted, and its log: terms, and changes as what they do to whom. */
+  /**
+   * Prints each member's term, recorded commit index and log, with terms and membership changes.
+   */
   @Override
   public String toString() {
     StringBuilder out = new StringBuilder("founders " + founders.voters());
@@ -302,10 +304,11 @@ final class RaftModel {
   }
 
   /**
-   * What a member's directory would say, cut somewhere before the last entry that it noted. No
-   * checkpoint is behind the last change: who decided about that, and more, can be told from it.
+   * Returns the summary of a member's data directory, with the log truncated somewhere before its
+   * recorded commit index. The checkpoint is never after the last membership change, because the
+   * voters that committed that change must be derivable from it.
    */
-  LogSummary picture(long id) {
+  LogSummary summary(long id) {
     Member member = members.get(id);
     int change = member.noted;
     while (change > 0 && member.log.get(change - 1).change == null) {

@@ -3,36 +3,38 @@ package io.kvorum.server.agent.copy;
 import io.kvorum.mvcc.Change;
 
 /**
- * What pairs take on the heap, bytes: objects count too, which is most of it where pairs are small.
+ * Estimates the heap usage of key-value pairs, in bytes. The estimates include object overhead,
+ * which dominates for small pairs.
  */
 final class HeapCost {
-  /** The change with its two arrays, and its place in a list. */
+  /** The overhead of a change: the object, its two arrays and its slot in a list. */
   private static final int OBJECTS = 160;
 
-  /** A key of the store's index without its letters. */
+  /** The overhead of a key in the store's index, without the key's bytes. */
   private static final int INDEXED = 64;
 
   private HeapCost() {}
 
-  /** Of a pair that waits to be written to the copy. */
+  /** Returns the heap usage of a pair that waits to be written to the copy. */
   static long read(Change pair) {
     return (long) OBJECTS + pair.key().length + pair.encoded().length;
   }
 
   /**
-   * Of the events of one response, while they are encoded, decoded and changes at the same time.
+   * Returns the heap usage of one response's events, which exist in three forms at once: encoded,
+   * decoded and as changes.
    */
   static long events(long encodedBytes, long count) {
     return 3 * encodedBytes + 2L * OBJECTS * count;
   }
 
-  /** What a written change adds to the index for good; below zero for a deletion. */
+  /** Returns how much a written change grows the index. The result is negative for a deletion. */
   static long indexed(Change change) {
     long key = (long) INDEXED + change.key().length;
     return change.delete() ? -key : change.version() == 1 ? key : 0;
   }
 
-  /** The index of a base. */
+  /** Returns the size of the index for the initial listing. */
   static long indexed(Base base) {
     return base.pairs().stream().mapToLong(pair -> INDEXED + pair.key().length).sum();
   }

@@ -4,8 +4,8 @@ import io.kvorum.server.agent.copy.LocalCopy.State;
 import java.util.concurrent.TimeUnit;
 
 /**
- * When to say that there is no fresh copy although another attempt is always under way: once it has
- * lasted {@value #DELAY_SECONDS} s, then every {@value #INTERVAL_SECONDS} s.
+ * Decides when to warn that the local copy is not up to date while the agent keeps retrying: after
+ * {@value #DELAY_SECONDS} s, and then every {@value #INTERVAL_SECONDS} s.
  */
 final class MissingCopyWarning {
   static final long DELAY_SECONDS = 10;
@@ -15,8 +15,8 @@ final class MissingCopyWarning {
   private long due;
 
   /**
-   * Takes the present state. {@link State.TooLarge} and {@link State.Refused} have had a word of
-   * their own.
+   * Records the current state and returns whether a warning is due. {@link State.TooLarge} and
+   * {@link State.Refused} are logged elsewhere.
    */
   boolean isDue(State state, long nowNanos) {
     boolean before = absent;

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class BaseReaderTest {
   private final List<Long> limits = new CopyOnWriteArrayList<>();
 
-  /** Two pairs, of which three would make a page; an answer of several is too large. */
+  /** Serves two key-value pairs, and rejects a response with more than one as too large. */
   private final class Keys extends KVGrpc.KVImplBase {
     @Override
     public void range(RangeRequest request, StreamObserver<RangeResponse> answer) {

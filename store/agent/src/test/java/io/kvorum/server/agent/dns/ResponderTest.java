@@ -23,7 +23,7 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Queries from the bytes of a datagram to the response, without a socket. */
+/** Tests DNS queries from the bytes of a datagram to the response, without a socket. */
 class ResponderTest {
   private static final InetSocketAddress SOMEBODY = new InetSocketAddress("127.0.0.1", 5_353);
   private static final int IN = 1;

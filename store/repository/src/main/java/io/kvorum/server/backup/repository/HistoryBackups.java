@@ -62,7 +62,7 @@ public record HistoryBackups(
     for (PublishedBackup backup : backups) {
       List<String> path = new ArrayList<>();
       PublishedBackup at = backup;
-      // Manifests that name each other in a circle end the walk through the size of the path.
+      // The limit on the path's size ends the loop if manifests refer to each other in a cycle.
       while (at != null && !fullOf.containsKey(at.id()) && path.size() < backups.size()) {
         path.add(at.id());
         at = at.manifest().previous().map(previous -> byId.get(previous.id())).orElse(null);

@@ -9,8 +9,8 @@ import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
 import software.amazon.awssdk.core.exception.SdkException;
 
 /**
- * What object storage refused, or why it could not be asked, in words for people: without the
- * server's text, because nobody knows what of the request it repeats.
+ * Describes failures of object storage for users. The server's own message is omitted, because it
+ * may repeat secret parts of the request.
  */
 final class S3Failures {
   private static final int NOT_FOUND = 404;
@@ -20,19 +20,19 @@ final class S3Failures {
 
   /**
    * @param where the beginning of the message
-   * @param region that was asked
+   * @param region the region that the request was sent to
    */
   static BackupException of(String where, SdkException failure, String region) {
-    // Buckets and users are answered as not found, too.
+    // S3 also returns 404 for a missing bucket or user.
     boolean missing =
         failure instanceof AwsServiceException answer
             && answer.statusCode() == NOT_FOUND
             && code(answer).equals(" NoSuchKey");
-    String elsewhere =
-        failure instanceof AwsServiceException answer ? elsewhere(answer, region) : "";
+    String regionHint =
+        failure instanceof AwsServiceException answer ? regionHint(answer, region) : "";
     return new BackupException(
         missing ? Reason.NOT_FOUND : Reason.DESTINATION_UNAVAILABLE,
-        where + why(failure) + elsewhere);
+        where + why(failure) + regionHint);
   }
 
   static String why(SdkException failure) {
@@ -59,8 +59,8 @@ final class S3Failures {
         : " " + answer.awsErrorDetails().errorCode();
   }
 
-  /** S3 names the region of a bucket to whoever asks in another one. */
-  private static String elsewhere(AwsServiceException answer, String region) {
+  /** Returns a hint if the bucket is in another region, which S3 names in its response. */
+  private static String regionHint(AwsServiceException answer, String region) {
     Optional<String> right =
         Optional.ofNullable(answer.awsErrorDetails())
             .flatMap(details -> Optional.ofNullable(details.sdkHttpResponse()))

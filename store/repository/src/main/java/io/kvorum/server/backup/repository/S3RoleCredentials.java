@@ -19,17 +19,20 @@ import software.amazon.awssdk.services.sts.StsClientBuilder;
 import software.amazon.awssdk.services.sts.auth.StsWebIdentityTokenFileCredentialsProvider;
 
 /**
- * Credentials for a role of Amazon's that the workload has, by the SDK's own providers and in their
- * order: web identity (IAM roles for service accounts), the container's endpoint (EKS Pod Identity,
- * ECS), the instance's role. The first that the environment names counts. They live for hours at
- * most, and are got again before they end.
+ * Gets temporary AWS credentials for the workload's IAM role. It uses the SDK's providers in the
+ * SDK's order: web identity (IAM roles for service accounts), the container endpoint (EKS Pod
+ * Identity, ECS), and the instance profile. The first one that the environment configures is used.
+ * The credentials last a few hours at most and are refreshed before they expire.
  *
- * @param whose for messages
+ * @param source describes the source of the credentials in messages
  */
-record S3RoleCredentials(String whose, AwsCredentialsProvider provider) implements AwsCredentialsProvider {
+record S3RoleCredentials(String source, AwsCredentialsProvider provider)
+    implements AwsCredentialsProvider {
   private static final String SESSION = "kvorum-backup";
 
-  /** Empty when the environment names none and forbids asking the instance. */
+  /**
+   * Returns empty if the environment configures no role and disables the instance metadata service.
+   */
   static Optional<S3RoleCredentials> of(S3Options options) {
     Map<String, String> environment = options.environment();
     if (!get(environment, "AWS_WEB_IDENTITY_TOKEN_FILE").isEmpty()
@@ -41,7 +44,7 @@ record S3RoleCredentials(String whose, AwsCredentialsProvider provider) implemen
     }
     if (!get(environment, "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI").isEmpty()
         || !get(environment, "AWS_CONTAINER_CREDENTIALS_FULL_URI").isEmpty()) {
-      // It reads the process's environment itself.
+      // This provider reads the process's environment itself.
       return Optional.of(
           new S3RoleCredentials(
               "the container's credentials endpoint",
@@ -67,7 +70,8 @@ record S3RoleCredentials(String whose, AwsCredentialsProvider provider) implemen
 
   private static AwsCredentialsProvider webIdentity(S3Options options) {
     Map<String, String> environment = options.environment();
-    // The bucket's region may be the name that another maker's server goes by.
+    // The bucket's region comes last, because it may be a region of an S3-compatible server that
+    // AWS does not know.
     String region =
         Stream.of("AWS_REGION", "AWS_DEFAULT_REGION")
             .map(name -> get(environment, name))
@@ -82,7 +86,7 @@ record S3RoleCredentials(String whose, AwsCredentialsProvider provider) implemen
                     .connectionTimeout(S3Clients.CONNECT_TIMEOUT)
                     .socketTimeout(S3Clients.READ_TIMEOUT)
                     .build())
-            // The token is the proof.
+            // The web identity token authenticates the request.
             .credentialsProvider(AnonymousCredentialsProvider.create())
             .region(Region.of(region))
             .overrideConfiguration(
@@ -108,14 +112,14 @@ record S3RoleCredentials(String whose, AwsCredentialsProvider provider) implemen
     try {
       return provider.resolveCredentials();
     } catch (SdkException e) {
-      // Its message may repeat what was sent.
-      throw SdkClientException.create("no credentials from " + whose + ": " + S3Failures.why(e));
+      // The exception's message may repeat secrets from the request.
+      throw SdkClientException.create("no credentials from " + source + ": " + S3Failures.why(e));
     }
   }
 
-  /** Without what the provider tells of itself. */
+  /** Omits the provider's own description, which may contain secrets. */
   @Override
   public String toString() {
-    return whose;
+    return source;
   }
 }

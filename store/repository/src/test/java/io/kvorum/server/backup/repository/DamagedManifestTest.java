@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** What a backup repository says of itself, after damage. */
+/** Fuzzes the parser of backup manifests. */
 class DamagedManifestTest {
   private static final Instant TIME = Instant.parse("2026-01-01T00:00:00.000000001Z");
   private static final String HEX = "0123456789abcdef".repeat(4);

@@ -13,19 +13,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Gives credentials of roles in the three documented ways: AssumeRoleWithWebIdentity of STS at
- * {@code /}, a container's credentials endpoint at {@code /container}, the instance metadata
- * service (version 2) at {@code /latest}. The n-th ones are {@code ASIAn} with the session token
- * {@code session-n}.
+ * A fake server for the three ways to get IAM role credentials: AssumeRoleWithWebIdentity of STS at
+ * {@code /}, the container credentials endpoint at {@code /container}, and IMDSv2 at {@code
+ * /latest}. The n-th credentials are {@code ASIAn} with the session token {@code session-n}.
  */
 final class RoleServer implements AutoCloseable {
   private final HttpServer server;
   private int given;
 
-  /** What each caller showed: the web identity, or the header that the endpoint wants. */
+  /** What each caller authenticated with: the web identity token, or the endpoint's header. */
   final List<String> proofs = new ArrayList<>();
 
-  /** How long credentials live. */
+  /** The lifetime of the credentials. */
   Duration life = Duration.ofHours(1);
 
   /** Whether web identities are refused. */

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.core.SdkSystemSetting;
 
 /**
- * Who signs requests when nobody gave keys. Every endpoint is named, on loopback, and the instance
- * is asked in its own test alone.
+ * Tests which credentials sign requests when no access keys are configured. All endpoints are on
+ * loopback, and the instance metadata service is enabled only in its own test.
  */
 class S3RoleCredentialsTest {
   private static final String ROLE = "arn:aws:iam::111122223333:role/backup";
@@ -67,7 +67,7 @@ class S3RoleCredentialsTest {
   @Test
   void a_web_identity_is_exchanged_for_sessions_that_are_renewed_with_the_token_of_the_day()
       throws IOException {
-    // Renewed when less than a minute is left.
+    // Credentials are refreshed when less than a minute is left.
     roles.life = Duration.ofSeconds(50);
     try (ObjectStore store = store(Optional.empty(), webIdentity("identity-1"))) {
       roles.proofs.clear();
@@ -100,7 +100,7 @@ class S3RoleCredentialsTest {
         .hasMessageNotContaining("identity-1");
   }
 
-  /** The SDK's provider reads the process's settings, of which properties are one way. */
+  /** The SDK's provider reads process-wide settings, so the test sets system properties. */
   @Test
   void a_container_has_an_endpoint_for_credentials() throws IOException {
     Path token = Files.writeString(folder.resolve("token"), "pod-token");
