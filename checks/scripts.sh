@@ -1,5 +1,5 @@
 #!/bin/bash
-# Looks at shell and Python scripts that are not in older-scripts.txt (shellcheck, mypy), at all Go files (gofmt), and at the workflows (actionlint).
+# Checks the shell and Python scripts that are not in older-scripts.txt (shellcheck, mypy), all Go files (gofmt), and the workflows (actionlint).
 # Any finding fails it.
 #   checks/scripts.sh       needs Go, shellcheck, and Python 3 with venv; installs mypy and actionlint into checks/target
 set -euo pipefail
@@ -51,7 +51,7 @@ fi
 if [ ${#pythons[@]} -gt 0 ]; then
 	venv=checks/target/python
 	[ -x $venv/bin/mypy ] || { python3 -m venv $venv && $venv/bin/pip -q install mypy==1.18.2 types-PyYAML; }
-	# One folder at a time: scripts of two folders may have one name.
+	# Check one directory at a time, because scripts in different directories may have the same name.
 	while read -r folder; do
 		siblings=()
 		for file in "${pythons[@]}"; do

@@ -1,7 +1,7 @@
 #!/bin/bash
 # with-cluster.sh VARIABLE PROGRAM MEMBERS COMMAND...
 # Runs a command beside a new cluster, whose endpoints (host:port,...) it finds in the variable. TLS is passed on to e2e/cluster.
-# If the command fails, the end of each member's log is printed, and the cluster's folder stays.
+# If the command fails, the end of each member's log is printed, and the cluster's directory stays.
 set -euo pipefail
 variable=$1 program=$2 members=$3
 shift 3

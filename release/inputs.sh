@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# inputs.sh DIR OTHER   what a release for two architectures needs besides the source, as packages of Debian: DIR/base-{amd64,arm64}.tar, images with a C library
-# and no shell, and DIR/jmods, the Java modules for the architecture OTHER. What is there stays, so that the next release is made of the same.
+# inputs.sh DIR OTHER   what a release for two architectures needs besides the source, as packages of Debian: DIR/base-{amd64,arm64}.tar, base images with a C library
+# and no shell, and DIR/jmods, the Java modules for the architecture OTHER. Existing files are kept, so that the next release has the same inputs.
 # Needs apt-get and dpkg-deb; changes nothing of this machine's own packages.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)

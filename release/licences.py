@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The licences of all that a release has inside: a list from its SBOM, and the texts that the jars bring.
+"""Collects the licences of a release's dependencies: a list from its SBOM, and the licence texts in the jars.
 
 licences.py SBOM.json OUT JAR-FOLDER...     writes OUT/THIRD-PARTY.md and OUT/texts/JAR/...
 """
@@ -29,7 +29,7 @@ def licences_of(component: dict[str, Any]) -> str:
 
 
 def table(components: Iterable[dict[str, Any]]) -> str:
-    """A line for each component of others; it is an error when one has no licence."""
+    """Returns a row for each third-party component, and fails if one has no licence."""
     rows, missing = set(), []
     for component in components:
         name = f"{component.get('group', '')}:{component['name']}".strip(":")
@@ -46,7 +46,7 @@ def table(components: Iterable[dict[str, Any]]) -> str:
 
 
 def copy_texts(jar: Path, into: Path) -> None:
-    """Those of a library of the console go beside `into`, under its own name."""
+    """Extracts a jar's licence texts. Those of a console library go beside `into`, under the library's name."""
     with zipfile.ZipFile(jar) as archive:
         for entry in archive.infolist():
             text = TEXT.fullmatch(entry.filename)

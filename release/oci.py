@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Archives of images and other artefacts as registries keep them, with bytes that depend on their contents alone.
+"""Builds reproducible archives of images and other OCI artifacts.
 
-oci.py base ROOT ARCHITECTURE OUT         an image of the folder ROOT, in the format that Jib takes as a base
+oci.py base ROOT ARCHITECTURE OUT         an image of the directory ROOT, in the format that Jib takes as a base
 oci.py sorted IN OUT                      the image archive IN with its files in order and without their times
 oci.py replaced IN OUT ARCH=IMAGE...      like sorted, with the image of each ARCH replaced by that of the archive IMAGE
 oci.py renamed IN OUT SUFFIX              like sorted, with SUFFIX appended to the name of its repository
@@ -28,7 +28,7 @@ Json = dict[str, object]
 
 
 def tar_of(files: Mapping[str, bytes | Path]) -> bytes:
-    """An archive of these files, sorted by name, with the folders that they are in."""
+    """An archive of these files, sorted by name, with the directories that they are in."""
     buffer = io.BytesIO()
     with tarfile.open(fileobj=buffer, mode="w", format=tarfile.PAX_FORMAT) as tar:
         seen: set[str] = set()
@@ -144,7 +144,7 @@ def renamed(archive: Path, suffix: str) -> bytes:
 
 
 def flat(yaml: str) -> dict[str, object]:
-    """The top level of a YAML file that has one value a line: texts, and lists of words in brackets."""
+    """Parses the top level of a simple YAML file with one value per line: strings, and lists of words in brackets."""
     found: dict[str, object] = {}
     for key, value in re.findall(r"^(\w+): *(.+?) *$", yaml, re.MULTILINE):
         if value.startswith("["):

@@ -51,7 +51,7 @@ def compiled(architecture: str, home: Path) -> list[dict[str, Any]]:
 
 
 def packages(listed: str) -> list[dict[str, Any]]:
-    """`listed` has lines as of sha256sum, with names of Debian's package files."""
+    """`listed` has lines in the format of sha256sum, with the names of Debian package files."""
     found = []
     for name, version, architecture in re.findall(r"  ([^_\s]+)_([^_]+)_(\w+)\.deb$", listed, re.MULTILINE):
         if name in DEBIAN:
@@ -62,7 +62,7 @@ def packages(listed: str) -> list[dict[str, Any]]:
 
 
 def console(pom: Path) -> list[dict[str, Any]]:
-    """Their files are copied into the console's jar, so Maven knows them only as provided, like tools of the build."""
+    """Lists the console's libraries. Their files are copied into its jar, so Maven sees them only as provided dependencies."""
     found = []
     for dependency in ElementTree.parse(pom).iterfind("{*}dependencies/{*}dependency"):
         group, name, version = (dependency.findtext("{*}" + field, "") for field in ("groupId", "artifactId", "version"))

@@ -2,7 +2,7 @@
 //
 //	apiload -kubeconfig FILE [-objects 20000] [-rate 100] [-seconds 15]
 //
-// Prints one JSON line: objects made in a second, and the 99th percentile of changes, of their events and of lists in milliseconds.
+// Prints one JSON line: objects created per second, and the p99 latency of changes, watch events and lists in milliseconds.
 // Changes and events count from the moment at which the change was due, so a stall cannot hide by slowing the load.
 package main
 
@@ -106,7 +106,7 @@ func run(kubeconfig string, count, rate, seconds int) error {
 	return json.NewEncoder(os.Stdout).Encode(map[string]float64{"create": created, "write": p99(writes), "watch": p99(events), "list": p99(lists)})
 }
 
-// paced makes calls at an interval, and tells how long after it was due each one ended.
+// paced makes calls at a fixed interval, and returns each call's latency from the time at which it was due.
 func paced(count int, interval time.Duration, call func(i int, due time.Time) error) ([]time.Duration, error) {
 	took := make([]time.Duration, count)
 	var calls errgroup.Group

@@ -1,4 +1,4 @@
-"""CoreDNS with its etcd plugin: records as SkyDNS' users write them, answered over DNS, through the death of a member of the store.
+"""CoreDNS with its etcd plugin: records in SkyDNS format must resolve, also after a member is killed.
 
     coredns_check.py HOST:PORT,... FOLDER COREDNS PORT     CoreDNS listens on 127.0.0.1:PORT
 
@@ -34,7 +34,7 @@ def encoded(text: str) -> str:
 
 
 def query(port: int, name: str, kind: str) -> tuple[str, list[str]]:
-    """The answer's code, and its records of the kind that was asked for as text, sorted."""
+    """Returns the response code and the sorted records of the requested type."""
     try:
         answer = dns.query.udp(dns.message.make_query(name, kind), "127.0.0.1", port=port, timeout=3)
     except (dns.exception.Timeout, OSError) as problem:

@@ -78,7 +78,7 @@ class Node:
             self.process = subprocess.Popen(command, stdout=log, stderr=log, start_new_session=True)
 
     def kill(self) -> None:
-        """As a machine that loses its power: Patroni and all of PostgreSQL at once."""
+        """Kills Patroni and all PostgreSQL processes at once, like a power failure."""
         assert self.process is not None
         postmaster = int((self.config.with_name(self.name) / "postmaster.pid").read_text().split("\n", 1)[0])
         children = subprocess.run(["ps", "-o", "pid=", "--ppid", str(postmaster)], capture_output=True, text=True, check=True)
@@ -105,7 +105,7 @@ class Node:
             return False
 
     def members(self) -> dict[str, str]:
-        """The cluster as this node sees it: role by name, of the members that run."""
+        """Returns the role of each running member by name, as this node sees the cluster."""
         try:
             with urllib.request.urlopen(f"{self.rest}/cluster", timeout=2) as answer:
                 return {m["name"]: m["role"] for m in json.load(answer)["members"] if m["state"] in ("running", "streaming")}
@@ -114,7 +114,7 @@ class Node:
 
 
 class Writer(threading.Thread):
-    """An application: one row after the other at whoever is the primary. What was acknowledged is counted."""
+    """An application that inserts rows at the current primary and records the acknowledged ones."""
 
     def __init__(self, nodes: list[Node]) -> None:
         super().__init__(daemon=True)

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The console in a real Chromium: its pages on a mock of their server, then `kvorum up` whose leader is killed while somebody looks.
+# The console in a real Chromium: first against a mock server, then against `kvorum up` while its leader is killed.
 #   run.sh [NODE-OPTION ...]    e.g. --test-name-pattern=token
 # Environment: CHROMIUM  the browser (default: chromium on PATH)
 # Needs Node.js 20 and the built operator. As root everything runs in a network namespace of its own; else ports 2379 to 2382 must be free.

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the commands of documentation pages, so that they stay true.
 
-All blocks of a page that are marked `sh` run in their order, in one `bash -e`: in an empty folder,
+All blocks of a page that are marked `sh` run in their order, in one `bash -e`: in an empty directory,
 with loopback as the only network, and with kvorum, etcd, etcdctl and etcdutl on the PATH. `kvorum` is
 the built distribution, the others are etcd's own. What a page leaves running is ended with it.
 
@@ -40,7 +40,7 @@ class Block:
 
 @dataclass(frozen=True)
 class Outcome:
-    """What became of a page. `block` is the last one that began, `seconds` how long all took."""
+    """The result of a page. `block` is the last block that started, and `seconds` the total time."""
 
     passed: bool
     reason: str
@@ -86,7 +86,7 @@ def script_of(blocks: Sequence[Block], token: str) -> str:
 
 
 def last_block(output: str, token: str) -> tuple[int | None, str]:
-    """The number of the last block that began, and what was printed from then on."""
+    """Returns the number of the last block that started, and the output from then on."""
     begun = list(re.finditer(rf"{token} (\d+)\n", output))
     if not begun:
         return None, output
@@ -139,7 +139,7 @@ def run(page: Path, tools: Path, seconds: float) -> Outcome:
 
 
 def report(page: Path, outcome: Outcome) -> None:
-    """One line for a page that passed; for one that failed the block and what it printed."""
+    """Formats a result: one line for a page that passed, or the failed block and its output."""
     if outcome.passed:
         print(f"{page}: ok, {outcome.seconds:.0f} s", flush=True)
         return
@@ -155,7 +155,7 @@ def report(page: Path, outcome: Outcome) -> None:
 
 
 def link_tools(folder: Path, distribution: Path, peers: Path) -> None:
-    """Links the programs that pages call into one folder.
+    """Links the programs that pages call into one directory.
 
     Raises PageError when one is missing, with the command that builds it.
     """
@@ -181,7 +181,7 @@ def arguments(words: Sequence[str]) -> argparse.Namespace:
 
 
 def pages_with_commands(folder: Path) -> list[Path]:
-    """The pages below a folder with a fence that opens a `sh` block."""
+    """The pages below a directory with a fence that opens a `sh` block."""
     return [page for page in sorted(folder.rglob("*.md")) if OPENING.search(page.read_text(encoding="utf-8"))]
 
 

@@ -13,14 +13,14 @@ import (
 
 const backupLimit = 60 * time.Second
 
-// backups are taken while other things go wrong. What one run says is complete has to be whole.
+// backups records the backups that are taken during faults. A backup that was reported as complete must be restorable.
 type backups struct {
 	mu   sync.Mutex
 	made int
 	last string // that was complete
 }
 
-// Exit codes of the manual.
+// The documented exit codes.
 const (
 	refused = 1 // also when no member could be read
 	gap     = 3
@@ -41,7 +41,7 @@ func (w *world) run(args ...string) (int, string, error) {
 
 func (w *world) destination() string { return filepath.Join(w.cluster.Dir, "backups") }
 
-// save takes a full backup, or what changed since the last one.
+// save takes a full or an incremental backup.
 func (w *world) save(f fault) error {
 	w.backups.mu.Lock()
 	defer w.backups.mu.Unlock()
@@ -68,7 +68,7 @@ func (w *world) save(f fault) error {
 	return nil
 }
 
-// proveBackup restores the newest complete backup and compares it with what its member told.
+// proveBackup restores the newest complete backup and compares it with what its member reported.
 func (w *world) proveBackup() error {
 	if w.backups.last == "" {
 		return nil

@@ -18,7 +18,7 @@ import (
 // Clocks jump by up to a day.
 const validity = 30 * 24 * time.Hour
 
-// authority signs the certificates that members show each other.
+// authority is the CA that signs the members' peer certificates.
 type authority struct {
 	certificate *x509.Certificate
 	key         *ecdsa.PrivateKey
@@ -45,7 +45,7 @@ func newAuthority() (*authority, error) {
 	return &authority{certificate, key, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})}, err
 }
 
-// issue writes a member's certificate and key into its folder.
+// issue writes a member's certificate and key into its directory.
 func (a *authority) issue(dir, address string) error {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), crand.Reader)
 	if err != nil {
@@ -67,7 +67,7 @@ func (a *authority) issue(dir, address string) error {
 	return replaceFile(filepath.Join(dir, "own.crt"), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
 }
 
-// trust writes whom a member believes.
+// trust writes the CA bundle that a member trusts.
 func trust(dir string, all ...*authority) error {
 	var encoded [][]byte
 	for _, a := range all {
@@ -83,8 +83,8 @@ func replaceFile(path string, content []byte) error {
 	return os.Rename(path+".new", path)
 }
 
-// replaceCertificates replaces the members' authority and certificates as the manual says, nobody restarted: first all trust both, then they get other certificates, then the old
-// authority goes.
+// replaceCertificates rotates the CA without a restart, as documented: all members trust both CAs, then they get new certificates, and then
+// the old CA is removed.
 func (w *world) replaceCertificates() error {
 	w.renewing.Lock()
 	defer w.renewing.Unlock()

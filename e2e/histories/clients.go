@@ -14,13 +14,13 @@ import (
 )
 
 const (
-	// Longest pause of a client between two calls.
+	// The longest pause of a client between two calls.
 	thinking = 20 * time.Millisecond
-	// One call in so many goes to another member.
+	// On average, one call in this many goes to another member.
 	wandering = 50
 )
 
-// client works on the registers: it makes up calls, remembers what it was told of keys, and asks for it in conditions.
+// client generates calls on the registers. It remembers what it has read and uses that in the conditions of transactions.
 type client struct {
 	w     *world
 	id    int
@@ -57,7 +57,7 @@ func (c *client) run(ctx context.Context) {
 	}
 }
 
-// outcome of a failed call: only these say that nothing has happened.
+// outcome classifies a failed call. Only the listed errors guarantee that it had no effect.
 func outcome(err error) history.Outcome {
 	if strings.Contains(err.Error(), "etcdserver: too many requests") || strings.Contains(err.Error(), "mvcc: ") {
 		return history.Refused
@@ -70,7 +70,7 @@ func (c *client) put(key string) history.Action {
 	return history.Action{Kind: history.Put, Key: key, Value: fmt.Sprintf("%d.%d", c.id, c.made)}
 }
 
-// next makes up a call. No key is written twice in one, which etcd refuses.
+// next generates a call. It never writes a key twice in one transaction, which etcd rejects.
 func (c *client) next() history.Call {
 	n := c.rng.Intn(8)
 	key, other := history.Register(n), history.Register(n+1+c.rng.Intn(7))
@@ -121,7 +121,7 @@ func (c *client) learn(one *history.Call) {
 	}
 }
 
-// send makes the call and fills in its answer. A single action goes as the call that etcd has for it.
+// send makes the call and records its response. A single action is sent as a plain get, put or delete.
 func send(ctx context.Context, m *member, one *history.Call, local bool) error {
 	kv := pb.NewKVClient(m.conn)
 	one.Succeeded = true

@@ -18,12 +18,13 @@ import (
 
 const (
 	damagedPort = 2389
-	// Within this time a damaged member has refused to start or shown all that it has.
+	// Within this time, a damaged member must either refuse to start or serve all its data.
 	damagedLimit = 60 * time.Second
 )
 
-// flipBit stops a member, changes one bit in a copy of its files and starts that copy, which hears no other member. It may refuse to start, end, or refuse to answer.
-// What it does tell is judged as any other answer. Then the member goes on with its own files.
+// flipBit stops a member, flips one bit in a copy of its files, and starts that copy isolated from the other members. The copy may refuse to
+// start, exit, or fail requests. Any data that it does return is checked like all other responses. The member then continues with its original
+// files.
 func (w *world) flipBit(f fault, m *member) error {
 	if m.life.Load() > 0 { // what it told before a power cut, it has again only when it has found a quorum
 		if err := m.awaitReads(); err != nil {
@@ -101,8 +102,8 @@ func (w *world) tryDamaged(m *member, at string, last int64) error {
 	return nil
 }
 
-// readBack watches everything that a member still has, up to a revision, and tells how far that went. What lies behind is cut off: a member that is alone goes its own
-// way.
+// readBack watches a member's remaining history up to a revision, and returns how far it got. Later revisions are ignored, because an isolated
+// member may diverge.
 func (w *world) readBack(m *member, last int64) (history.Watch, int64) {
 	var told history.Watch
 	a := &archive{}
@@ -130,7 +131,7 @@ func (w *world) readBack(m *member, last int64) (history.Watch, int64) {
 	return told, a.seen.Load()
 }
 
-// flipOne changes one bit of one file, somewhere where something is written.
+// flipOne flips one bit in the written part of one file.
 func flipOne(dir string, rng *rand.Rand) (string, error) {
 	var files []string
 	if err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {

@@ -12,17 +12,17 @@ import (
 )
 
 const (
-	// Most that a member can write; its device takes only what is in use.
+	// The capacity of a member's disk. The backing file is sparse.
 	diskBytes = 2 << 30
 	sector    = 512
-	// Log files that were written longer ago are on the disk as they are.
+	// WAL files that were last written longer ago are assumed to be on the disk completely.
 	recent = time.Minute
-	// ioctl(2) of ext4 that ends all writing at once, and its mode that lets nothing of what waits in memory reach the device, the journal included.
+	// The ext4 ioctl that shuts the file system down, and the mode that discards all unwritten data, including the journal.
 	shutDown, atOnce = 0x8004587d, 2
 	unmountLimit     = 10 * time.Second
 )
 
-// disk is a member's file system, on a device of its own. The device is a file, so that what reached it outlives a power cut, and nothing else does.
+// disk is a member's file system on its own loop device. Only the data that has reached the device survives a power cut.
 type disk struct{ device, at string }
 
 func newDisk(dir, name string) (*disk, error) {
@@ -57,7 +57,7 @@ func (d *disk) unmount() error {
 	}
 }
 
-// fail lets every write fail from here on.
+// fail makes all further writes fail.
 func (d *disk) fail() error {
 	root, err := os.Open(d.at)
 	if err != nil {
@@ -71,8 +71,8 @@ func (d *disk) fail() error {
 	return nil
 }
 
-// lose takes away what was not forced, as a power cut does. A part of what was being written to the log's files has reached the disk all the same, in any order of its
-// sectors: so the end of the log is torn. Nobody may have files open. It returns how many sectors were there too early.
+// lose discards all data that was not fsynced, as a power cut does. Random sectors of the unsynced WAL writes survive, which tears the end of
+// the WAL. No process may have files open. It returns the number of surviving sectors.
 func (d *disk) lose(rng *rand.Rand) (torn int, err error) {
 	written, err := d.logFiles()
 	if err != nil {
@@ -98,7 +98,7 @@ func (d *disk) lose(rng *rand.Rand) (torn int, err error) {
 	return torn, nil
 }
 
-// content is a file as processes see it, whether it was forced or not.
+// content is a file as processes see it, including data that was not fsynced.
 type content struct {
 	inode uint64
 	bytes []byte
@@ -121,7 +121,7 @@ func (d *disk) logFiles() (map[string]content, error) {
 	return found, err
 }
 
-// tear writes some of the sectors that the file has lost. A file that has another name or length on the disk is left alone.
+// tear writes back some of the sectors that the file has lost. It skips a file whose name or length differs on the disk.
 func tear(path string, before content, wanted func() bool) (int, error) {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if os.IsNotExist(err) {
@@ -152,7 +152,7 @@ func tear(path string, before content, wanted func() bool) (int, error) {
 	return torn, f.Sync()
 }
 
-// fill takes all room that is left, until it is undone.
+// fill uses up all free space until undo is called.
 func (d *disk) fill() (undo func() error, err error) {
 	path := filepath.Join(d.at, "foreign")
 	f, err := os.Create(path)
@@ -164,7 +164,7 @@ func (d *disk) fill() (undo func() error, err error) {
 	if err := syscall.Fstatfs(int(f.Fd()), &left); err != nil {
 		return nil, err
 	}
-	// The file needs some blocks for its own description, so it takes the last ones in ever smaller pieces.
+	// The file also needs blocks for its metadata, so the last blocks are allocated in ever smaller pieces.
 	at := int64(0)
 	for piece := int64(left.Bavail) * left.Bsize; piece >= left.Bsize; {
 		if syscall.Fallocate(int(f.Fd()), 0, at, piece) == nil {

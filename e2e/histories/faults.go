@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// A member that keeps few entries cuts its log when it has grown by 64 MiB.
+	// A member that retains few entries truncates its WAL after it has grown by 64 MiB.
 	floodValue = 1 << 20
 	floodPuts  = 80
 	floodKey   = "flood"
@@ -25,7 +25,7 @@ const (
 	adminLimit = 30 * time.Second
 )
 
-// suffer lets a round's faults loose, and waits until everybody is well again.
+// suffer injects the faults of a round, and waits until all members are healthy again.
 func (w *world) suffer(r round) error {
 	errs := make([]error, len(r))
 	outages := make([]*history.Outage, len(r))
@@ -52,7 +52,7 @@ func (w *world) suffer(r round) error {
 	return errors.Join(errs...)
 }
 
-// inflict does one fault and takes it back. It returns the outage that the fault began, if any.
+// inflict injects one fault and undoes it. It returns the outage that the fault caused, if any.
 func (w *world) inflict(f fault) (*history.Outage, error) {
 	var m *member
 	if !f.kind.ofCluster() {
@@ -163,7 +163,7 @@ func (w *world) act(f fault, m *member) error {
 	return nil
 }
 
-// restartAll stops one member after the other in order, and waits for each.
+// restartAll performs a rolling restart, and waits for each member.
 func (w *world) restartAll() error {
 	for _, m := range w.all() {
 		if !w.takeThis(m) {
@@ -184,7 +184,7 @@ func (w *world) restartAll() error {
 	return nil
 }
 
-// installed tells whether the member has received a snapshot since it was started.
+// installed reports whether the member has received a snapshot since it was started.
 func installed(m *member) bool {
 	r, err := (&http.Client{Timeout: callLimit}).Get(m.Client + "/metrics")
 	if err != nil {
@@ -229,7 +229,7 @@ func (w *world) separate(f fault, m *member) error {
 	return errors.Join(errs...)
 }
 
-// moveLeader asks for it; while something else goes wrong it may be refused.
+// moveLeader requests a leadership transfer, which may fail during another fault.
 func (w *world) moveLeader(f fault) {
 	leader, members := w.leader(), w.all()
 	to := members[f.pick%len(members)].archive.id.Load()
@@ -242,7 +242,7 @@ func (w *world) moveLeader(f fault) {
 	}
 }
 
-// compact takes away what one archive has seen at least, so that the whole history stays known.
+// compact compacts only revisions that at least one archive has seen, so that the whole history stays known.
 func (w *world) compact() {
 	seen := int64(0)
 	for _, m := range w.all() {
@@ -259,7 +259,7 @@ func (w *world) compact() {
 	}
 }
 
-// flood writes so much that the others cut their logs, unless other faults make them too slow for it.
+// flood writes enough to make the other members truncate their WALs, unless other faults slow them down too much.
 func (w *world) flood() {
 	value := []byte(strings.Repeat("f", floodValue))
 	deadline := time.Now().Add(floodLimit)

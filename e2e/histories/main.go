@@ -1,12 +1,12 @@
-// Command histories tries to convict the store: many clients write down what they are told while members die, pause, lose power and are cut off, disks and clocks fail,
-// members are replaced and history is compacted, several of these at a time. Then it checks what was written down.
+// Command histories checks the store's consistency: many clients record their responses while members crash, pause, lose power and are cut off, disks and clocks fail,
+// members are replaced and history is compacted, several of these at a time. Then it checks the recorded history.
 //
 //	histories -server PROGRAM [-old PROGRAM] [-members N] [-faults N] [-seed N] [-duration TIME] [-clients N] [-kinds NAME,...] [-points NAME,...] [-dir DIR]
-//	histories -server PROGRAM -stale ...        has to end with violations: what is written down as linearizable was read locally
-//	histories -check FILE        looks again at the history that a run has left
+//	histories -server PROGRAM -stale ...        must find violations: serializable reads are recorded as linearizable
+//	histories -check FILE        checks again the history that a run has left
 //
-// The faults are dealt to clusters that live one after the other, each with a seed of its own, so that histories stay short. A seed gives the same faults again, though
-// not the same moments. On a violation it tells the part of the history that shows it, and ends with 1; the history, the members' logs and their data stay. It needs
+// The faults are spread over consecutive clusters, each with a seed of its own, so that histories stay short. A seed gives the same faults again, though
+// not the same moments. On a violation it prints the part of the history that shows it, and exits with 1; the history, the members' logs and their data stay. It needs
 // root and gcc: network, disks and processes are in namespaces of its own.
 package main
 
@@ -27,9 +27,9 @@ const (
 	grace = 5 * time.Second
 	// How long a healthy member of a healthy majority may acknowledge no write.
 	stallLimit = 10 * time.Second
-	// Violations that are told; they follow from the first ones.
+	// The number of violations that are printed. Later ones follow from the first.
 	toldMost = 5
-	// Boundaries that every member passes while others write.
+	// The fail points that every member reaches while clients write.
 	defaultPoints = "raft.log.before-write,raft.log.before-sync,raft.log.after-sync,raft.log.before-roll,raft.log.after-roll,raft.node.before-checkpoint,mvcc.seal.before-force,mvcc.manifest.before-rename,mvcc.manifest.after-dir-sync"
 )
 
@@ -148,7 +148,7 @@ func run(s settings) int {
 	return 0
 }
 
-// leave removes a folder in which disks are mounted.
+// leave unmounts the disks in a directory and removes it.
 func leave(dir string) {
 	mounted, _ := filepath.Glob(filepath.Join(dir, disksFolder, "*"))
 	for _, at := range append(mounted, filepath.Join(dir, disksFolder)) {
@@ -157,7 +157,7 @@ func leave(dir string) {
 	os.RemoveAll(dir)
 }
 
-// judge tells what is wrong with a history. One in which nothing was answered shows nothing.
+// judge prints the violations of a history and returns the exit code. A history without any successful call proves nothing.
 func judge(h *history.History) int {
 	begin := time.Now()
 	found := history.Check(h, grace, stallLimit)

@@ -27,14 +27,14 @@ const (
 	stopLimit            = 60 * time.Second
 	slowestSync          = 300 * time.Millisecond
 	longestJump          = 24 * time.Hour
-	// Processes that live for seconds: what the first compiler makes is good enough for them.
+	// The processes live for seconds, so the C1 compiler is enough.
 	shortLived = "KVORUM_JVM_OPTIONS=-Xmx512m -XX:TieredStopAtLevel=1"
 )
 
-// Clients come back to a member soon after it has come back itself.
+// Clients reconnect soon after a member has restarted.
 var quickly = backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.5, MaxDelay: time.Second}
 
-// member is a process, its disk, the way to it, and the archive that watches it.
+// member is a process with its disk, its client connection, and the archive that watches it.
 type member struct {
 	*local.Member
 	disk    *disk
@@ -42,7 +42,7 @@ type member struct {
 	archive *archive
 	busy    bool // a fault has it
 	old     bool // it runs the older program
-	// Each power cut begins another life. One that finds no quorum then may show less than before, which is all that it may forget.
+	// Each power cut starts a new life. A member that then has no quorum may serve an older revision than before, but may lose nothing else.
 	life atomic.Int32
 }
 
@@ -65,7 +65,7 @@ func connect(url string) (*grpc.ClientConn, error) {
 		grpc.WithConnectParams(grpc.ConnectParams{Backoff: quickly, MinConnectTimeout: time.Second}))
 }
 
-// awaitReads waits until the member serves linearizable reads, whether anybody's disk is full or not.
+// awaitReads waits until the member serves linearizable reads, even if some disk is full.
 func (m *member) awaitReads() error {
 	client := http.Client{Timeout: callLimit}
 	last := errNotYet
@@ -86,7 +86,7 @@ func (m *member) awaitReads() error {
 	return fmt.Errorf("%s does not serve reads after %s: %w; log: %s", m.Name, backLimit, last, m.Tail())
 }
 
-// fatal is the line in which the member's last process said why it ends; empty when there is none.
+// fatal returns the log line that says why the member's last process exited, or the empty string.
 func (m *member) fatal() string {
 	log, _ := os.ReadFile(m.LogTo)
 	_, rest, _ := bytes.Cut(log[bytes.LastIndex(log, []byte(`"msg":"Running: "`))+1:], []byte(`"level":"fatal"`))
@@ -94,7 +94,8 @@ func (m *member) fatal() string {
 	return string(line)
 }
 
-// called is the name under which an answer is noted that was asked for in some life. One that came when its power was cut may be of either.
+// called returns the name under which a response is recorded, which includes the member's life. A response that arrived during a power cut may
+// belong to either life.
 func (m *member) called(life int32, asked time.Duration) string {
 	switch now := m.life.Load(); {
 	case now != life:
@@ -111,7 +112,7 @@ type trouble struct{ ClockSeconds, SyncMicros, SyncHangs int64 }
 //go:embed preload/trouble.c
 var troubleSource []byte
 
-// compiled makes the library that the members load.
+// compiled builds the library that the members preload.
 func compiled(dir string) (string, error) {
 	at := filepath.Join(dir, "trouble.so")
 	c := exec.Command("gcc", "-shared", "-fPIC", "-O2", "-o", at, "-x", "c", "-", "-ldl")
@@ -142,7 +143,7 @@ func (m *member) suffers(t trouble, lasts time.Duration) error {
 	return m.writeTrouble(trouble{})
 }
 
-// start runs a member, with the older program or today's.
+// start runs a member with the older or the current program.
 func (w *world) start(m *member, env ...string) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -152,8 +153,8 @@ func (w *world) start(m *member, env ...string) error {
 	return w.cluster.Start(m.Member, append(env, shortLived, "LD_PRELOAD="+w.preload, "KVORUM_TROUBLE="+m.troubleFile())...)
 }
 
-// choose changes the program with each start, forth and back. One member stays with the older one, so that no format comes into use which that does not know; a
-// member that is alone is upgraded at its second start, for good.
+// choose alternates between the two programs at each start. One member keeps the older program, so that the cluster never enables a format
+// that it cannot read. A single member is upgraded permanently at its second start.
 func (w *world) choose(m *member) error {
 	program := w.server
 	if w.old != "" {

@@ -16,11 +16,11 @@ const (
 	suiteAddress  = "10.99.0.1/16"
 	memberNetwork = "10.99.1.0/24"
 	mostMembers   = 250
-	// Faults of the line.
+	// The parameters of network faults.
 	lossPercent = 30
 )
 
-// network joins members by a bridge. Each has a network namespace, which a process holds that does nothing else.
+// network connects the members through a bridge. Each member has a network namespace, which an idle process keeps alive.
 type network struct {
 	dir   string
 	delay bool // whether this kernel can delay packets
@@ -37,7 +37,7 @@ type place struct {
 }
 
 func newNetwork(dir string) (*network, error) {
-	// Processes have other numbers here.
+	// The PID namespace is new, so /proc must be mounted again.
 	if err := syscall.Mount("", "/", "", syscall.MS_REC|syscall.MS_PRIVATE, ""); err != nil {
 		return nil, err
 	}
@@ -64,7 +64,7 @@ func command(input, line string) error {
 	return nil
 }
 
-// join makes a place for a member and returns its address.
+// join creates a network namespace for a member and returns its address.
 func (n *network) join(name string) (string, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -96,7 +96,7 @@ func (n *network) join(name string) (string, error) {
 	return p.address, os.WriteFile(filepath.Join(n.dir, name+".net"), []byte(strconv.Itoa(p.holder)), 0o644)
 }
 
-// script runs a server where the member lives that its arguments name, with the program and the certificates of that member.
+// script runs a server in the namespace of the member that its arguments name, with that member's program and certificates.
 const script = `#!/bin/sh
 # member --name NAME ...
 own='%s/'"$2"
@@ -109,15 +109,15 @@ func (n *network) program() (string, error) {
 	return at, os.WriteFile(at, fmt.Appendf(nil, script, n.dir), 0o755)
 }
 
-// runs says which program a member is from its next start on.
+// runs sets the program that a member uses from its next start on.
 func (n *network) runs(name, server string) error {
 	return os.WriteFile(filepath.Join(n.dir, name+".program"), []byte(server), 0o644)
 }
 
-// certificates is the folder of a member's certificates.
+// certificates is the directory of a member's certificates.
 func (n *network) certificates(name string) string { return filepath.Join(n.dir, name+".tls") }
 
-// addresses of all members that there ever were.
+// addresses returns the addresses of all current and former members.
 func (n *network) addresses() map[string]string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -132,7 +132,7 @@ func (p *place) command(input, line string) error {
 	return command(input, fmt.Sprintf("nsenter --net=/proc/%d/ns/net %s", p.holder, line))
 }
 
-// drop lets a member hear nothing that fits the rule, until it is undone.
+// drop discards a member's incoming packets that match the rule, until undo is called.
 func (n *network) drop(name, rule string) (undo func() error, err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -157,12 +157,12 @@ func (p *place) apply() error {
 	return p.command(text+" }\n}\n", "nft -f -")
 }
 
-// alone lets a member hear no other member.
+// alone drops the packets from all other members to this one.
 func (n *network) alone(name string) (func() error, error) {
 	return n.drop(name, "ip saddr "+memberNetwork)
 }
 
-// silence lets one member not hear another.
+// silence drops the packets from one member to another.
 func (n *network) silence(name, other string) (func() error, error) {
 	n.mu.Lock()
 	from := n.at[other].address
@@ -170,12 +170,12 @@ func (n *network) silence(name, other string) (func() error, error) {
 	return n.drop(name, "ip saddr "+from)
 }
 
-// lossy lets a member miss a part of what others send.
+// lossy drops a share of the packets from the other members.
 func (n *network) lossy(name string) (func() error, error) {
 	return n.drop(name, fmt.Sprintf("ip saddr %s numgen random mod 100 < %d", memberNetwork, lossPercent))
 }
 
-// slow delays all that a member sends. A kernel that cannot delay packets gets a line so narrow that they queue.
+// slow delays all packets that a member sends. On a kernel that cannot delay packets, it limits the bandwidth so that they queue.
 func (n *network) slow(name string) (func() error, error) {
 	n.mu.Lock()
 	p := n.at[name]

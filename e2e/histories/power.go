@@ -15,11 +15,11 @@ import (
 const (
 	// Within this time a member has to notice that its disk fails.
 	noticeLimit = 20 * time.Second
-	// One that ends because its disk was full has said so by then.
+	// A member that exits because its disk was full has logged that within this time.
 	endingLimit = time.Second
 )
 
-// powerCut takes a member's power, for a while.
+// powerCut cuts a member's power for a while.
 func (w *world) powerCut(f fault, m *member) error {
 	m.Kill()
 	if err := w.lose(m, f.rng()); err != nil {
@@ -29,7 +29,7 @@ func (w *world) powerCut(f fault, m *member) error {
 	return w.start(m)
 }
 
-// powerCutOfAll takes everybody's power at one moment. What was acknowledged is on a majority's disks.
+// powerCutOfAll cuts the power of all members at once. Every acknowledged write must be on a majority of the disks.
 func (w *world) powerCutOfAll(f fault) error {
 	all := w.takeAll()
 	if all == nil {
@@ -54,7 +54,7 @@ func (w *world) powerCutOfAll(f fault) error {
 	return errors.Join(errs...)
 }
 
-// lose lets the disk of a member that is dead forget what was not forced.
+// lose discards the data that a dead member had not fsynced.
 func (w *world) lose(m *member, rng *rand.Rand) error {
 	torn, err := m.disk.lose(rng)
 	if torn > 0 {
@@ -64,7 +64,8 @@ func (w *world) lose(m *member, rng *rand.Rand) error {
 	return err
 }
 
-// breakDisk lets every write fail. The member has to end by itself: nobody knows what is on such a disk. The disk is as after a power cut then.
+// breakDisk makes every write fail. The member must exit by itself, because the disk's content is unknown. The disk is then left as after a
+// power cut.
 func (w *world) breakDisk(f fault, m *member) error {
 	if err := m.disk.fail(); err != nil {
 		return err
@@ -83,8 +84,8 @@ func (w *world) breakDisk(f fault, m *member) error {
 	return w.start(m)
 }
 
-// fillDisk lets somebody else take all room that is left, for a while. A member that the others send more than its log has room for ends, and comes back with all that it
-// had.
+// fillDisk uses up all free space for a while. A member that receives more entries than its WAL can hold exits, and must restart with all its
+// data.
 func (w *world) fillDisk(f fault, m *member) error {
 	undo, err := m.disk.fill()
 	if err != nil {
@@ -116,7 +117,7 @@ func (w *world) fillDisk(f fault, m *member) error {
 	})
 }
 
-// disarm takes all alarms back. A member may raise one a moment after there is room again.
+// disarm clears all alarms. A member may still raise one shortly after space was freed.
 func (w *world) disarm(ctx context.Context, at *member) error {
 	maintenance := pb.NewMaintenanceClient(at.conn)
 	list, err := maintenance.Alarm(ctx, &pb.AlarmRequest{Action: pb.AlarmRequest_GET})

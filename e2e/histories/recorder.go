@@ -9,7 +9,7 @@ import (
 	"kvorum.io/e2e/histories/history"
 )
 
-// recorder collects what all clients were told.
+// recorder collects the responses of all clients.
 type recorder struct {
 	start time.Time
 	mu    sync.Mutex

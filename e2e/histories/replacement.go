@@ -10,8 +10,8 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
-// replace brings a learner into the cluster, promotes it and removes another member. Each step is asked for until the cluster's list shows it, because an answer may
-// get lost.
+// replace adds a learner, promotes it and removes another member. Each step is repeated until the member list shows it, because a response may
+// be lost.
 func (w *world) replace(f fault) error {
 	w.joining.Lock()
 	defer w.joining.Unlock()

@@ -18,12 +18,13 @@ const (
 	tenants  = 3
 	holders  = 3
 	lastKey  = "the end"
-	// Between two rounds clients are answered so often, or have had so long: else a member that needs long to start would hardly do anything else.
+	// Between two rounds, the run waits for this many responses or for the time limit. Otherwise a member that starts slowly would hardly ever
+	// serve.
 	calmAnswers = 100
 	calmLimit   = 4 * time.Second
 )
 
-// live lets clients work while faults come, and waits in the end until every member and every archive has everything.
+// live runs the clients during the faults, and finally waits until every member and every archive has caught up.
 func (w *world) live(s settings) error {
 	for _, m := range w.all() {
 		w.archive(m)
@@ -89,19 +90,19 @@ func (w *world) live(s settings) error {
 	return err
 }
 
-// calm waits until clients got somewhere.
+// calm waits until the clients have made progress.
 func (w *world) calm() {
 	for begin, before := time.Now(), w.answered.Load(); w.answered.Load() < before+calmAnswers && time.Since(begin) < calmLimit; time.Sleep(pollPause / 10) {
 	}
 }
 
-// upgrade replaces the older program everywhere, one member after the other.
+// upgrade replaces the older program in a rolling update.
 func (w *world) upgrade() error {
 	w.old = ""
 	return w.restartAll()
 }
 
-// settle writes once more and compares what all members have then.
+// settle writes once more and then compares the content of all members.
 func (w *world) settle() error {
 	var last int64
 	if err := w.somewhere("the last write", func(ctx context.Context, m *member) error {
@@ -155,7 +156,7 @@ func (w *world) settle() error {
 	return nil
 }
 
-// tally is what went wrong, by kind.
+// tally returns the number of faults of each kind.
 func (w *world) tally() tally {
 	w.mu.Lock()
 	defer w.mu.Unlock()

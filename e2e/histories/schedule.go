@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// kind is what can go wrong, or be asked for while something does.
+// kind is a type of fault, or of a maintenance operation that runs during faults.
 type kind string
 
 const (
@@ -38,26 +38,26 @@ const (
 
 var (
 	always = []kind{kill, pause, halt, cut, broken, full, dull, hang, flip, clock, compact, defragment, save, roll, replace}
-	// These need somebody else in the cluster.
+	// These kinds need more than one member.
 	among = []kind{dark, split, deaf, mute, loss, slow, renewed, move, away}
-	// These start processes or write much, so the others come more often.
+	// These kinds start processes or write a lot, so they are chosen less often.
 	costly = []kind{kill, halt, cut, broken, flip, save, roll, replace, dark, away}
 )
 
 // How often the other kinds come for each time that a costly one does.
 const oftener = 6
 
-// ofCluster tells the kinds that do not take one member for themselves.
+// ofCluster reports whether the kind affects the whole cluster instead of reserving one member.
 func (k kind) ofCluster() bool {
 	return slices.Contains([]kind{dark, renewed, move, compact, save, roll, replace}, k)
 }
 
-// harmless tells the kinds that are ordinary maintenance: they excuse no stall and no lost session.
+// harmless reports whether the kind is ordinary maintenance, which excuses no stall and no lost session.
 func (k kind) harmless() bool {
 	return slices.Contains([]kind{clock, move, compact, defragment, save}, k)
 }
 
-// fault is one thing that goes wrong; whom it hits follows from the pick and from who leads at that time.
+// fault is one injected fault. Its target depends on pick and on the leader at that time.
 type fault struct {
 	kind   kind
 	delay  time.Duration // from the beginning of its round
@@ -72,23 +72,23 @@ type fault struct {
 // rng decides what else is random about a fault.
 func (f fault) rng() *rand.Rand { return rand.New(rand.NewSource(int64(f.pick))) }
 
-// round is a few faults that come close after each other, some at a time. Before the next one everybody has to be well again.
+// round is a few faults that follow closely or overlap. All members must be healthy again before the next round.
 type round []fault
 
 const (
-	// In a round, for each member and one more.
+	// A round has at most this many faults per member, counting one extra member.
 	most   = 4
 	latest = 300 * time.Millisecond
-	// Some are shorter than the election timeout, most are longer, so that others take over.
+	// Some faults are shorter than the election timeout. Most are longer and cause a failover.
 	shortest = 200 * time.Millisecond
 	longest  = 2 * time.Second
-	// Durable boundaries are passed often, so the moment is within the first of them or later.
+	// Fail points are reached often, so a crash happens at a random one of this many passes.
 	passes = 200
-	// A disk hangs for longer than a session's lease, once for so many other faults.
+	// A disk hangs for longer than a session's lease. This happens once per hangEvery other faults.
 	hangLasts, hangEvery = sessionLease * 3 / 2 * time.Second, 25
 )
 
-// possible are the kinds that a cluster of so many members can have, of those that are wanted (all when none is named).
+// possible returns the wanted kinds that a cluster of this size can have. If none is named, all are wanted.
 func possible(members int, wanted []string) []kind {
 	kinds := slices.Clone(always)
 	if members > 1 {
@@ -97,11 +97,11 @@ func possible(members int, wanted []string) []kind {
 	return slices.DeleteFunc(kinds, func(k kind) bool { return len(wanted) > 0 && !slices.Contains(wanted, string(k)) })
 }
 
-// together is how many faults are at work at a time: a majority of the members has one now and then.
+// together returns the number of concurrent faults, which lets them hit a majority of the members at times.
 func together(members int) int { return members/2 + 1 }
 
-// planned deals the faults in rounds and adds the disks that hang. Each of those is a round of its own, so that the other members are healthy and must go on.
-// Every second one hits the leader, alternately of a quiet and of a busy cluster.
+// planned spreads the faults over rounds and adds hung disks. Each hung disk is a round of its own, so the other members are healthy and must
+// keep serving. Every second one hits the leader, alternately in an idle and in a busy cluster.
 func planned(seed int64, kinds []kind, faults, members int, points []string) []round {
 	others := slices.DeleteFunc(slices.Clone(kinds), func(k kind) bool { return k == hang })
 	if len(others) == len(kinds) {
@@ -129,7 +129,7 @@ func planned(seed int64, kinds []kind, faults, members int, points []string) []r
 	return rounds
 }
 
-// dealt deals faults in rounds. Each kind comes once before one comes again, so a short run has them all.
+// dealt spreads faults over rounds. Each kind occurs once before any is repeated, so a short run has them all.
 func dealt(seed int64, kinds []kind, faults, members int, points []string) []round {
 	rng := rand.New(rand.NewSource(seed))
 	cheap := slices.DeleteFunc(slices.Clone(kinds), func(k kind) bool { return slices.Contains(costly, k) })

@@ -17,13 +17,13 @@ import (
 )
 
 const (
-	// Shorter ones are made longer by the store.
+	// The store raises shorter TTLs to this minimum.
 	shortestLease = 2
 	longestLease  = 4
 	holdersLease  = 10
 	// The range of the tenants' keys.
 	tenantKeys, tenantKeysEnd = "lease/", "lease0"
-	// Who waits in line gives up before its lease ends.
+	// A client that waits for a lock gives up before its lease expires.
 	patience = 8 * time.Second
 	tenure   = 300 * time.Millisecond
 )
@@ -39,7 +39,7 @@ func grant(m *member, seconds int64) (*pb.LeaseGrantResponse, error) {
 	})
 }
 
-// tenant puts keys under leases, renews these a few times, and leaves them.
+// tenant puts keys with leases, renews the leases a few times, and then abandons them.
 func (w *world) tenant(ctx context.Context, id int, rng *rand.Rand) {
 	for n := 0; ctx.Err() == nil; n++ {
 		m := w.anybody(rng)
@@ -92,7 +92,7 @@ func keepAlive(m *member, lease int64, limit time.Duration) error {
 	return err
 }
 
-// ask makes a call to the JSON gateway, where the members' own locks and elections are.
+// ask calls the JSON gateway, which serves the lock and election APIs.
 func ask[T any](m *member, path string, request any) (T, error) {
 	var answer T
 	body, err := json.Marshal(request)
@@ -118,7 +118,7 @@ type header struct {
 	Revision int64 `json:"revision,string"`
 }
 
-// line is a place among those who want a lock.
+// line is a position in the queue for a lock.
 type line struct {
 	Name  []byte `json:"name"`
 	Lease int64  `json:"lease,string"`
@@ -130,7 +130,7 @@ type locked struct {
 	Key    []byte `json:"key"`
 }
 
-// locker takes a lock again and again. Now and then it forgets to give it back, so that the end of its lease has to.
+// locker takes a lock repeatedly. Sometimes it does not unlock, so that the expiry of its lease must release the lock.
 func (w *world) locker(ctx context.Context, rng *rand.Rand) {
 	for ; w.proceed(ctx); time.Sleep(pollPause) {
 		m := w.anybody(rng)
@@ -160,7 +160,8 @@ type elected struct {
 	Leader office `json:"leader"`
 }
 
-// candidate wants an office. The answer does not tell as of which revision it has it, so it looks whether its key is still there.
+// candidate campaigns in an election. The response does not say at which revision it became the leader, so it checks that its key still
+// exists.
 func (w *world) candidate(ctx context.Context, rng *rand.Rand) {
 	for ; w.proceed(ctx); time.Sleep(pollPause) {
 		m := w.anybody(rng)
@@ -191,7 +192,7 @@ func (w *world) held(line, key string, revision int64, m *member) {
 	})
 }
 
-// revoke ends a lease; if that fails, its time does.
+// revoke revokes a lease. If that fails, the lease expires.
 func revoke(m *member, lease int64) {
 	_, _ = call(callLimit, func(ctx context.Context) (*pb.LeaseRevokeResponse, error) {
 		return pb.NewLeaseClient(m.conn).LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: lease})

@@ -16,10 +16,10 @@ import (
 
 const (
 	progressEvery = 500 * time.Millisecond
-	// Values that are longer are kept by their length and sum.
+	// Longer values are recorded by their length and checksum.
 	longValue  = 64
 	everything = "\x00"
-	// Watchers that come and go look back so far at most.
+	// Short-lived watchers start at most this many revisions in the past.
 	lookBack = 3000
 	visit    = 4 * time.Second
 )
@@ -33,7 +33,7 @@ type archive struct {
 	done     chan struct{}
 }
 
-// archive begins the archive of a member. When a watch breaks another goes on behind it.
+// archive starts the archive of a member. A broken watch is resumed at the next revision.
 func (w *world) archive(m *member) {
 	ctx, cancel := context.WithCancel(context.Background())
 	a := &archive{stop: cancel, done: make(chan struct{})}
@@ -51,7 +51,7 @@ func (w *world) archive(m *member) {
 	}()
 }
 
-// watch follows a range from a revision on until the context or the stream ends, or, as the second answer tells, a compaction has cut it off.
+// watch follows a range from a revision until the context or the stream ends. Its second result reports whether a compaction cancelled it.
 func (w *world) watch(ctx context.Context, m *member, key, end string, from int64, a *archive) (history.Watch, int64) {
 	told := history.Watch{Member: m.Name, Key: key, End: end, From: from}
 	ctx, cancel := context.WithCancel(ctx)
@@ -122,7 +122,7 @@ func pair(kv *mvccpb.KeyValue) history.Pair {
 	return history.Pair{Key: string(kv.Key), Value: value, Create: kv.CreateRevision, Mod: kv.ModRevision, Version: kv.Version}
 }
 
-// visitor watches now this and now that, here and there, from now on or from some time ago.
+// visitor opens short watches on random ranges and members, from the current or a past revision.
 func (w *world) visitor(ctx context.Context, rng *rand.Rand) {
 	for ctx.Err() == nil {
 		members := w.all()

@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// insideVariable tells a process that it is one window, in namespaces of its own.
+// insideVariable marks a process that runs one window in its own namespaces.
 const insideVariable = "KVORUM_HISTORIES_INSIDE"
 
 // tally is what happened in a window, or in all of them.
@@ -54,8 +54,8 @@ func (t *tally) String() string {
 	return fmt.Sprintf("%d faults: %s; %d answered calls", t.faults(), strings.Join(parts, ", "), t.Answered)
 }
 
-// windows deals the faults to clusters that live one after the other, each with the next seed, until one is convicted or the time is over. A history is judged while it
-// is short, and a seed leads back to its own window alone.
+// windows spreads the faults over consecutive clusters, each with the next seed, until one has a violation or the time is up. This keeps each
+// history short, and a seed reproduces exactly one window.
 func windows(s settings) int {
 	if os.Getuid() != 0 {
 		fail(errors.New("the members get networks and disks of their own, which only root can make: run it as root"))
@@ -80,8 +80,8 @@ func windows(s settings) int {
 	return status
 }
 
-// apart runs a window in namespaces of its own and returns its exit status. What it does to the network, to disks and to processes stays there, and all of it ends
-// with it.
+// apart runs a window in its own namespaces and returns its exit status. Its changes to the network, disks and processes are confined to them
+// and end with it.
 func apart(seed int64, faults int) (tally, int, error) {
 	var told tally
 	reading, writing, err := os.Pipe()
@@ -110,7 +110,7 @@ func apart(seed int64, faults int) (tally, int, error) {
 	return told, 0, errors.Join(err, failed)
 }
 
-// report tells the outside what happened in this window.
+// report passes this window's tally to the parent process.
 func report(t tally) error {
 	f := os.NewFile(3, "tally")
 	defer f.Close()

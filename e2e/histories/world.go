@@ -20,19 +20,19 @@ import (
 )
 
 const (
-	// Generous: on a small machine that is busy, a member may take as long to come back.
+	// The limit is generous, because a restart can take this long on a small, busy machine.
 	backLimit = 180 * time.Second
 	callLimit = 5 * time.Second
 	pollPause = 100 * time.Millisecond
-	// Members keep few entries for others, so that who was away for long needs a snapshot.
+	// Members retain few entries, so that a member that was down for long needs a snapshot.
 	entriesKept = "100"
-	// Short, so that much can happen in little time.
+	// The timeouts are short, so that much can happen in little time.
 	heartbeat, election = "50", "500"
-	// Of the room that the devices of the members' disks have in memory.
+	// The directory for the members' disk images, and the share of memory that they may use.
 	disksFolder, disksShare = "disks", "60%"
 )
 
-// world is the cluster while it is tried.
+// world is the cluster under test.
 type world struct {
 	recorder
 	network  *network
@@ -47,7 +47,7 @@ type world struct {
 	answered atomic.Int64
 	quiet    atomic.Bool // only probes, sessions and tenants send requests
 	joining  sync.Mutex  // one member at a time
-	// Programs: today's, and the older one that some members are; empty when all are the same.
+	// The current program, and the older one that some members run. old is empty if all run the same.
 	server, old string
 	preload     string // of preload/trouble.c
 	authority   *authority
@@ -110,7 +110,7 @@ func newWorld(s settings) (*world, error) {
 	return w, w.well()
 }
 
-// place prepares one more member; it neither runs nor belongs to the cluster.
+// place prepares a new member, without starting it or adding it to the cluster.
 func (w *world) place() (*member, error) {
 	w.renewing.Lock()
 	defer w.renewing.Unlock()
@@ -136,7 +136,7 @@ func (w *world) place() (*member, error) {
 	return m, nil
 }
 
-// proceed waits while the cluster is to be quiet, and tells whether a client goes on.
+// proceed blocks while the clients are paused, and reports whether a client should continue.
 func (w *world) proceed(ctx context.Context) bool {
 	for w.quiet.Load() && ctx.Err() == nil {
 		time.Sleep(pollPause)
@@ -157,7 +157,7 @@ func (w *world) all() []*member {
 	return slices.Clone(w.members)
 }
 
-// well waits until every member serves linearizable reads, and nobody has an alarm.
+// well waits until every member serves linearizable reads and no alarm is active.
 func (w *world) well() error {
 	for _, m := range w.all() {
 		if err := m.awaitReads(); err != nil {
@@ -167,7 +167,7 @@ func (w *world) well() error {
 	return w.somewhere("taking alarms back", w.disarm)
 }
 
-// take picks a member that no other fault has: the leader, if that is wanted and known, or anybody.
+// take reserves a member that has no other fault: the leader if the fault asks for it and it is known, or else any member.
 func (w *world) take(f fault) *member {
 	leader := uint64(0)
 	if f.leader {
@@ -189,7 +189,7 @@ func (w *world) take(f fault) *member {
 	return m
 }
 
-// takeThis waits until the member has no other fault; false when it is gone or that takes too long.
+// takeThis reserves the member once it has no other fault. It returns false if the member was removed or the wait times out.
 func (w *world) takeThis(m *member) bool {
 	return w.takeWhen(func() []*member {
 		if m.busy || !slices.Contains(w.members, m) {
@@ -230,7 +230,7 @@ func (w *world) release(m *member) {
 	m.busy = false
 }
 
-// leader is the id that some member tells, 0 when none does at once.
+// leader returns the leader's id according to any member, or 0 if none responds in time.
 func (w *world) leader() uint64 {
 	for _, m := range w.all() {
 		status, err := call(time.Second, func(ctx context.Context) (*pb.StatusResponse, error) {
@@ -243,14 +243,14 @@ func (w *world) leader() uint64 {
 	return 0
 }
 
-// call bounds one call.
+// call makes one call with a timeout.
 func call[T any](limit time.Duration, do func(context.Context) (T, error)) (T, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	return do(ctx)
 }
 
-// somewhere asks one member after the other, the last one that was willing first, until one does it.
+// somewhere tries the members in turn until one succeeds, beginning with the one that succeeded last.
 func (w *world) somewhere(what string, ask func(ctx context.Context, m *member) error) error {
 	var last error
 	for deadline := time.Now().Add(backLimit); time.Now().Before(deadline); time.Sleep(pollPause) {

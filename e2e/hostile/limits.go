@@ -17,21 +17,21 @@ import (
 )
 
 const (
-	// As the manual states them.
+	// The documented limits.
 	requestBytes  = 1_572_864
 	txnOperations = 128
 	longestLease  = 9_000_000_000
 	passwordBytes = 72
-	// Of a put beside its key and value: the caller and the request's id.
+	// The overhead of a put beyond its key and value: the user and the request id.
 	envelope = 256
-	// A member that is asked for less.
+	// The settings of a member with lower limits.
 	quota, quotaValue = 16 << 20, 100_000
 	fewStreams        = 10
-	// An answer must not take longer, whatever was asked.
+	// The maximum latency of any request.
 	quick = 5 * time.Second
 )
 
-// limit is a call that works up to a size and is refused above it, in etcd's words.
+// limit is a call that works up to a size and fails above it with etcd's error.
 type limit struct {
 	what    string
 	most    int
@@ -39,7 +39,7 @@ type limit struct {
 	call    func(ctx context.Context, size int) error
 }
 
-// limits tries what is stated as a limit just below and just above it.
+// limits tests each documented limit just below and just above it.
 func limits(server, dir string) func(context.Context, *target) error {
 	return func(ctx context.Context, t *target) error {
 		conn, err := connect(t)
@@ -119,7 +119,7 @@ func limits(server, dir string) func(context.Context, *target) error {
 				return failed
 			}},
 			{"JSON values within each other", jsonDepth, "400", func(ctx context.Context, size int) error {
-				// The object itself is one of them.
+				// The outer object counts as one level.
 				body := `{"unknown":` + strings.Repeat("[", size-1) + strings.Repeat("]", size-1) + `,"key":"YQ=="}`
 				return post(ctx, t.member.Client+"/v3/kv/range", body)
 			}},
@@ -132,7 +132,7 @@ func limits(server, dir string) func(context.Context, *target) error {
 	}
 }
 
-// jsonDepth is what the gateway reads.
+// jsonDepth is the deepest nesting that the gateway accepts.
 const jsonDepth = 100
 
 func post(ctx context.Context, url, body string) error {
@@ -166,7 +166,7 @@ func (l limit) try(ctx context.Context) error {
 	return nil
 }
 
-// above is the next size, or where a whole request is measured, one that is too large by itself.
+// above returns a size over the limit: the next size or, if the whole request is measured, one that exceeds the limit by itself.
 func (l limit) above() int {
 	if strings.HasPrefix(l.what, "bytes of a request") {
 		return l.most + envelope
@@ -174,7 +174,7 @@ func (l limit) above() int {
 	return l.most + 1
 }
 
-// small tries limits of a member that was asked for small ones.
+// small tests a member that is configured with low limits.
 func small(ctx context.Context, server, dir string) error {
 	c, err := local.New(server, filepath.Join(dir, "small"), 1, "--quota-backend-bytes", fmt.Sprint(quota), "--max-concurrent-streams", fmt.Sprint(fewStreams),
 		"--max-request-bytes", fmt.Sprint(2*quotaValue), "--max-txn-ops", "2")
@@ -220,7 +220,7 @@ func repeated[T any](one T, n int) []T {
 	return all
 }
 
-// callsAtATime opens as many calls as a connection may have. The next one waits for the end of one of them.
+// callsAtATime opens the maximum number of calls on a connection. The next call must wait until one of them ends.
 func callsAtATime(ctx context.Context, watch pb.WatchClient, put func(context.Context, int) error) error {
 	var ends []context.CancelFunc
 	for range fewStreams {
@@ -245,7 +245,7 @@ func callsAtATime(ctx context.Context, watch pb.WatchClient, put func(context.Co
 	return nil
 }
 
-// fillQuota writes until that is refused, which has to be at the quota.
+// fillQuota writes until a write is rejected, which must happen at the quota.
 func fillQuota(ctx context.Context, kv pb.KVClient) error {
 	for written := 0; ; written += quotaValue {
 		_, err := kv.Put(ctx, &pb.PutRequest{Key: fmt.Appendf(nil, "quota%d", written), Value: make([]byte, quotaValue)})

@@ -12,16 +12,16 @@ import (
 )
 
 const (
-	// Ten times the load may cost so much more; what grows with its square costs a hundred times as much.
+	// Ten times the load may cost this many times as much. A quadratic cost would be a hundred times as much.
 	tenfoldMost = 25
-	// Less cannot be told from what the member does anyway.
+	// Less CPU time cannot be distinguished from the member's background work.
 	leastTicks = 10
 	workers    = 20
-	// Of the key that is watched.
+	// The number of changes to the watched key.
 	changes = 20
 )
 
-// ticks is the processor time that the member has used, in hundredths of a second.
+// ticks returns the CPU time that the member has used, in hundredths of a second.
 func ticks(t *target) (int, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", t.member.Pid()))
 	if err != nil {
@@ -33,7 +33,7 @@ func ticks(t *target) (int, error) {
 	return user + system, err
 }
 
-// each calls for all numbers below n, some at a time.
+// each calls do for all numbers below n, with limited concurrency.
 func each(n int, do func(i int) error) error {
 	errs := make([]error, workers)
 	var running sync.WaitGroup
@@ -48,7 +48,7 @@ func each(n int, do func(i int) error) error {
 	return errors.Join(errs...)
 }
 
-// tenfold does ten times as much of one thing, which may cost ten times as much processor time, not a hundred times.
+// tenfold checks that ten times the load costs about ten times the CPU time, and not a hundred times.
 func tenfold(ctx context.Context, t *target) error {
 	conn, err := connect(t)
 	if err != nil {

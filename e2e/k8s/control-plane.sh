@@ -6,7 +6,7 @@
 #   chart      charts/check.sh
 #   smoke      smoke.sh, and then that the API server's keys are in the store
 #   operator   the operator's **/kubernetes/*IT classes; needs the build of `./mvnw -DskipTests package`
-# The control plane has reserved ports and a temporary folder, so other clusters may run beside it. It ends with this script.
+# The control plane has reserved ports and a temporary directory, so other clusters may run beside it. It ends with this script.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../.." && pwd)

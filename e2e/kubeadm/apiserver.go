@@ -21,7 +21,7 @@ import (
 
 func (p *plane) apiLog() string { return filepath.Join(p.run, "log/apiserver.log") }
 
-// stopAPI ends the API server of up.sh. What it returns starts it again with the same flags and a new log.
+// stopAPI stops the API server of up.sh. The returned function restarts it with the same flags and a new log.
 func (p *plane) stopAPI() (func() error, error) {
 	list := filepath.Join(p.run, "pids")
 	pids, err := os.ReadFile(list)
@@ -76,11 +76,11 @@ func sum(metrics, name, label string) (total float64) {
 	return total
 }
 
-// features checks that the API server uses all that it uses of etcd, and falls back to nothing older.
+// features checks that the API server uses all the etcd features that it can, without falling back to older behavior.
 func (p *plane) features() error {
 	ctx, cancel := context.WithTimeout(context.Background(), callLimit)
 	defer cancel()
-	// Nobody writes these, so only the answer to a progress request tells their cache that it is fresh.
+	// Nothing writes these objects, so their watch cache can prove that it is fresh only through a progress request.
 	idle, err := p.api.CoreV1().PodTemplates("").List(ctx, meta.ListOptions{})
 	if err != nil {
 		return err
@@ -123,10 +123,11 @@ func (p *plane) features() error {
 
 var (
 	storeError = regexp.MustCompile(`rpc error: code = .*|etcdserver: .*`)
-	// What the client itself says of connections that end and of calls that it gives up.
+	// The client's own errors for closed connections and cancelled calls.
 	clientError = regexp.MustCompile(`^rpc error: code = (Canceled desc = (context canceled|grpc: the client connection is closing)|` +
 		`Unavailable desc = (error reading from server|connection error|closing transport|transport is closing|the connection is draining))`)
-	// What etcd answers while members come and go, and about compacted history. "no leader" is not among it: that would end the watch caches.
+	// The errors that etcd returns during member restarts and for compacted history. "no leader" is not among them, because it would reset the
+	// watch caches.
 	etcdErrors = []error{rpctypes.ErrLeaderChanged, rpctypes.ErrStopped, rpctypes.ErrTimeout, rpctypes.ErrCompacted}
 )
 

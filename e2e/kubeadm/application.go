@@ -102,7 +102,7 @@ func (a *application) write(name string) {
 	a.recent.gap, a.last = max(a.recent.gap, time.Since(a.last)), time.Now()
 }
 
-// felt tells what became of the writes since it was last called.
+// felt returns the results of the writes since it was last called.
 func (a *application) felt() feeling {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -144,8 +144,8 @@ func (a *application) complete() error {
 	return errors.Join(err, a.surprise)
 }
 
-// containers are the ids of those that run, of the application and of KvorumClusters.
-// The operator is not among them: it ends itself when the API is away for longer than its lease lasts.
+// containers returns the ids of the running containers of the application and of KvorumClusters. It omits the operator, which exits when the
+// API server is unreachable for longer than its lease.
 func (a *application) containers() (map[string]string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), callLimit)
 	defer cancel()

@@ -34,7 +34,7 @@ func (p *plane) undisturbed(act func() error) func() error {
 	}
 }
 
-// without ends a node's member, and lets the kubelet start it again only when the API has served without it.
+// without stops a node's member, and lets the kubelet restart it only after the API server has served without it.
 func (p *plane) without(n node, signal string) error {
 	return inOrder(
 		func() error {

@@ -1,6 +1,6 @@
 #!/bin/bash
 # files.sh NODE ADDRESS MEMBERS PATCH   lets kubeadm write what a node has for its member, below $K8S_RUN/NODE/root:
-# certificates, and its manifest as plain.yaml and, with the patch, as patched.yaml. node1 comes first and makes the authority.
+# certificates, and its manifest as plain.yaml and, with the patch, as patched.yaml. node1 comes first and creates the CA.
 set -euo pipefail
 name=$1 address=$2 members=$3 patch=$4
 root=$K8S_RUN/$name/root state=existing

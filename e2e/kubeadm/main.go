@@ -3,7 +3,7 @@
 //	kubeadm [-keep]
 //
 // The store is three static pods on the nodes of e2e/k8s, with kubeadm's manifests and certificates. An application writes and
-// watches through the API server from the first step to the last. Run it in the folder e2e, as root.
+// watches through the API server from the first step to the last. Run it in the directory e2e, as root.
 package main
 
 import (
@@ -62,7 +62,7 @@ func run(keep bool) (failure error) {
 			failure = p.command("k8s/down.sh")
 		}
 	}()
-	// Each needs the one before.
+	// Each step depends on the previous one.
 	steps := []struct {
 		name string
 		run  func() error

@@ -77,7 +77,7 @@ func newPlane() (*plane, error) {
 	return p, nil
 }
 
-// file is where this machine has a file of a node.
+// file returns the path on this machine of a node's file.
 func (p *plane) file(n node, path string) string { return filepath.Join(p.run, n.name(), "root", path) }
 
 // command runs a program with its output shown.
@@ -90,7 +90,7 @@ func (p *plane) command(args ...string) error {
 	return nil
 }
 
-// on runs a script on a node, which sees its own processes alone. All nodes begin in one folder: nothing has to be copied.
+// on runs a script on a node, which sees only its own processes. All nodes share one working directory, so nothing has to be copied.
 func (p *plane) on(n node, script string) error {
 	cmd := exec.Command("k8s/node.sh", "exec", fmt.Sprint(int(n)), "timeout", "120", "bash", "-eu")
 	cmd.Env = append([]string{"NAME=" + n.name(), "PEER=" + n.peer(), "MEMBERS=" + joined(nodes, node.member)}, p.env...)

@@ -47,7 +47,7 @@ func TestEtcdRefusesNewImportedAndRestoredDirectories(t *testing.T) {
 		refused(t, c, etcd(), m, stoppedByGuard)
 	}
 
-	// The way back of docs/control-plane.md, which replaces only the directory member.
+	// Follow the rollback in docs/control-plane.md, which replaces only the directory member.
 	restored := filepath.Join(m.Dir, "new")
 	must(t, os.Rename(filepath.Join(m.Dir, "member"), filepath.Join(m.Dir, "before")))
 	restore := append([]string{"snapshot", "restore", snapshot}, identity(c, m)...)

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Asks a real Prometheus for what the store's Grafana dashboard shows of a running cluster.
+"""Runs the queries of the store's Grafana dashboard on a real Prometheus that scrapes a running cluster.
 
     check.py DASHBOARD TLS HOST:PORT...
 
-DASHBOARD is the dashboard's file, TLS a folder with ca.crt, server.crt and server.key.insecure, which
-the members take as a client's. Each query has to have an answer within a minute. Needs `prometheus`.
+DASHBOARD is the dashboard's file, TLS a directory with ca.crt, server.crt and server.key.insecure, which
+the members accept as a client certificate. Each query must return data within a minute. Needs `prometheus`.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ def queries_of(dashboard: Path) -> dict[str, str]:
 
 
 class Member:
-    """Calls by the JSON gateway, so that there is something to count."""
+    """Makes calls through the JSON gateway, so that the metrics have something to count."""
 
     def __init__(self, address: str, tls: Path) -> None:
         context = ssl.create_default_context(cafile=str(tls / "ca.crt"))
@@ -72,7 +72,7 @@ def free_port() -> int:
 
 
 def configuration(tls: Path, members: list[str]) -> str:
-    """As the ServiceMonitor of a KvorumCluster has it, with pods that are processes."""
+    """Returns a scrape configuration like a KvorumCluster's ServiceMonitor, with processes in place of pods."""
     targets = [
         {"targets": [address], "labels": {"namespace": "here", "pod": f"m-{number}"}} for number, address in enumerate(members)
     ]

@@ -38,8 +38,8 @@ spec:
   update: {maintenanceWindows: [{schedule: "0 4 * * *"}]}
 `
 
-// firstWeek is what somebody does who came with the first release: an upgrade under a running cluster, an application beside it, Git as the truth, and the operator
-// taken away and brought back by either way of installing it.
+// firstWeek follows a user of the first release: it upgrades the operator under a running cluster, adds an application, syncs from Git, and
+// uninstalls and reinstalls the operator by both methods.
 func firstWeek(w *world) error {
 	d := deployed{w, "week", "week"}
 	crds := filepath.Join(w.root, "crds")
@@ -67,7 +67,7 @@ func firstWeek(w *world) error {
 	}
 	note("upgrade of the released chart: %v", time.Since(begin).Round(time.Second))
 	steps := []func() error{
-		// The released definitions wrote defaults into the list of windows: the first sync takes them out, and there is no second one.
+		// The released CRDs wrote defaults into the list of windows. The first sync removes them, and no second sync is needed.
 		func() error { return w.apply(weekYaml) },
 		func() error { return w.inSync(crds) },
 		w.besideQuota,
@@ -90,7 +90,7 @@ func firstWeek(w *world) error {
 	return w.fromNothing(crds)
 }
 
-// inSync is what a tool sees that compares Git with the API server: definitions, the chart's objects and a cluster, after the operator has worked with them.
+// inSync checks that a GitOps tool would see no drift in the CRDs, the chart's objects and a cluster after the operator has reconciled them.
 func (w *world) inSync(crds string) error {
 	manifest, err := w.command(context.Background(), "", "helm", "get", "manifest", "kvorum", "-n", operatorNamespace)
 	if err != nil {
@@ -108,7 +108,7 @@ func (w *world) inSync(crds string) error {
 	return w.same("-f", crds)
 }
 
-// same fails when the API server holds something else than the files say.
+// same fails if the objects in the API server differ from the files.
 func (w *world) same(files ...string) error {
 	out, err := w.ctl(append([]string{"diff", "--server-side", "--force-conflicts"}, files...)...)
 	if err != nil {
@@ -136,7 +136,7 @@ func (w *world) besideQuota() error {
 	})
 }
 
-// comesAndGoes takes the operator away and brings it back, by Helm and by the bundle; the cluster is there all the time.
+// comesAndGoes uninstalls and reinstalls the operator, with Helm and with the bundle. The cluster keeps running throughout.
 func (w *world) comesAndGoes(d deployed) error {
 	if err := w.tool("helm", "uninstall", "kvorum", "-n", operatorNamespace, "--wait"); err != nil {
 		return err
@@ -154,7 +154,7 @@ func (w *world) comesAndGoes(d deployed) error {
 	return w.helm()
 }
 
-// bundled installs the operator without Helm, does something, and takes the operator away.
+// bundled installs the operator without Helm, calls do, and uninstalls the operator.
 func (w *world) bundled(do func() error) error {
 	text, err := os.ReadFile(filepath.Join(w.root, "charts", "bundle.yaml"))
 	if err != nil {
@@ -177,7 +177,7 @@ func (w *world) bundled(do func() error) error {
 	return w.tool("kubectl", "delete", "-f", bundle, "--timeout=3m")
 }
 
-// fromNothing installs the operator where its kinds are missing: it has made them when it is ready.
+// fromNothing installs the operator without its CRDs, which it must have created by the time it is ready.
 func (w *world) fromNothing(crds string) error {
 	if err := w.tool("kubectl", "delete", "-f", crds, "--timeout=1m"); err != nil {
 		return err

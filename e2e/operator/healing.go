@@ -97,7 +97,7 @@ func damageAVolume(w *world) error {
 	})
 }
 
-// volumeFolder returns the folder on this machine behind a member's local volume.
+// volumeFolder returns the directory on this machine behind a member's local volume.
 func (d deployed) volumeFolder(member string) (string, error) {
 	m, err := d.kube.get("-n", d.namespace, "kvm", member)
 	if err != nil {
@@ -111,7 +111,7 @@ func (d deployed) volumeFolder(member string) (string, error) {
 	return volume.text("spec", "local", "path"), err
 }
 
-// deleteANode is the end of a spot instance with a local disk. Its member is replaced long before healing.replaceAfter.
+// deleteANode simulates the termination of a spot instance with a local disk. Its member is replaced long before healing.replaceAfter.
 func deleteANode(w *world) error {
 	return w.withoutAFollowersNode("1h", func(node string) error {
 		_, err := w.ctl("delete", "node", node)

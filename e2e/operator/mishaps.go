@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// trialYaml is a cluster with a typing error in its image's name, in the namespace of firstWeek, where two names that it needs are taken.
+// trialYaml is a cluster with a typo in its image name. It goes into the namespace of firstWeek, where two of the names that it needs are
+// taken.
 const trialYaml = `
 apiVersion: v1
 kind: Service
@@ -30,7 +31,8 @@ spec:
   resources: {requests: {cpu: 50m, memory: 256Mi}, limits: {cpu: "1", memory: 768Mi}}
 `
 
-// mishaps are those of a first week, on a cluster of one member: taken names and a wrong image are told and heal when corrected, and an evicted member comes back by itself.
+// mishaps tests common mistakes on a cluster of one member. Name conflicts and a wrong image are reported and heal when corrected, and an
+// evicted member recovers by itself.
 func (w *world) mishaps() error {
 	d := deployed{w, "week", "trial"}
 	if err := w.apply(trialYaml); err != nil {
@@ -70,12 +72,12 @@ func (w *world) mishaps() error {
 	return err
 }
 
-// versions of objects: they change with every write.
+// versions returns the resource versions of the objects, which change with every write.
 func (d deployed) versions(objects []string) (string, error) {
 	return d.ctl(append([]string{"-n", d.namespace, "get", "-o", "jsonpath={.items[*].metadata.uid} {.items[*].metadata.resourceVersion}"}, objects...)...)
 }
 
-// tells waits until the condition Ready names all of this.
+// tells waits until the message of the Ready condition contains all the texts.
 func (d deployed) tells(limit time.Duration, texts ...string) error {
 	return await("the cluster's condition says what is wrong", limit, func() error {
 		o, err := d.get()
@@ -96,7 +98,7 @@ func (d deployed) tells(limit time.Duration, texts ...string) error {
 	})
 }
 
-// evicted says of a pod what a kubelet does that runs out of memory, and waits until the cluster is whole with another one.
+// evicted marks a pod as a kubelet does under memory pressure, and waits until the cluster is healthy with a new pod.
 func (d deployed) evicted(pod string) error {
 	before, err := d.kube.get("-n", d.namespace, "pod", pod)
 	if err != nil {

@@ -2,10 +2,10 @@ package main
 
 import "time"
 
-// isNative tells the scenario that needs GraalVM, and runs only when it is named.
+// isNative reports whether this is the scenario that needs GraalVM, which runs only when it is named.
 func isNative(s scenario) bool { return s.name == "native" }
 
-// native rolls the cluster to the native image under writes. In the scenarios after it, its members and agents run that image.
+// native performs a rolling update to the native image under writes. In later scenarios, the members and agents run that image.
 func native(w *world) error {
 	d := w.the()
 	before, err := d.uids()

@@ -60,7 +60,7 @@ func collectFrom(d deployed) error {
 	return nil
 }
 
-// unzipped returns the files of an archive by their names below its top folder.
+// unzipped returns the files of an archive by their names below its top directory.
 func unzipped(file string) (map[string]string, error) {
 	archive, err := zip.OpenReader(file)
 	if err != nil {

@@ -33,7 +33,7 @@ func (u appUser) create(spec string) error {
 		join(fmt.Sprintf("clusterRef: %s, permissions: [{prefix: %s/, access: ReadWrite}]", u.name, u.user), spec)))
 }
 
-// annotate also makes the operator look at the user at once.
+// annotate sets an annotation, which also triggers a reconcile of the user.
 func (u appUser) annotate(annotation string) error {
 	_, err := u.ctl("-n", u.namespace, "annotate", "--overwrite", "kvu", u.user, annotation)
 	return err
@@ -78,7 +78,7 @@ func (u appUser) provisioned(spec string) (credentials, error) {
 	return u.credentials()
 }
 
-// put connects anew with nothing but what the Secret held, and writes a key.
+// put opens a new connection with only the Secret's content, and writes a key.
 func (c credentials) put(key string) error {
 	trust := &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS12}
 	trust.RootCAs.AppendCertsFromPEM([]byte(c["ca.crt"]))
@@ -122,7 +122,7 @@ func (u appUser) worksSoon(c credentials) error {
 	return await("the credentials work", 90*time.Second, func() error { return u.works(c) })
 }
 
-// refusedSoon waits until the store, and not the network, turns the credentials away.
+// refusedSoon waits until the store rejects the credentials. A network error does not count.
 func (u appUser) refusedSoon(c credentials) error {
 	return await(c["username"]+" is refused", 90*time.Second, func() error {
 		err := u.works(c)

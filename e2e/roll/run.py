@@ -2,8 +2,8 @@
 
 run.py FROM TO   (programs: .../kvorum/bin/kvorum)
 
-FROM says that it is etcd 3.6, TO that it is etcd 3.7. Checked on the way: the cluster version rises
-when the last member has risen, and falls for a downgrade; no acknowledged write is lost; members of
+FROM reports etcd 3.6, and TO reports etcd 3.7. The checks: the cluster version rises
+when the last member is upgraded, and falls for a downgrade; no acknowledged write is lost; members of
 both builds hold the same content. When FROM is 3.7 too, as the JVM build beside the native one, no version changes.
 """
 
@@ -38,7 +38,7 @@ def call(port: int, path: str, request: dict[str, Any] | None = None) -> dict[st
 
 
 def until(what: str, check: Callable[[], bool]) -> None:
-    """Waits for something that must come true."""
+    """Waits until a condition holds, or fails."""
     end = time.monotonic() + SECONDS
     while True:
         try:
@@ -65,7 +65,7 @@ class Members:
         until("the cluster is there", lambda: all(ready(port) for port in self.ports))
 
     def replace(self, program: str, which: int) -> None:
-        """Runs one with another program from now on."""
+        """Restarts one member with another program."""
         cluster_command("restart", self.directory, f"m{which}", program)
         until(f"m{which} is ready", lambda: ready(self.ports[which]))
 
@@ -79,13 +79,13 @@ def cluster_command(*arguments: str | Path) -> str:
 
 
 def ready(port: int) -> bool:
-    """Whether a member takes part."""
+    """Whether a member is ready."""
     with urllib.request.urlopen(f"http://{HOST}:{port}/readyz", timeout=5) as answer:
         return bool(answer.status == http.client.OK)
 
 
 class Load:
-    """Writers that count upwards, each in a key of its own, at whatever member answers."""
+    """Writers that each increment their own key, at any member that responds."""
 
     def __init__(self, ports: list[int]) -> None:
         self.ports = ports
@@ -112,7 +112,7 @@ class Load:
             time.sleep(0.01)  # The pause leaves CPU time for the member that is starting.
 
     def check(self) -> int:
-        """Ends it and looks at every member for what was acknowledged; the number of writes."""
+        """Stops the writers, checks that every member has the acknowledged writes, and returns their number."""
         self.stopped.set()
         for thread in self.threads:
             thread.join()
@@ -125,12 +125,12 @@ class Load:
 
 
 def coded(text: str) -> str:
-    """Bytes as the gateway takes them."""
+    """Encodes text in base64 for the gateway."""
     return base64.b64encode(text.encode()).decode()
 
 
 def expect(ports: list[int], cluster: str, servers: list[str]) -> None:
-    """Checks what all members say, for a while: nothing may change by itself."""
+    """Checks the versions that all members report, and that they stay the same for a while."""
 
     def said() -> bool:
         answers = [call(port, "/version") for port in ports]
@@ -157,7 +157,7 @@ def same_content(ports: list[int]) -> None:
 
 
 def roll(older: str, newer: str, members: Members) -> int:
-    """Up, and back down; the number of acknowledged writes."""
+    """Upgrades and then rolls back. Returns the number of acknowledged writes."""
     members.start(older)
     ports = members.ports
     was = call(ports[0], "/version")["etcdserver"].rsplit(".", 1)[0]
@@ -184,7 +184,7 @@ def roll(older: str, newer: str, members: Members) -> int:
 
 
 def main() -> None:
-    """Runs it; the logs stay if it fails."""
+    """Runs the test. The logs are kept if it fails."""
     if len(sys.argv) != 3:
         raise SystemExit(__doc__)
     directory = Path(tempfile.mkdtemp(prefix="roll-"))

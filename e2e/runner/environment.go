@@ -21,7 +21,7 @@ type environment struct {
 	common []string
 }
 
-// newEnvironment prepares the folder of the logs. A program of the caller's gets the two names that the distribution has.
+// newEnvironment prepares the directory of the logs. A program of the caller's gets the two names that the distribution has.
 func newEnvironment(s settings, root string) (environment, error) {
 	jvm := filepath.Join(root, "store/server/target/kvorum")
 	bin := filepath.Join(jvm, "bin")
@@ -51,7 +51,7 @@ func newEnvironment(s settings, root string) (environment, error) {
 	)}, nil
 }
 
-// prepare gives an attempt an empty folder WORK beside its log, and returns its step with the JVM options and its variables.
+// prepare gives an attempt an empty directory WORK beside its log, and returns its step with the JVM options and its variables.
 func (e environment) prepare(s step, work string) (step, []string, error) {
 	options := os.Getenv("KVORUM_JVM_OPTIONS")
 	if s.jvm.quick && !e.long {

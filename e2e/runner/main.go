@@ -155,7 +155,7 @@ func run(s settings) (int, error) {
 	return 0, nil
 }
 
-// resolvePaths makes the caller's paths absolute, moves to the folder e2e, and returns the root of the repository.
+// resolvePaths makes the caller's paths absolute, moves to the directory e2e, and returns the root of the repository.
 func resolvePaths(s *settings) (root string, err error) {
 	if s.logs != "" {
 		if s.logs, err = filepath.Abs(s.logs); err != nil {

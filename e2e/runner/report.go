@@ -50,7 +50,7 @@ func verdict(j *job) string {
 	}
 }
 
-// report prints the failures, the time of each step, the retries and the exclusions. It tells whether every step has passed.
+// report prints the failures, the time of each step, the retries and the exclusions. It reports whether every step has passed.
 func report(out io.Writer, s *schedule, excluded []string, took time.Duration) bool {
 	for _, j := range s.jobs {
 		if j.state == failed {

@@ -17,7 +17,7 @@ const (
 	notRun
 )
 
-// A job is a step and how far it has come.
+// A job is a step and its progress.
 type job struct {
 	step
 	state state
@@ -34,7 +34,7 @@ type job struct {
 type outcome struct {
 	// err is empty when the command succeeded.
 	err string
-	// stopped tells that the runner ended the command, whose output is therefore incomplete.
+	// stopped reports that the runner ended the command, whose output is therefore incomplete.
 	stopped   bool
 	output    string
 	took, cpu time.Duration
@@ -112,7 +112,7 @@ func (s *schedule) dropBlocked() {
 	}
 }
 
-// finish records an attempt. A job whose first attempt failed by timeouts alone waits again, for the whole machine.
+// finish records an attempt. A job whose first attempt failed only through timeouts is queued again, and then gets the whole machine.
 func (s *schedule) finish(j *job, o outcome) {
 	j.took, j.cpu, j.output = j.took+o.took, j.cpu+o.cpu, o.output
 	if o.err == "" {

@@ -10,7 +10,7 @@ import (
 // A step is one command of a run.
 type step struct {
 	name string
-	// run is a bash command. It starts in the folder e2e, with the variables of environment.go.
+	// run is a bash command. It starts in the directory e2e, with the variables of environment.go.
 	run string
 	// needs names the steps that must have passed before this one starts. Selecting a step selects them.
 	needs []string
@@ -61,7 +61,7 @@ type selection struct {
 
 const longRun = "all"
 
-// isAmong tells whether one of the names on the command line stands for the suite.
+// isAmong reports whether one of the names on the command line stands for the suite.
 func (p plan) isAmong(s suite, names ...string) bool {
 	whole, isPart := p.wholes[s.name]
 	return slices.Contains(names, s.name) || slices.Contains(names, s.lane) || isPart && slices.Contains(names, whole)

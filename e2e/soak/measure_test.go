@@ -116,7 +116,7 @@ func cpuTime(t *testing.T, m *local.Member) (total time.Duration) {
 	return total
 }
 
-// eachFile visits the files below a folder with the MiB that they take on disk. Files that a running member deletes meanwhile are skipped.
+// eachFile visits the files below a directory with the MiB that they take on disk. Files that a running member deletes meanwhile are skipped.
 func eachFile(t *testing.T, dir string, visit func(path string, size float64)) {
 	check(t, filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error {
 		if errors.Is(err, fs.ErrNotExist) && path != dir {

@@ -2,7 +2,7 @@
 //
 //	go test ./soak -v -timeout 0 -server PROGRAM [-rounds N] [-seed N] [-etcd DIR] [-curves FILE.svg]
 //
-// With -etcd, a folder with etcd and etcdutl, the same load then runs on etcd. Its curves are drawn and not judged.
+// With -etcd, a directory with etcd and etcdutl, the same load then runs on etcd. Its curves are drawn and not judged.
 package soak
 
 import (

@@ -2,7 +2,8 @@ package history
 
 import "time"
 
-// Check convicts a history by all rules. A key may outlive its lease by the grace, and a healthy member may refuse writes for the stall limit.
+// Check returns the violations of all rules. A key may outlive its lease by the grace period, and a healthy member may reject writes for up to
+// the stall limit.
 func Check(h *History, grace, stallLimit time.Duration) []Violation {
 	l, found := Witnessed(h.Watches)
 	found = append(found, CheckWatches(l, h.Watches, h.Compacted, h.Last)...)

@@ -2,7 +2,7 @@ package history
 
 import "fmt"
 
-// Content is what a member says of all that it has: the hash of its history as of a revision.
+// Content is the hash of a member's history at a revision.
 type Content struct {
 	Member    string
 	Revision  int64
@@ -14,7 +14,7 @@ func (c Content) String() string {
 	return fmt.Sprintf("%s: hash %d of revision %d, compacted up to %d", c.Member, c.Hash, c.Revision, c.Compacted)
 }
 
-// CheckContents wants the same from all members.
+// CheckContents requires the same hash from all members.
 func CheckContents(all []Content) []Violation {
 	for _, c := range all {
 		first := all[0]

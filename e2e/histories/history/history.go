@@ -1,4 +1,4 @@
-// Package history convicts a store by what its clients were told: each check is a function of a recorded history.
+// Package history checks the responses that a store's clients received. Each check is a pure function of a recorded history.
 package history
 
 import (
@@ -24,10 +24,10 @@ type History struct {
 	Last         int64 // revision up to which every watch of the whole was waited for
 }
 
-// Span is a time from and to which something lasted.
+// Span is an interval of time.
 type Span struct{ Begin, End time.Duration }
 
-// Outcome is what the caller knows of its call.
+// Outcome is what the client knows about the effect of its call.
 type Outcome int
 
 const (
@@ -44,7 +44,7 @@ type Call struct {
 	If     []Condition `json:",omitempty"`
 	Then   []Action    `json:",omitempty"`
 	Else   []Action    `json:",omitempty"`
-	// Local reads are answered from the member's own state (etcd calls them serializable); one At a revision, from the state as of then.
+	// A Local read is a serializable one, served from the member's own state. With At, it reads that past revision.
 	Local bool  `json:",omitempty"`
 	At    int64 `json:",omitempty"`
 
@@ -56,7 +56,7 @@ type Call struct {
 	Results   []Result `json:",omitempty"`
 }
 
-// Field of a key that a condition asks about.
+// Field is the attribute of a key that a condition compares.
 type Field int
 
 const (
@@ -74,7 +74,7 @@ type Condition struct {
 	Text   string `json:",omitempty"`
 }
 
-// Kind of an action.
+// Kind is the type of an action.
 type Kind int
 
 const (
@@ -83,7 +83,7 @@ const (
 	Delete
 )
 
-// Action is a step of a transaction. Each put has a value that no other put has, so that it is known again wherever it turns up.
+// Action is one operation of a transaction. Each put has a unique value, so that it can be recognized wherever it appears.
 type Action struct {
 	Kind  Kind
 	Key   string
@@ -91,13 +91,13 @@ type Action struct {
 	Value string `json:",omitempty"`
 }
 
-// Result is what an action was answered.
+// Result is the response to an action.
 type Result struct {
 	Pairs   []Pair `json:",omitempty"`
 	Deleted int64  `json:",omitempty"`
 }
 
-// Pair is a key as it stands at some revision.
+// Pair is a key-value pair at some revision.
 type Pair struct {
 	Key, Value           string
 	Create, Mod, Version int64
@@ -109,7 +109,7 @@ type Event struct {
 	Deleted bool `json:",omitempty"`
 }
 
-// Within tells whether a key lies in a range that is given as etcd gives it.
+// Within reports whether a key lies in a range, by etcd's rules for the range end.
 func Within(key, begin, end string) bool {
 	switch end {
 	case "":
@@ -135,7 +135,7 @@ func violated(rule string, excerpt []string, format string, values ...any) Viola
 	return Violation{Rule: rule, What: fmt.Sprintf(format, values...), Excerpt: excerpt}
 }
 
-// writes tells whether the call may have changed something.
+// writes reports whether the call may have changed something.
 func (c *Call) writes() bool {
 	for _, branch := range [][]Action{c.Then, c.Else} {
 		for _, a := range branch {
@@ -147,7 +147,7 @@ func (c *Call) writes() bool {
 	return false
 }
 
-// taken is the branch that the answer tells.
+// taken returns the branch that was executed, according to the response.
 func (c *Call) taken() []Action {
 	if c.Succeeded {
 		return c.Then
@@ -155,7 +155,7 @@ func (c *Call) taken() []Action {
 	return c.Else
 }
 
-// changed tells whether an answered call changed something.
+// changed reports whether a successful call changed something.
 func (c *Call) changed() bool {
 	for i, a := range c.taken() {
 		if a.Kind == Put || a.Kind == Delete && i < len(c.Results) && c.Results[i].Deleted > 0 {

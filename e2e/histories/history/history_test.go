@@ -22,7 +22,7 @@ func TestGoodHistoriesPass(t *testing.T) {
 	}
 }
 
-// answered is the first answered call from a place on that the test wants.
+// answered returns the first successful call from an index on that satisfies wanted.
 func answered(h *History, from int, wanted func(*Call) bool) *Call {
 	for i := from; i < len(h.Calls); i++ {
 		if c := &h.Calls[i]; c.Outcome == Answered && wanted(c) {
@@ -34,7 +34,7 @@ func answered(h *History, from int, wanted func(*Call) bool) *Call {
 
 func changed(c *Call) bool { return c.changed() }
 
-// batch is the first of a watch from its middle on with events.
+// batch returns the first batch with events in the second half of a watch.
 func batch(h *History, watch int) int {
 	w := h.Watches[watch]
 	from := len(w.Batches) / 2
@@ -172,7 +172,7 @@ func l(h *History) *Log {
 	return log
 }
 
-// happenedUnknown is a failed put that happened all the same.
+// happenedUnknown returns a failed put that took effect anyway.
 func happenedUnknown(h *History) *Call {
 	steps, _ := steps(l(h), h.Calls)
 	for _, s := range steps {
@@ -183,7 +183,7 @@ func happenedUnknown(h *History) *Call {
 	panic("no failed call happened")
 }
 
-// again adds a revision to what all watches tell, which puts the value.
+// again appends a revision that puts the value to all watches.
 func again(h *History, value string) {
 	h.Last++
 	e := Event{Pair: Pair{Key: Register(0), Value: value, Mod: h.Last, Create: h.Last, Version: 1}}

@@ -15,7 +15,7 @@ type Lease struct {
 	Revoked  *Span         `json:",omitempty"` // when somebody wanted it revoked, whatever the answer
 }
 
-// Renewal is a call after which the lease's time begins anew.
+// Renewal is a call that restarts the lease's TTL.
 type Renewal struct {
 	Span
 	Answered bool // that the lease lives
@@ -26,8 +26,8 @@ func (r Renewal) String() string { return fmt.Sprintf("%s renewed: %t", r.Span, 
 // Two acknowledged probes that are at most this far apart show that the cluster was serving between them.
 const servingGap = time.Second
 
-// CheckLeases looks for keys that died before their lease's time, and for keys that outlived it by more than the grace. A new leader restarts the time of
-// every lease, and time in which the cluster does not serve is not counted.
+// CheckLeases finds keys that were deleted before their lease's TTL had passed, and keys that outlived it by more than the grace period. A new
+// leader restarts the TTL of every lease, and time in which the cluster does not serve is not counted.
 func CheckLeases(l *Log, h *History, grace time.Duration) []Violation {
 	var found []Violation
 	for _, lease := range h.Leases {

@@ -11,13 +11,14 @@ import (
 )
 
 const (
-	// Calls that are searched together. A revision orders calls, so a history falls into parts that begin with the state as of the revision before.
+	// The number of calls that are searched together. Revisions order the calls, so a history splits into parts that each begin with the state at
+	// the previous revision.
 	partCalls = 400
-	// A part takes milliseconds; what takes longer than this is told as undecided.
+	// A part normally takes milliseconds. One that takes longer than this is reported as undecided.
 	searchLimit = time.Minute
 )
 
-// step is what the search puts in order: an answered call, or the events of one that failed and yet happened.
+// step is the unit that the search orders: a successful call, or the events of a failed call that took effect.
 type step struct {
 	Span
 	revision int64
@@ -34,8 +35,8 @@ func (s step) String() string {
 	return fmt.Sprintf("%s; yet it happened: %s", s.call, joined(s.events))
 }
 
-// CheckRegisters looks for an order of all calls on registers that lies within their times and explains every answer. A call that failed takes part when the log
-// shows that it happened, at any time after it began; otherwise it did not happen.
+// CheckRegisters checks linearizability: it searches for an order of all calls on the registers that respects their start and end times and
+// explains every response. A failed call is included if the log shows that it took effect, at any time after it began.
 func CheckRegisters(l *Log, calls []Call) []Violation {
 	steps, found := steps(l, calls)
 	if len(found) > 0 {
@@ -75,7 +76,7 @@ func search(begin state, steps []step) porcupine.CheckResult {
 	}, operations, searchLimit)
 }
 
-// take tells whether the step can follow this state, and what comes after it.
+// take reports whether the step can follow this state, and returns the resulting state.
 func take(before state, s step) (bool, state) {
 	if s.revision < before.revision || s.writes() && s.revision == before.revision {
 		return false, before
@@ -88,7 +89,7 @@ func take(before state, s step) (bool, state) {
 	return held == s.call.Succeeded && sameResults(results, s.call.Results), after
 }
 
-// smallest cuts off what comes after the first contradiction, and then what comes before and is not needed for it.
+// smallest minimizes a violation. It drops the steps after the first contradiction, and then the earlier steps that are not needed for it.
 func smallest(l *Log, begin state, steps []step) Violation {
 	end := sort.Search(len(steps), func(n int) bool { return search(begin, steps[:n]) != porcupine.Ok })
 	steps = steps[:min(end, len(steps))]
@@ -106,7 +107,7 @@ func smallest(l *Log, begin state, steps []step) Violation {
 	return violated("calls are linearizable", excerpt, "no order explains the answers up to revision %d", steps[len(steps)-1].revision)
 }
 
-// registers as of a revision.
+// registers returns the state of the registers at a revision.
 func (l *Log) registers(revision int64) state {
 	s := state{revision: revision}
 	for i := range s.pairs {
@@ -115,7 +116,7 @@ func (l *Log) registers(revision int64) state {
 	return s
 }
 
-// steps finds out which calls happened, and wants a call for everything that did.
+// steps determines which calls took effect, and requires a call for every change in the log.
 func steps(l *Log, calls []Call) ([]step, []Violation) {
 	var all []step
 	var found []Violation
@@ -190,7 +191,7 @@ func cause(events []Event, writer map[string]*Call, deleters []*Call) *Call {
 	return nil
 }
 
-// CheckReads holds what was read locally, or at a revision, against the log: it may be old, but never of no revision at all.
+// CheckReads compares serializable and historical reads with the log. A read may be stale, but must match some revision.
 func CheckReads(l *Log, calls []Call) []Violation {
 	for _, c := range calls {
 		if c.Outcome != Answered || !c.Local && c.At == 0 {

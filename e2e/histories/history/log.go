@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Log is everything that changed, by revision, as the watches of the whole key space told it.
+// Log holds all changes by revision, as the watches of the whole key space delivered them.
 type Log struct {
 	revisions []int64
 	changes   map[int64]change
@@ -14,13 +14,13 @@ type Log struct {
 	names     []string // of the keys, in order
 }
 
-// change is a revision's events and when somebody first heard of them.
+// change holds the events of a revision and the time at which they were first received.
 type change struct {
 	events []Event
 	seen   time.Duration
 }
 
-// Witnessed puts together what the watches of the whole key space told. They have to agree.
+// Witnessed builds the log from the watches of the whole key space, which must agree.
 func Witnessed(watches []Watch) (*Log, []Violation) {
 	l := &Log{changes: map[int64]change{}, keys: map[string][]Event{}}
 	var found []Violation
@@ -74,7 +74,7 @@ func byRevision(events []Event) [][]Event {
 	return groups
 }
 
-// after is the place of the first revision above the given one.
+// after returns the index of the first revision above the given one.
 func (l *Log) after(revision int64) int {
 	return sort.Search(len(l.revisions), func(i int) bool { return l.revisions[i] > revision })
 }
@@ -91,7 +91,7 @@ func (l *Log) first(begin, end int64, key, keyEnd string) int64 {
 	return 0
 }
 
-// as is the key as of a revision; false when it did not exist.
+// as returns the key at a revision, or false if it did not exist.
 func (l *Log) as(key string, revision int64) (Pair, bool) {
 	versions := l.keys[key]
 	i := sort.Search(len(versions), func(i int) bool { return versions[i].Mod > revision })
@@ -101,7 +101,7 @@ func (l *Log) as(key string, revision int64) (Pair, bool) {
 	return versions[i-1].Pair, true
 }
 
-// gone is when the key, which existed at the revision, was deleted; false when it never was.
+// gone returns the event that deleted a key which existed at the revision, or false if there is none.
 func (l *Log) gone(key string, revision int64) (Event, bool) {
 	for _, e := range l.keys[key] {
 		if e.Mod > revision && e.Deleted {

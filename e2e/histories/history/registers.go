@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Registers are the keys whose calls are checked for linearizability. Few, so that clients meet.
+// The registers are the keys whose calls are checked for linearizability. There are few, so that clients contend for them.
 const (
 	registers      = 8
 	RegisterPrefix = "r/"
@@ -15,7 +15,7 @@ const (
 // Register is the key with that number.
 func Register(i int) string { return fmt.Sprintf("%s%d", RegisterPrefix, i%registers) }
 
-// state is all registers as of a revision. It can be compared, which the search needs.
+// state holds all registers at a revision. It is comparable, which the search requires.
 type state struct {
 	revision int64
 	pairs    [registers]Pair // without a version where there is none
@@ -23,7 +23,7 @@ type state struct {
 
 func place(key string) int { return int(key[len(RegisterPrefix)] - '0') }
 
-// field of a pair, as a condition asks for it. What does not exist has zeros; a condition on its value never holds.
+// holds evaluates the condition. The fields of a missing key are zero, and a condition on its value never holds.
 func (c Condition) holds(s *state) bool {
 	p := s.pairs[place(c.Key)]
 	switch c.Field {
@@ -37,7 +37,7 @@ func (c Condition) holds(s *state) bool {
 	return p.Version > 0 && p.Value == c.Text
 }
 
-// perform does what a transaction does, at a revision, and tells what it has to answer.
+// perform executes a transaction at a revision, and returns the expected response.
 func (s state) perform(c *Call, revision int64) (after state, held bool, results []Result) {
 	held = !slices.ContainsFunc(c.If, func(one Condition) bool { return !one.holds(&s) })
 	branch := c.Else
@@ -77,7 +77,7 @@ func (s *state) put(key, value string, revision int64) {
 	*p = Pair{Key: key, Value: value, Create: p.Create, Mod: revision, Version: p.Version + 1}
 }
 
-// follow applies events as a watch told them; false when they do not continue this state.
+// follow applies watch events. It returns false if they are inconsistent with this state.
 func (s state) follow(events []Event) (state, bool) {
 	for _, e := range events {
 		before := s.pairs[place(e.Key)]
@@ -97,7 +97,7 @@ func (s state) follow(events []Event) (state, bool) {
 	return s, true
 }
 
-// sameResults compares answers; an empty list is none.
+// sameResults compares responses, and treats an empty list as nil.
 func sameResults(a, b []Result) bool {
 	return slices.EqualFunc(a, b, func(x, y Result) bool { return x.Deleted == y.Deleted && slices.Equal(x.Pairs, y.Pairs) })
 }

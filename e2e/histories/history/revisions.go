@@ -2,8 +2,8 @@ package history
 
 import "slices"
 
-// CheckRevisions looks for time that runs backwards: a member that shows a lower revision than it has shown before, and a linearizable call that is told a
-// lower one than any client was told before the call began.
+// CheckRevisions finds revisions that go backwards: a member that returns a lower revision than before, or a linearizable call that gets a
+// lower revision than any client had received before the call began.
 func CheckRevisions(calls []Call) []Violation {
 	var found []Violation
 	members := map[string][]Call{}
@@ -28,7 +28,7 @@ func CheckRevisions(calls []Call) []Violation {
 	return found
 }
 
-// backwards finds a call and one that had ended before it began, and was told more.
+// backwards finds a call with a lower revision than another call that had ended before it began.
 func backwards(calls []Call) (before, after Call, found bool) {
 	begun, ended := slices.Clone(calls), slices.Clone(calls)
 	slices.SortFunc(begun, func(a, b Call) int { return int(a.Begin - b.Begin) })
@@ -41,7 +41,7 @@ func backwards(calls []Call) (before, after Call, found bool) {
 			}
 			ended = ended[1:]
 		}
-		// What a call changes has a revision of its own.
+		// A call that changes something must have a new revision.
 		if c.Revision < newest.Revision || c.changed() && c.Revision == newest.Revision {
 			return newest, c, true
 		}

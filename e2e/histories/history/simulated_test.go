@@ -8,8 +8,8 @@ import (
 
 const tick = 10 * time.Millisecond
 
-// simulated is the history of a store that does all right: one call at a time, each somewhere within the time that its client sees. Every tenth fails, and half of
-// those happen all the same, some of them later.
+// simulated returns the history of a correct store, which executes each call at some time between its start and its end. Every tenth call
+// fails, and half of those take effect anyway, some of them later.
 func simulated(seed int64, calls int) *History {
 	rng := rand.New(rand.NewSource(seed))
 	h := &History{Seed: seed}

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// Tenure is a lock or an office whose holder was told that it is the holder. It lasts until the holder's key is deleted.
+// Tenure is a period in which a client was confirmed as the holder of a lock or the leader of an election. It lasts until the holder's key is
+// deleted.
 type Tenure struct {
 	Line     string // prefix of the keys of all who want it
 	Key      string
@@ -20,7 +21,7 @@ func (t Tenure) String() string {
 	return fmt.Sprintf("%.6f s: %s held %s as of revision %d (%s)", t.At.Seconds(), t.Key, t.Line, t.Revision, t.Member)
 }
 
-// CheckTenures wants at most one holder at each revision, and that who holds is there and the first in line.
+// CheckTenures requires at most one holder at each revision, and that the holder's key exists and is the oldest one.
 func CheckTenures(l *Log, tenures []Tenure) []Violation {
 	var found []Violation
 	sorted := slices.Clone(tenures)
@@ -47,5 +48,5 @@ func CheckTenures(l *Log, tenures []Tenure) []Violation {
 	return found
 }
 
-// next is the first key behind all that begin with the prefix, which ends with a slash.
+// next returns the range end for a prefix that ends with a slash.
 func next(prefix string) string { return strings.TrimSuffix(prefix, "/") + "0" }

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Watch is one watch at one member, from its creation to its end. One that goes on elsewhere is another.
+// Watch is one watch at one member, from its creation to its end. Resuming at another member starts a new Watch.
 type Watch struct {
 	Member   string
 	Key, End string
@@ -16,7 +16,7 @@ type Watch struct {
 	Finished bool // it was waited for until it had told the last revision of the run
 }
 
-// Batch is one message to the watcher. Without events it tells that nothing up to its revision is missing.
+// Batch is one watch response. Without events, it is a progress notification.
 type Batch struct {
 	At        time.Duration
 	Revision  int64
@@ -38,7 +38,8 @@ func (b Batch) String() string {
 	return fmt.Sprintf("%.6f s: %s", b.At.Seconds(), joined(b.Events))
 }
 
-// CheckWatches holds every watch against the log: each change of its range once, whole, in order, none left out, and no progress ahead of a change.
+// CheckWatches compares every watch with the log. Each change in its range must arrive exactly once, complete and in order, and no progress
+// notification may overtake a change.
 func CheckWatches(l *Log, watches []Watch, compacted, last int64) []Violation {
 	var found []Violation
 	for i := range watches {

@@ -3,7 +3,7 @@ package main
 // edit replaces a piece of source text that is there exactly once.
 type edit struct{ old, new string }
 
-// bug is a mistake in one class, as somebody could make it.
+// bug is a plausible mistake in one class.
 type bug struct {
 	name  string
 	file  string // of the class, below store

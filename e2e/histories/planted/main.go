@@ -1,5 +1,5 @@
-// Command planted shows that the suite of histories convicts: it puts one known mistake after the other into a scratch copy of the built server, and the suite has to
-// find each. Nothing of that is left afterwards.
+// Command planted shows that the histories suite finds bugs: it plants known bugs, one at a time, into a scratch copy of the built server, and the suite has to
+// find each. The copy is deleted afterwards.
 //
 //	planted -server PROGRAM [-source DIR] [-only WORDS] [-seed N]
 //
@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// Each is found within the first ones.
+	// Each bug is found within this many faults.
 	faults, window = 50, 5
 	outputShown    = 3000
 )
@@ -93,7 +93,7 @@ func run(name string, args ...string) error {
 	return nil
 }
 
-// convict wants the suite to fail, and to tell why.
+// convict requires the suite to fail and to report a violation.
 func (p place) convict(b bug) error {
 	copied := filepath.Join(p.dir, "copy")
 	defer os.RemoveAll(copied)
