@@ -58,12 +58,17 @@ abstract class ApiServerFixture {
       throw new IllegalStateException("set KUBECONFIG to the API server that these tests may write to");
     }
     client = new KubernetesClientBuilder().build();
-    try (Stream<Path> files = Files.list(Path.of("../../crds"))) {
+    try (Stream<Path> files = Files.list(crds())) {
       for (Path file : files.toList()) {
         client.load(Files.newInputStream(file)).forceConflicts().serverSideApply();
       }
     }
     await(() -> client.supports("kvorum.io/v1alpha1", "KvorumOperation"));
+  }
+
+  /** Tests of the modules operator and operator/kubernetes use this class, and each runs in its module's directory. */
+  private static Path crds() {
+    return Stream.of("../crds", "../../crds").map(Path::of).filter(Files::isDirectory).findFirst().orElseThrow();
   }
 
   @AfterAll
