@@ -18,7 +18,10 @@ import (
 
 const (
 	connections = 300
-	ioLimit     = 3 * time.Second
+	// How long to wait for what must happen. The member may still be working off the previous attack.
+	ioLimit = 30 * time.Second
+	// How long to wait for what need not happen.
+	briefly = time.Second
 )
 
 func dial(address string) (net.Conn, error) {
