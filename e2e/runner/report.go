@@ -14,6 +14,8 @@ import (
 const (
 	linesRepeated = 60
 	longestLine   = 400
+	// A reader may see only the end of a long report, so the lines that name a step's failures stand there again.
+	failuresRepeated = 3
 )
 
 func clock(d time.Duration) string {
@@ -69,6 +71,11 @@ func report(out io.Writer, s *schedule, excluded []string, took time.Duration) b
 	_ = table.Flush()
 	retries := 0
 	for _, j := range s.jobs {
+		if j.state == failed {
+			for _, line := range failureLine.FindAllString(j.output, failuresRepeated) {
+				fmt.Fprintf(out, "failed in %s: %s\n", j.name, shortened(line))
+			}
+		}
 		for _, timeout := range j.retried {
 			retries++
 			fmt.Fprintf(out, "retried in %s: %s\n", j.name, shortened(timeout))

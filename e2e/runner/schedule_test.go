@@ -54,6 +54,17 @@ func TestAFailureStopsOnlyTheStepsThatNeedIt(t *testing.T) {
 	}
 }
 
+func TestTheReportNamesAFailureThatIsFarFromTheEndOfTheOutput(t *testing.T) {
+	s := newSchedule([]step{{name: "checks"}}, 2)
+	wantNext(t, s, "checks")
+	s.finish(s.job("checks"), outcome{err: "exit status 1", output: "first FAILED: wrong status\n" + strings.Repeat("ok\n", linesRepeated)})
+	var out strings.Builder
+	report(&out, s, nil, time.Minute)
+	if !strings.HasSuffix(out.String(), "failed in checks: first FAILED: wrong status\n0 passed, 1 failed, 0 retried, in 01:00\n") {
+		t.Errorf("the report is:\n%s", &out)
+	}
+}
+
 var timedOut = outcome{err: "exit status 1", output: "FAIL watch (60s): context deadline exceeded\n"}
 
 func TestATimeoutIsRetriedAloneAndReported(t *testing.T) {
