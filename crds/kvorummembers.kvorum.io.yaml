@@ -46,31 +46,32 @@ spec:
     name: "v1alpha1"
     schema:
       openAPIV3Schema:
-        description: "One member of a cluster. The operator writes it; deleting one\
-          \ asks for its replacement."
+        description: "A KvorumMember represents one member of a cluster. The operator\
+          \ manages it. Delete it to have the member replaced."
         properties:
           spec:
-            description: "What is asked for."
+            description: "The desired state."
             properties:
               clusterName:
-                description: "Name of its KvorumCluster."
+                description: "Name of the member's KvorumCluster."
                 maxLength: 40
                 type: "string"
               clusterToken:
-                description: "Keeps the volumes of clusters of the same name apart."
+                description: "A token that distinguishes the volumes of clusters that\
+                  \ have the same name."
                 maxLength: 128
                 type: "string"
               initialPeers:
-                description: "Members that it starts with, as NAME=ADDRESS. Written\
-                  \ once, when the cluster has accepted it."
+                description: "The initial cluster members, as NAME=URL. It is written\
+                  \ once, when the member is added to the cluster."
                 items:
                   maxLength: 512
                   type: "string"
                 maxItems: 32
                 type: "array"
               joinMode:
-                description: "How it first comes into being: Seed (alone, empty),\
-                  \ Join (of a cluster that has accepted it) or RestoreSeed (alone,\
+                description: "How the member first starts: Seed (alone and empty),\
+                  \ Join (joins a cluster that has added it) or RestoreSeed (alone,\
                   \ from a backup)."
                 enum:
                 - "Join"
@@ -78,20 +79,20 @@ spec:
                 - "Seed"
                 type: "string"
               memberName:
-                description: "CLUSTER-ORDINAL. The name is never used again after\
-                  \ the member's end."
+                description: "The member's name, CLUSTER-ORDINAL. A replacement gets\
+                  \ a new name, as the cluster's status.nextMemberOrdinal describes."
                 maxLength: 63
                 type: "string"
               ordinal:
-                description: "Number of the member in its cluster."
+                description: "The number of the member in its cluster."
                 minimum: 0
                 type: "integer"
               peerURL:
-                description: "Address where the other members reach it."
+                description: "The URL at which the other members reach this one."
                 maxLength: 512
                 type: "string"
               volumeClaimName:
-                description: "Name of its PersistentVolumeClaim."
+                description: "Name of the member's PVC."
                 maxLength: 253
                 type: "string"
             required:
@@ -112,17 +113,18 @@ spec:
                 \ && (!has(oldSelf.initialPeers) || size(oldSelf.initialPeers) ==\
                 \ 0 || (has(self.initialPeers) && self.initialPeers == oldSelf.initialPeers))"
           status:
-            description: "What the operator found and did. It alone writes here."
+            description: "The observed state. Only the operator writes it."
             properties:
               attempts:
-                description: "New pods that it got since it was last well."
+                description: "How many times the pod has been re-created since the\
+                  \ member was last healthy."
                 type: "integer"
               caughtUp:
-                description: "Looks at it in a row in which it lagged little. Several\
-                  \ make a learner a voter."
+                description: "The number of consecutive checks in which the member\
+                  \ had little lag. A learner is promoted after several."
                 type: "integer"
               conditions:
-                description: "Facts about the member, each true, false or unknown."
+                description: "The conditions of the member."
                 items:
                   properties:
                     lastTransitionTime:
@@ -130,14 +132,16 @@ spec:
                       maxLength: 64
                       type: "string"
                     message:
-                      description: "Why, and what can be done, for people."
+                      description: "A human-readable explanation of the status, and\
+                        \ what to do about it."
                       maxLength: 2048
                       type: "string"
                     observedGeneration:
-                      description: "Generation of the object that it speaks of."
+                      description: "The generation of the resource that the condition\
+                        \ describes."
                       type: "integer"
                     reason:
-                      description: "Why, in one word for programs."
+                      description: "A machine-readable reason for the status."
                       maxLength: 128
                       type: "string"
                     status:
@@ -148,7 +152,7 @@ spec:
                       - "Unknown"
                       type: "string"
                     type:
-                      description: "What it is about, for example Ready."
+                      description: "The type of the condition, for example Ready."
                       maxLength: 64
                       type: "string"
                   required:
@@ -162,14 +166,16 @@ spec:
                 - "type"
                 x-kubernetes-list-type: "map"
               failsAlone:
-                description: "True if it is unhealthy although another member is healthy\
-                  \ with the same pod template. A rollout is then not the cause."
+                description: "True if the member is unhealthy although another member\
+                  \ is healthy with the same pod template. A rolling update is then\
+                  \ not the cause."
                 type: "boolean"
               lagEntries:
-                description: "Entries of the log that it is behind the leader."
+                description: "How many Raft log entries the member lags behind the\
+                  \ leader."
                 type: "integer"
               lastOutOfMemory:
-                description: "When its container last ran out of memory."
+                description: "When the member's container last ran out of memory."
                 maxLength: 64
                 type: "string"
               lastTransition:
@@ -177,16 +183,16 @@ spec:
                 maxLength: 64
                 type: "string"
               memberID:
-                description: "Its id in the cluster, hexadecimal; empty before the\
-                  \ cluster has accepted it."
+                description: "The member ID, in hexadecimal. Empty until the member\
+                  \ has been added to the cluster."
                 maxLength: 16
                 type: "string"
               nodeName:
-                description: "Node that it runs on."
+                description: "The node that the member runs on."
                 maxLength: 253
                 type: "string"
               phase:
-                description: "Where it is in its life."
+                description: "The lifecycle phase of the member."
                 enum:
                 - "CatchingUp"
                 - "Draining"
@@ -200,42 +206,43 @@ spec:
                 - "Voting"
                 type: "string"
               podName:
-                description: "Name of its pod."
+                description: "Name of the member's pod."
                 maxLength: 253
                 type: "string"
               podUID:
-                description: "UID of its pod."
+                description: "UID of the member's pod."
                 maxLength: 64
                 type: "string"
               restartReasons:
-                description: "Why it should be restarted."
+                description: "Why the member needs a restart."
                 items:
                   maxLength: 64
                   type: "string"
                 maxItems: 16
                 type: "array"
               role:
-                description: "What it does: Learner, Voter or Leader."
+                description: "The member's role: Learner, Voter or Leader."
                 enum:
                 - "Leader"
                 - "Learner"
                 - "Voter"
                 type: "string"
               templateHash:
-                description: "Hash of what its pod was made from."
+                description: "Hash of the template that the member's pod was created\
+                  \ from."
                 maxLength: 128
                 type: "string"
               unhealthySince:
-                description: "When it was first seen not to be well; empty while it\
-                  \ is."
+                description: "When the member was first observed as unhealthy. Empty\
+                  \ while it is healthy."
                 maxLength: 64
                 type: "string"
               version:
-                description: "Version that it runs."
+                description: "The version that the member runs."
                 maxLength: 64
                 type: "string"
               zone:
-                description: "Zone of that node."
+                description: "The zone of that node."
                 maxLength: 63
                 type: "string"
             type: "object"

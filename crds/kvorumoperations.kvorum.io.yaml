@@ -37,36 +37,36 @@ spec:
     name: "v1alpha1"
     schema:
       openAPIV3Schema:
-        description: "Something to be done once with a cluster: spec.clusterRef and\
-          \ exactly one of the others. It cannot be changed, only deleted."
+        description: "A KvorumOperation requests a one-time task on a cluster. Set\
+          \ spec.clusterRef and exactly one task. It is immutable, but can be deleted."
         properties:
           spec:
-            description: "What is asked for."
+            description: "The desired state."
             properties:
               clusterRef:
-                description: "Name of the KvorumCluster, in the same namespace."
+                description: "Name of the KvorumCluster in the same namespace."
                 maxLength: 40
                 type: "string"
               compact:
-                description: "Throw old revisions of keys away."
+                description: "Removes old revisions of keys."
                 properties:
                   revision:
-                    description: "Revisions before this one are thrown away. Without\
-                      \ it: before the newest."
+                    description: "Revisions before this one are removed. Default:\
+                      \ the newest revision."
                     minimum: 1
                     type: "integer"
                 type: "object"
               deadlineSeconds:
                 default: 3600
-                description: "Seconds after which it has failed. Default: 3600."
+                description: "How many seconds the operation may take before it fails.\
+                  \ Default: 3600."
                 minimum: 1
                 type: "integer"
               defragment:
-                description: "Give back the space that members' files no longer use,\
-                  \ one after the other."
+                description: "Releases unused disk space, one member at a time."
                 properties:
                   members:
-                    description: "Names of the members. Without any: all."
+                    description: "Names of the members. Default: all members."
                     items:
                       maxLength: 63
                       type: "string"
@@ -74,20 +74,22 @@ spec:
                     type: "array"
                 type: "object"
               recoverQuorum:
-                description: "Go on with one member after a majority was lost for\
-                  \ good. Writes that it does not have are lost."
+                description: "Recovers from a permanent loss of quorum, starting from\
+                  \ one surviving member. Writes that this member does not have are\
+                  \ lost."
                 properties:
                   acknowledgeDataLoss:
-                    description: "Must be true: you know that writes may be lost."
+                    description: "Must be true, to confirm that writes may be lost."
                     type: "boolean"
                   minRevision:
-                    description: "Refuse when the survivor has less than this revision."
+                    description: "The recovery is rejected if the survivor's revision\
+                      \ is lower than this."
                     minimum: 1
                     type: "integer"
                   survivor:
-                    description: "Name of the member to go on with; status.survivors\
-                      \ of the cluster compares them. Without it: the one that has\
-                      \ most."
+                    description: "Name of the member to recover from. The cluster's\
+                      \ status.survivors compares the candidates. Default: the member\
+                      \ with the most data."
                     maxLength: 63
                     type: "string"
                 required:
@@ -98,42 +100,43 @@ spec:
                     \ not have are lost"
                   rule: "self.acknowledgeDataLoss"
               replaceMember:
-                description: "Replace a member by a new one with a volume of its own."
+                description: "Replaces a member with a new one that has a new PVC."
                 properties:
                   keepVolume:
                     default: false
-                    description: "Keep its volume, with the label kvorum.io/former-member-id.\
-                      \ The cluster never uses it again. Default: false."
+                    description: "Whether the member's PVC is kept, with the label\
+                      \ kvorum.io/former-member-id. The cluster never uses it again.\
+                      \ Default: false."
                     type: "boolean"
                   member:
-                    description: "Name of the member that goes."
+                    description: "Name of the member to replace."
                     maxLength: 63
                     type: "string"
                 required:
                 - "member"
                 type: "object"
               restart:
-                description: "Restart members, one after the other and the leader\
-                  \ last."
+                description: "Restarts members one at a time, with the leader last."
                 properties:
                   members:
-                    description: "Names of the members. Without any: all."
+                    description: "Names of the members. Default: all members."
                     items:
                       maxLength: 63
                       type: "string"
                     maxItems: 16
                     type: "array"
                   reason:
-                    description: "Why, for those who read the Events."
+                    description: "The reason for the restart, which appears in the\
+                      \ Events."
                     maxLength: 256
                     type: "string"
                 type: "object"
               restoreInPlace:
-                description: "Put the cluster back to a backup. Writes after the backup\
-                  \ are lost."
+                description: "Replaces the cluster's data with a backup. Writes after\
+                  \ the backup are lost."
                 properties:
                   acknowledgeDataLoss:
-                    description: "Must be true: you know that writes after the backup\
+                    description: "Must be true, to confirm that writes after the backup\
                       \ are lost."
                     type: "boolean"
                   backupRef:
@@ -141,8 +144,8 @@ spec:
                     maxLength: 253
                     type: "string"
                   revision:
-                    description: "The last revision to be restored. Without it: all\
-                      \ of the backup."
+                    description: "The last revision to restore. Default: the whole\
+                      \ backup."
                     minimum: 1
                     type: "integer"
                 required:
@@ -153,12 +156,12 @@ spec:
                 - message: "set acknowledgeDataLoss: writes after the backup are lost"
                   rule: "self.acknowledgeDataLoss"
               rotateCertificates:
-                description: "Issue new certificates."
+                description: "Issues new certificates."
                 properties:
                   kind:
-                    description: "What is replaced: Leaf (the members' certificates)\
-                      \ or CertificateAuthority (the authority, and then all that\
-                      \ it has issued)."
+                    description: "What to rotate: Leaf (the members' certificates)\
+                      \ or CertificateAuthority (the CA, and then all certificates\
+                      \ that it has issued)."
                     enum:
                     - "CertificateAuthority"
                     - "Leaf"
@@ -167,23 +170,23 @@ spec:
                 - "kind"
                 type: "object"
               transferLeader:
-                description: "Hand leadership to another member."
+                description: "Transfers the leadership to another member."
                 properties:
                   to:
-                    description: "Name of the member that shall lead. Without it:\
-                      \ the operator chooses."
+                    description: "Name of the member that should become the leader.\
+                      \ Default: the operator chooses."
                     maxLength: 63
                     type: "string"
                 type: "object"
               ttlSecondsAfterFinished:
                 default: 86400
-                description: "Seconds after its end at which this object is deleted.\
-                  \ Default: 86400."
+                description: "How many seconds after it has finished the operation\
+                  \ is deleted. Default: 86400."
                 minimum: 0
                 type: "integer"
               verifyBackup:
-                description: "Restore a backup in a place of its own and compare it\
-                  \ with what was taken."
+                description: "Restores a backup into a temporary directory and compares\
+                  \ it with the data that was backed up."
                 properties:
                   backupRef:
                     description: "Name of the KvorumBackup."
@@ -198,29 +201,29 @@ spec:
             x-kubernetes-validations:
             - message: "an operation cannot be changed"
               rule: "self == oldSelf"
-            - message: "an operation is exactly one of the nine"
+            - message: "an operation must have exactly one task, such as restart or\
+                \ compact"
               rule: "[has(self.transferLeader), has(self.restart), has(self.replaceMember),\
                 \ has(self.defragment), has(self.compact), has(self.rotateCertificates),\
                 \ has(self.recoverQuorum), has(self.restoreInPlace), has(self.verifyBackup)].filter(x,\
                 \ x).size() == 1"
           status:
-            description: "What the operator found and did. It alone writes here."
+            description: "The observed state. Only the operator writes it."
             properties:
               finishedAt:
-                description: "When it ended."
+                description: "When the operation finished."
                 maxLength: 64
                 type: "string"
               message:
-                description: "What came of it, or what it waits for."
+                description: "The result of the operation, or what it is waiting for."
                 maxLength: 2048
                 type: "string"
               observedGeneration:
-                description: "Generation of the specification that the last pass worked\
-                  \ from."
+                description: "The generation of the spec that was last reconciled."
                 type: "integer"
               phase:
-                description: "How far it has come. Succeeded, Failed and Rejected\
-                  \ are final; after Rejected nothing was touched."
+                description: "The phase of the operation. Succeeded, Failed and Rejected\
+                  \ are final. Rejected means that nothing was changed."
                 enum:
                 - "Failed"
                 - "Pending"
@@ -229,20 +232,20 @@ spec:
                 - "Succeeded"
                 type: "string"
               reached:
-                description: "What a recovery or a restore has reached, while the\
-                  \ cluster grows again after it."
+                description: "The result of a recovery or a restore, while the cluster\
+                  \ scales up again."
                 maxLength: 2048
                 type: "string"
               startedAt:
-                description: "When it began."
+                description: "When the operation started."
                 maxLength: 64
                 type: "string"
               step:
-                description: "What it is at."
+                description: "The current step."
                 maxLength: 64
                 type: "string"
               type:
-                description: "Which operation it is, for example TransferLeader."
+                description: "The type of the operation, for example TransferLeader."
                 maxLength: 64
                 type: "string"
             type: "object"

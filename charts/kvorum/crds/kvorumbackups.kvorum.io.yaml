@@ -43,31 +43,30 @@ spec:
     name: "v1alpha1"
     schema:
       openAPIV3Schema:
-        description: "One backup of a cluster, and what came of it. It outlives its\
-          \ cluster and cannot be changed."
+        description: "A KvorumBackup requests one backup of a cluster and records\
+          \ the result. It is immutable, and it outlives its cluster."
         properties:
           spec:
-            description: "What is asked for."
+            description: "The desired state."
             properties:
               clusterRef:
-                description: "Name of the KvorumCluster, in the same namespace."
+                description: "Name of the KvorumCluster in the same namespace."
                 maxLength: 40
                 minLength: 1
                 type: "string"
               deletionPolicy:
                 default: "Retain"
-                description: "What happens to the stored data when this object is\
-                  \ deleted: Retain or Delete. Default: Retain."
+                description: "Whether the stored data is kept (Retain) or deleted\
+                  \ (Delete) when this resource is deleted. Default: Retain."
                 enum:
                 - "Delete"
                 - "Retain"
                 type: "string"
               destination:
-                description: "Where it goes. Without it: where the cluster's spec.backup.destination\
-                  \ says."
+                description: "Where the backup is stored. Default: the cluster's spec.backup.destination."
                 properties:
                   gcs:
-                    description: "A bucket of Google Cloud Storage."
+                    description: "A bucket in Google Cloud Storage."
                     properties:
                       bucket:
                         description: "Name of the bucket, which must exist."
@@ -76,13 +75,13 @@ spec:
                         pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                         type: "string"
                       credentialsSecretRef:
-                        description: "Name of a Secret with an HMAC key as AWS_ACCESS_KEY_ID\
-                          \ and AWS_SECRET_ACCESS_KEY."
+                        description: "Name of a Secret with an HMAC key, stored as\
+                          \ AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
                         maxLength: 253
                         type: "string"
                       prefix:
                         description: "Path within the bucket, for example shop/demo.\
-                          \ Two clusters need two."
+                          \ Each cluster needs its own."
                         maxLength: 512
                         pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
                         type: "string"
@@ -90,17 +89,17 @@ spec:
                     - "bucket"
                     type: "object"
                   pvc:
-                    description: "A folder of a volume."
+                    description: "A directory on a PVC."
                     properties:
                       claimName:
-                        description: "Name of a PersistentVolumeClaim of this namespace,\
-                          \ which every node that runs backups must be able to mount."
+                        description: "Name of a PVC in this namespace. Every node\
+                          \ that runs backup Jobs must be able to mount it."
                         maxLength: 253
                         minLength: 1
                         type: "string"
                       path:
-                        description: "Folder within the volume, for example shop/demo.\
-                          \ Two clusters need two."
+                        description: "Directory within the volume, for example shop/demo.\
+                          \ Each cluster needs its own."
                         maxLength: 512
                         pattern: "^[^\\x00-\\x1f\\x7f]*$"
                         type: "string"
@@ -108,8 +107,7 @@ spec:
                     - "claimName"
                     type: "object"
                   s3:
-                    description: "A bucket of Amazon S3 or of a store that speaks\
-                      \ its API."
+                    description: "A bucket in Amazon S3 or in S3-compatible storage."
                     properties:
                       bucket:
                         description: "Name of the bucket, which must exist."
@@ -118,31 +116,31 @@ spec:
                         pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                         type: "string"
                       caSecretRef:
-                        description: "Name of a Secret whose ca.crt the endpoint's\
-                          \ certificate is checked with. Without it: the authorities\
-                          \ that every system trusts."
+                        description: "Name of a Secret with the CA certificate of\
+                          \ the endpoint, under the key ca.crt. Default: the system's\
+                          \ trusted CAs."
                         maxLength: 253
                         type: "string"
                       credentialsSecretRef:
                         description: "Name of a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY\
-                          \ and, if need be, AWS_SESSION_TOKEN."
+                          \ and, optionally, AWS_SESSION_TOKEN."
                         maxLength: 253
                         type: "string"
                       endpoint:
-                        description: "Address of the store, for example https://s3.example:9000.\
-                          \ Without it: Amazon's."
+                        description: "URL of the S3 endpoint, for example https://s3.example:9000.\
+                          \ Default: Amazon S3."
                         maxLength: 512
                         pattern: "^(https?://[!-~]+)?$"
                         type: "string"
                       pathStyle:
                         default: false
-                        description: "The bucket is part of the path and not of the\
-                          \ host name. Most stores of one's own need it. Default:\
-                          \ false."
+                        description: "Whether the bucket name is part of the URL's\
+                          \ path instead of its host name. Most self-hosted storage\
+                          \ needs this. Default: false."
                         type: "boolean"
                       prefix:
                         description: "Path within the bucket, for example shop/demo.\
-                          \ Two clusters need two."
+                          \ Each cluster needs its own."
                         maxLength: 512
                         pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
                         type: "string"
@@ -155,28 +153,29 @@ spec:
                     type: "object"
                 type: "object"
                 x-kubernetes-validations:
-                - message: "a destination is exactly one of s3, gcs and pvc"
+                - message: "a destination must have exactly one of s3, gcs and pvc"
                   rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.pvc)\
                     \ ? 1 : 0) == 1"
               encryptionKeySecretRef:
-                description: "Name of a Secret with the key to encrypt it with, see\
-                  \ the cluster's spec.backup. Only with a destination of its own;\
-                  \ otherwise the cluster's counts."
+                description: "Name of a Secret with the encryption key, in the same\
+                  \ format as for the cluster's spec.backup. It requires destination.\
+                  \ If destination is not set, the cluster's key is used."
                 maxLength: 253
                 type: "string"
               type:
                 default: "Full"
-                description: "Full for everything, Delta for what was written since\
-                  \ the backup before. A delta that has none to build on becomes a\
-                  \ full one. Default: Full."
+                description: "Full backs up all data. Delta is an incremental backup\
+                  \ of the writes since the previous backup. A delta that has no backup\
+                  \ to build on becomes a full backup. Default: Full."
                 enum:
                 - "Delta"
                 - "Full"
                 type: "string"
               verify:
                 default: false
-                description: "Restore it in a place of its own afterwards and compare.\
-                  \ Only that proves that it can be restored. Default: false."
+                description: "Whether the backup is restored into a temporary directory\
+                  \ and compared with the live data. Only this proves that it can\
+                  \ be restored. Default: false."
                 type: "boolean"
             required:
             - "clusterRef"
@@ -184,81 +183,82 @@ spec:
             x-kubernetes-validations:
             - message: "a backup cannot be changed"
               rule: "self == oldSelf"
-            - message: "encryptionKeySecretRef goes with a destination"
+            - message: "encryptionKeySecretRef requires a destination"
               rule: "!has(self.encryptionKeySecretRef) || has(self.destination)"
           status:
-            description: "What the operator found and did. It alone writes here."
+            description: "The observed state. Only the operator writes it."
             properties:
               artefact:
-                description: "What was stored."
+                description: "Details of the stored backup."
                 properties:
                   clusterID:
-                    description: "Id of the cluster that it was taken of, hexadecimal."
+                    description: "ID of the cluster that was backed up, in hexadecimal."
                     maxLength: 16
                     type: "string"
                   contentHash:
                     description: "Hash of the live member's data at contentHashRevision."
                     type: "integer"
                   contentHashCompactRevision:
-                    description: "Compacted revision that goes with the hash."
+                    description: "The compacted revision at the time of the hash."
                     type: "integer"
                   contentHashRevision:
-                    description: "Revision of the hash."
+                    description: "The revision at which the hash was computed."
                     type: "integer"
                   fromRevision:
-                    description: "The first revision in it."
+                    description: "The first revision in the backup."
                     type: "integer"
                   id:
-                    description: "Its name in the repository."
+                    description: "ID of the backup in the repository."
                     maxLength: 128
                     type: "string"
                   newBytes:
-                    description: "Bytes that this run sent; the rest was there already."
+                    description: "The bytes that this backup uploaded. The rest was\
+                      \ already in the repository."
                     type: "integer"
                   previous:
-                    description: "Id of the backup that a delta builds on; empty for\
-                      \ a full one."
+                    description: "ID of the backup that this delta builds on. Empty\
+                      \ for a full backup."
                     maxLength: 128
                     type: "string"
                   previousSha256:
-                    description: "SHA-256 of that one's manifest."
+                    description: "SHA-256 of the previous backup's manifest."
                     maxLength: 64
                     type: "string"
                   sha256:
-                    description: "SHA-256 of its manifest."
+                    description: "SHA-256 of the backup's manifest."
                     maxLength: 64
                     type: "string"
                   sizeBytes:
-                    description: "Bytes that a restore reads of it, without those\
-                      \ that it builds on."
+                    description: "The bytes that a restore reads from this backup,\
+                      \ excluding the backups that it builds on."
                     type: "integer"
                   toRevision:
-                    description: "The last revision in it."
+                    description: "The last revision in the backup."
                     type: "integer"
                   uri:
-                    description: "Its address, for spec.bootstrap.recovery.location\
+                    description: "URL of the backup, for use in spec.bootstrap.recovery.location\
                       \ of a new cluster."
                     maxLength: 1024
                     type: "string"
                   version:
-                    description: "Version of Kvorum that took it."
+                    description: "The Kvorum version that took the backup."
                     maxLength: 64
                     type: "string"
                 type: "object"
               attempts:
-                description: "Jobs of the present step that were begun."
+                description: "The number of Jobs started for the current step."
                 type: "integer"
               clusterUID:
-                description: "UID of the KvorumCluster object that it was taken of."
+                description: "UID of the KvorumCluster that was backed up."
                 maxLength: 64
                 type: "string"
               completedAt:
-                description: "When it was stored or given up."
+                description: "When the backup completed or failed."
                 maxLength: 64
                 type: "string"
               conditions:
-                description: "Completed, Verified, RepositoryChecked, OwnsData and\
-                  \ DeletesData, each true, false or unknown."
+                description: "The conditions Completed, Verified, RepositoryChecked,\
+                  \ OwnsData and DeletesData."
                 items:
                   properties:
                     lastTransitionTime:
@@ -266,14 +266,16 @@ spec:
                       maxLength: 64
                       type: "string"
                     message:
-                      description: "Why, and what can be done, for people."
+                      description: "A human-readable explanation of the status, and\
+                        \ what to do about it."
                       maxLength: 2048
                       type: "string"
                     observedGeneration:
-                      description: "Generation of the object that it speaks of."
+                      description: "The generation of the resource that the condition\
+                        \ describes."
                       type: "integer"
                     reason:
-                      description: "Why, in one word for programs."
+                      description: "A machine-readable reason for the status."
                       maxLength: 128
                       type: "string"
                     status:
@@ -284,7 +286,7 @@ spec:
                       - "Unknown"
                       type: "string"
                     type:
-                      description: "What it is about, for example Ready."
+                      description: "The type of the condition, for example Ready."
                       maxLength: 64
                       type: "string"
                   required:
@@ -298,10 +300,11 @@ spec:
                 - "type"
                 x-kubernetes-list-type: "map"
               destination:
-                description: "Where it was put, whatever the cluster says by now."
+                description: "Where the backup was stored. It does not follow later\
+                  \ changes to the cluster's destination."
                 properties:
                   gcs:
-                    description: "A bucket of Google Cloud Storage."
+                    description: "A bucket in Google Cloud Storage."
                     properties:
                       bucket:
                         description: "Name of the bucket, which must exist."
@@ -310,13 +313,13 @@ spec:
                         pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                         type: "string"
                       credentialsSecretRef:
-                        description: "Name of a Secret with an HMAC key as AWS_ACCESS_KEY_ID\
-                          \ and AWS_SECRET_ACCESS_KEY."
+                        description: "Name of a Secret with an HMAC key, stored as\
+                          \ AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
                         maxLength: 253
                         type: "string"
                       prefix:
                         description: "Path within the bucket, for example shop/demo.\
-                          \ Two clusters need two."
+                          \ Each cluster needs its own."
                         maxLength: 512
                         pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
                         type: "string"
@@ -324,17 +327,17 @@ spec:
                     - "bucket"
                     type: "object"
                   pvc:
-                    description: "A folder of a volume."
+                    description: "A directory on a PVC."
                     properties:
                       claimName:
-                        description: "Name of a PersistentVolumeClaim of this namespace,\
-                          \ which every node that runs backups must be able to mount."
+                        description: "Name of a PVC in this namespace. Every node\
+                          \ that runs backup Jobs must be able to mount it."
                         maxLength: 253
                         minLength: 1
                         type: "string"
                       path:
-                        description: "Folder within the volume, for example shop/demo.\
-                          \ Two clusters need two."
+                        description: "Directory within the volume, for example shop/demo.\
+                          \ Each cluster needs its own."
                         maxLength: 512
                         pattern: "^[^\\x00-\\x1f\\x7f]*$"
                         type: "string"
@@ -342,8 +345,7 @@ spec:
                     - "claimName"
                     type: "object"
                   s3:
-                    description: "A bucket of Amazon S3 or of a store that speaks\
-                      \ its API."
+                    description: "A bucket in Amazon S3 or in S3-compatible storage."
                     properties:
                       bucket:
                         description: "Name of the bucket, which must exist."
@@ -352,31 +354,31 @@ spec:
                         pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                         type: "string"
                       caSecretRef:
-                        description: "Name of a Secret whose ca.crt the endpoint's\
-                          \ certificate is checked with. Without it: the authorities\
-                          \ that every system trusts."
+                        description: "Name of a Secret with the CA certificate of\
+                          \ the endpoint, under the key ca.crt. Default: the system's\
+                          \ trusted CAs."
                         maxLength: 253
                         type: "string"
                       credentialsSecretRef:
                         description: "Name of a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY\
-                          \ and, if need be, AWS_SESSION_TOKEN."
+                          \ and, optionally, AWS_SESSION_TOKEN."
                         maxLength: 253
                         type: "string"
                       endpoint:
-                        description: "Address of the store, for example https://s3.example:9000.\
-                          \ Without it: Amazon's."
+                        description: "URL of the S3 endpoint, for example https://s3.example:9000.\
+                          \ Default: Amazon S3."
                         maxLength: 512
                         pattern: "^(https?://[!-~]+)?$"
                         type: "string"
                       pathStyle:
                         default: false
-                        description: "The bucket is part of the path and not of the\
-                          \ host name. Most stores of one's own need it. Default:\
-                          \ false."
+                        description: "Whether the bucket name is part of the URL's\
+                          \ path instead of its host name. Most self-hosted storage\
+                          \ needs this. Default: false."
                         type: "boolean"
                       prefix:
                         description: "Path within the bucket, for example shop/demo.\
-                          \ Two clusters need two."
+                          \ Each cluster needs its own."
                         maxLength: 512
                         pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
                         type: "string"
@@ -389,33 +391,34 @@ spec:
                     type: "object"
                 type: "object"
                 x-kubernetes-validations:
-                - message: "a destination is exactly one of s3, gcs and pvc"
+                - message: "a destination must have exactly one of s3, gcs and pvc"
                   rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.pvc)\
                     \ ? 1 : 0) == 1"
               encryptionKeySecretRef:
-                description: "Name of the Secret with the key that it was encrypted\
-                  \ with; empty for none."
+                description: "Name of the Secret with the encryption key. Empty if\
+                  \ the backup is not encrypted."
                 maxLength: 253
                 type: "string"
               heartbeatAt:
-                description: "When its Job was last seen at work."
+                description: "When its Job was last seen running."
                 maxLength: 64
                 type: "string"
               job:
-                description: "Name of the Job that is under way; empty for none."
+                description: "Name of the running Job, if any."
                 maxLength: 63
                 type: "string"
               message:
-                description: "Why it failed, what it waits for, or how far it is."
+                description: "Why the backup failed, what it is waiting for, or its\
+                  \ progress."
                 maxLength: 2048
                 type: "string"
               observedGeneration:
-                description: "Generation of the specification that the last pass worked\
-                  \ from."
+                description: "The generation of the spec that was last reconciled."
                 type: "integer"
               phase:
-                description: "How far it has come. Completed means stored, Verified\
-                  \ means restored and found equal."
+                description: "The phase of the backup. Completed means that it is\
+                  \ stored. Verified means that it was restored and matched the live\
+                  \ data."
                 enum:
                 - "Completed"
                 - "Failed"
@@ -425,62 +428,64 @@ spec:
                 - "Verifying"
                 type: "string"
               reason:
-                description: "Why it failed, in one word for programs."
+                description: "A machine-readable reason why the backup failed."
                 maxLength: 64
                 type: "string"
               retryAfter:
-                description: "The next attempt is not made before this."
+                description: "The earliest time of the next attempt."
                 maxLength: 64
                 type: "string"
               size:
-                description: "Its size, for example 312Mi."
+                description: "The size of the backup, for example 312Mi."
                 maxLength: 32
                 type: "string"
               source:
-                description: "Member that it is read from."
+                description: "The member that the backup reads from."
                 maxLength: 253
                 type: "string"
               startedAt:
-                description: "When it began."
+                description: "When the backup started."
                 maxLength: 64
                 type: "string"
               type:
-                description: "What is taken; Full where a delta had none to build\
-                  \ on."
+                description: "The type of backup that is taken. It is Full if a requested\
+                  \ delta had no backup to build on."
                 enum:
                 - "Delta"
                 - "Full"
                 type: "string"
               verification:
-                description: "What the last comparison found."
+                description: "The result of the last verification."
                 properties:
                   at:
-                    description: "When it ended."
+                    description: "When the verification finished."
                     maxLength: 64
                     type: "string"
                   hashMatched:
-                    description: "The content is equal."
+                    description: "Whether the restored content matches the live member's."
                     type: "boolean"
                   message:
-                    description: "Why it is not equal, or could not be compared."
+                    description: "Why the content does not match, or could not be\
+                      \ compared."
                     maxLength: 2048
                     type: "string"
                   request:
-                    description: "The annotation kvorum.io/verify that asked for it;\
-                      \ empty for spec.verify."
+                    description: "The value of the annotation kvorum.io/verify that\
+                      \ requested the verification. Empty if spec.verify did."
                     maxLength: 253
                     type: "string"
                   restoredRevision:
                     description: "The newest revision after the restore."
                     type: "integer"
                   seconds:
-                    description: "Seconds that the restore took."
+                    description: "How many seconds the restore took."
                     type: "number"
                 type: "object"
             type: "object"
         type: "object"
         x-kubernetes-validations:
-        - message: "the name has at most 63 characters, so that it fits a label"
+        - message: "the name must have at most 63 characters, so that it fits into\
+            \ a label"
           rule: "size(self.metadata.name) <= 63"
     served: true
     storage: true

@@ -54,14 +54,14 @@ spec:
     name: "v1alpha1"
     schema:
       openAPIV3Schema:
-        description: "When backups of a cluster are taken, how long they are kept\
-          \ and how often one is verified."
+        description: "A KvorumBackupSchedule takes backups of a cluster on a cron\
+          \ schedule, and sets how long they are kept and how often they are verified."
         properties:
           spec:
-            description: "What is asked for."
+            description: "The desired state."
             properties:
               clusterRef:
-                description: "Name of the KvorumCluster, in the same namespace. It\
+                description: "Name of the KvorumCluster in the same namespace. It\
                   \ cannot be changed."
                 maxLength: 40
                 minLength: 1
@@ -70,58 +70,59 @@ spec:
                 description: "Which backups are kept."
                 properties:
                   keepFor:
-                    description: "How long backups are kept after they were completed,\
+                    description: "How long to keep backups after they have completed,\
                       \ for example 720h."
                     maxLength: 32
                     pattern: "^([0-9]{1,6}(ms|s|m|h))+$"
                     type: "string"
                   keepLast:
-                    description: "How many successful backups are kept, for example\
-                      \ 14. What this or keepFor names stays; the newest and the newest\
-                      \ verified one always do."
+                    description: "How many successful backups to keep, for example\
+                      \ 14. A backup is kept if this or keepFor covers it. The newest\
+                      \ backup and the newest verified one are always kept."
                     maximum: 1000
                     minimum: 1
                     type: "integer"
                 type: "object"
                 x-kubernetes-validations:
-                - message: "retention needs keepLast or keepFor"
+                - message: "retention requires keepLast or keepFor"
                   rule: "has(self.keepLast) || has(self.keepFor)"
               schedule:
-                description: "When: a cron expression of five fields (minute, hour,\
-                  \ day of month, month, day of week), for example 0 3 * * * for every\
-                  \ night at three."
+                description: "A cron expression with five fields (minute, hour, day\
+                  \ of month, month, day of week), for example 0 3 * * * for every\
+                  \ night at 03:00."
                 maxLength: 128
                 minLength: 1
                 type: "string"
               startingDeadlineSeconds:
-                description: "A backup that could not begin for so many seconds is\
-                  \ left out. Without it: it begins however late it is."
+                description: "A backup is skipped if it cannot start within this many\
+                  \ seconds of its scheduled time. Default: it starts however late\
+                  \ it is."
                 maximum: 31536000
                 minimum: 10
                 type: "integer"
               suspend:
                 default: false
-                description: "No new backups are taken. Old ones are still deleted\
-                  \ as retention says. Default: false."
+                description: "Whether new backups are suspended. Retention still deletes\
+                  \ old backups. Default: false."
                 type: "boolean"
               template:
-                description: "What each backup is like."
+                description: "The settings of each backup."
                 properties:
                   deletionPolicy:
                     default: "Delete"
-                    description: "What happens to the stored data when a backup's\
-                      \ object is deleted, by retention too: Delete or Retain. Default:\
-                      \ Delete."
+                    description: "Whether the stored data is deleted (Delete) or kept\
+                      \ (Retain) when a KvorumBackup is deleted, whether by you or\
+                      \ by retention. Default: Delete."
                     enum:
                     - "Delete"
                     - "Retain"
                     type: "string"
                   destination:
-                    description: "Where they go. Without it: where the cluster's spec.backup.destination\
-                      \ says."
+                    description: "Where the backups are stored. Default: the cluster's\
+                      \ spec.backup.destination."
                     properties:
                       gcs:
-                        description: "A bucket of Google Cloud Storage."
+                        description: "A bucket in Google Cloud Storage."
                         properties:
                           bucket:
                             description: "Name of the bucket, which must exist."
@@ -130,13 +131,13 @@ spec:
                             pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                             type: "string"
                           credentialsSecretRef:
-                            description: "Name of a Secret with an HMAC key as AWS_ACCESS_KEY_ID\
-                              \ and AWS_SECRET_ACCESS_KEY."
+                            description: "Name of a Secret with an HMAC key, stored\
+                              \ as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
                             maxLength: 253
                             type: "string"
                           prefix:
                             description: "Path within the bucket, for example shop/demo.\
-                              \ Two clusters need two."
+                              \ Each cluster needs its own."
                             maxLength: 512
                             pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
                             type: "string"
@@ -144,18 +145,17 @@ spec:
                         - "bucket"
                         type: "object"
                       pvc:
-                        description: "A folder of a volume."
+                        description: "A directory on a PVC."
                         properties:
                           claimName:
-                            description: "Name of a PersistentVolumeClaim of this\
-                              \ namespace, which every node that runs backups must\
-                              \ be able to mount."
+                            description: "Name of a PVC in this namespace. Every node\
+                              \ that runs backup Jobs must be able to mount it."
                             maxLength: 253
                             minLength: 1
                             type: "string"
                           path:
-                            description: "Folder within the volume, for example shop/demo.\
-                              \ Two clusters need two."
+                            description: "Directory within the volume, for example\
+                              \ shop/demo. Each cluster needs its own."
                             maxLength: 512
                             pattern: "^[^\\x00-\\x1f\\x7f]*$"
                             type: "string"
@@ -163,8 +163,7 @@ spec:
                         - "claimName"
                         type: "object"
                       s3:
-                        description: "A bucket of Amazon S3 or of a store that speaks\
-                          \ its API."
+                        description: "A bucket in Amazon S3 or in S3-compatible storage."
                         properties:
                           bucket:
                             description: "Name of the bucket, which must exist."
@@ -173,31 +172,31 @@ spec:
                             pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                             type: "string"
                           caSecretRef:
-                            description: "Name of a Secret whose ca.crt the endpoint's\
-                              \ certificate is checked with. Without it: the authorities\
-                              \ that every system trusts."
+                            description: "Name of a Secret with the CA certificate\
+                              \ of the endpoint, under the key ca.crt. Default: the\
+                              \ system's trusted CAs."
                             maxLength: 253
                             type: "string"
                           credentialsSecretRef:
                             description: "Name of a Secret with AWS_ACCESS_KEY_ID,\
-                              \ AWS_SECRET_ACCESS_KEY and, if need be, AWS_SESSION_TOKEN."
+                              \ AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN."
                             maxLength: 253
                             type: "string"
                           endpoint:
-                            description: "Address of the store, for example https://s3.example:9000.\
-                              \ Without it: Amazon's."
+                            description: "URL of the S3 endpoint, for example https://s3.example:9000.\
+                              \ Default: Amazon S3."
                             maxLength: 512
                             pattern: "^(https?://[!-~]+)?$"
                             type: "string"
                           pathStyle:
                             default: false
-                            description: "The bucket is part of the path and not of\
-                              \ the host name. Most stores of one's own need it. Default:\
-                              \ false."
+                            description: "Whether the bucket name is part of the URL's\
+                              \ path instead of its host name. Most self-hosted storage\
+                              \ needs this. Default: false."
                             type: "boolean"
                           prefix:
                             description: "Path within the bucket, for example shop/demo.\
-                              \ Two clusters need two."
+                              \ Each cluster needs its own."
                             maxLength: 512
                             pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
                             type: "string"
@@ -210,24 +209,27 @@ spec:
                         type: "object"
                     type: "object"
                     x-kubernetes-validations:
-                    - message: "a destination is exactly one of s3, gcs and pvc"
+                    - message: "a destination must have exactly one of s3, gcs and\
+                        \ pvc"
                       rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.pvc)\
                         \ ? 1 : 0) == 1"
                   encryptionKeySecretRef:
-                    description: "Name of a Secret with the key to encrypt them with.\
-                      \ Only with a destination; otherwise the cluster's counts."
+                    description: "Name of a Secret with the encryption key. It requires\
+                      \ destination. If destination is not set, the cluster's key\
+                      \ is used."
                     maxLength: 253
                     type: "string"
                   type:
                     default: "Full"
-                    description: "Full or Delta. Default: Full."
+                    description: "The type of the backups: Full, or Delta for incremental\
+                      \ backups. Default: Full."
                     enum:
                     - "Delta"
                     - "Full"
                     type: "string"
                 type: "object"
                 x-kubernetes-validations:
-                - message: "encryptionKeySecretRef goes with a destination"
+                - message: "encryptionKeySecretRef requires a destination"
                   rule: "!has(self.encryptionKeySecretRef) || has(self.destination)"
               timeZone:
                 default: "UTC"
@@ -236,12 +238,12 @@ spec:
                 maxLength: 64
                 type: "string"
               verify:
-                description: "How often a backup is restored and compared. Without\
-                  \ it: never."
+                description: "How often a backup is verified by restoring it. Default:\
+                  \ never."
                 properties:
                   every:
-                    description: "Every how many backups one is verified: 1 for all\
-                      \ of them."
+                    description: "Verifies every Nth backup. With 1, all backups are\
+                      \ verified."
                     maximum: 1000
                     minimum: 1
                     type: "integer"
@@ -257,48 +259,49 @@ spec:
             - message: "clusterRef cannot be changed"
               rule: "self.clusterRef == oldSelf.clusterRef"
           status:
-            description: "What the operator found and did. It alone writes here."
+            description: "The observed state. Only the operator writes it."
             properties:
               active:
-                description: "Name of the one under way; empty for none."
+                description: "Name of the running KvorumBackup, if any."
                 maxLength: 253
                 type: "string"
               lastScheduleTime:
-                description: "Moment of the schedule that was last served by a backup,\
-                  \ or given up as missed."
+                description: "The last scheduled time for which a backup was started\
+                  \ or recorded as missed."
                 maxLength: 64
                 type: "string"
               lastSuccessfulBackup:
-                description: "Name of the newest KvorumBackup that was completed."
+                description: "Name of the newest completed KvorumBackup."
                 maxLength: 253
                 type: "string"
               lastVerifiedBackup:
-                description: "Name of the newest one that is verified."
+                description: "Name of the newest verified KvorumBackup."
                 maxLength: 253
                 type: "string"
               message:
-                description: "What is wrong with it; empty when nothing is."
+                description: "What is wrong with the schedule. Empty if nothing is."
                 maxLength: 2048
                 type: "string"
               missedRuns:
-                description: "Moments of the schedule that no backup served."
+                description: "The number of scheduled times for which no backup was\
+                  \ taken."
                 type: "integer"
               nextScheduleTime:
-                description: "The next moment."
+                description: "The next scheduled time."
                 maxLength: 64
                 type: "string"
               observedGeneration:
-                description: "Generation of the specification that the last pass worked\
-                  \ from."
+                description: "The generation of the spec that was last reconciled."
                 type: "integer"
               runs:
-                description: "Backups begun since the schedule was made."
+                description: "The number of backups started since the schedule was\
+                  \ created."
                 type: "integer"
             type: "object"
         type: "object"
         x-kubernetes-validations:
-        - message: "the name has at most 52 characters, so that the names of its runs\
-            \ fit"
+        - message: "the name must have at most 52 characters, so that the names of\
+            \ its backups fit"
           rule: "size(self.metadata.name) <= 52"
     served: true
     storage: true

@@ -55,64 +55,65 @@ spec:
     name: "v1alpha1"
     schema:
       openAPIV3Schema:
-        description: "A Kvorum cluster: how many members it has, of which version,\
-          \ with which volumes, and how it is doing. Two fields are enough: version\
-          \ and storage.size."
+        description: "A KvorumCluster describes a Kvorum cluster: its members, version,\
+          \ storage and other settings. Only version and storage.size are required."
         properties:
           spec:
-            description: "What is asked for."
+            description: "The desired state."
             properties:
               auth:
-                description: "Users and roles. Without it: whoever reaches the cluster\
-                  \ may read and write everything."
+                description: "Authentication and RBAC. Default: anyone who can connect\
+                  \ may read and write all keys."
                 properties:
                   enabled:
                     default: false
-                    description: "Whether clients must log in. It needs TLS for clients,\
-                      \ and can be switched on and off at any time. Default: false."
+                    description: "Whether clients must authenticate. It requires TLS\
+                      \ for clients, and can be enabled and disabled at any time.\
+                      \ Default: false."
                     type: "boolean"
                   rootCredentialsSecretRef:
-                    description: "Name of a Secret whose key password is root's password.\
-                      \ Without it: the operator makes one, CLUSTER-root."
+                    description: "Name of a Secret that has the root password under\
+                      \ the key password. Default: the operator creates the Secret\
+                      \ CLUSTER-root."
                     maxLength: 253
                     type: "string"
                 type: "object"
               autoCompaction:
-                description: "How the server itself throws old revisions of keys away.\
-                  \ Without it: it does not."
+                description: "Automatic compaction of old revisions by the members.\
+                  \ Default: disabled."
                 properties:
                   mode:
                     default: "Periodic"
-                    description: "What retention counts: time (Periodic) or revisions\
-                      \ (Revision). Default: Periodic."
+                    description: "Whether retention is a duration (Periodic) or a\
+                      \ number of revisions (Revision). Default: Periodic."
                     enum:
                     - "Periodic"
                     - "Revision"
                     type: "string"
                   retention:
                     default: "1h"
-                    description: "How much history stays readable: a duration such\
-                      \ as 1h, or a number of revisions such as 10000. Default: 1h."
+                    description: "How much history to keep: a duration such as 1h,\
+                      \ or a number of revisions such as 10000. Default: 1h."
                     maxLength: 32
                     type: "string"
                 type: "object"
               backup:
-                description: "Where backups go, and deltas that are taken by themselves.\
-                  \ Full backups on a schedule are a KvorumBackupSchedule."
+                description: "The backup destination and continuous incremental backups.\
+                  \ For scheduled full backups, create a KvorumBackupSchedule."
                 properties:
                   allowSharedRepository:
                     default: false
-                    description: "Whether this cluster may write to, and prune, a\
-                      \ repository that holds another cluster's backups. Without it\
-                      \ such a backup fails with ForeignRepository, unless this cluster\
-                      \ was restored from that repository. Default: false."
+                    description: "Whether this cluster may write to and prune a repository\
+                      \ that has another cluster's backups. If false, such a backup\
+                      \ fails with ForeignRepository, unless this cluster was restored\
+                      \ from that repository. Default: false."
                     type: "boolean"
                   allowedDestinations:
                     default: "Any"
-                    description: "Where KvorumBackups of this cluster may go: Any\
-                      \ (to wherever they say) or Own (to destination alone, encrypted\
-                      \ as it is here). Own keeps people who may create a KvorumBackup\
-                      \ from taking the data elsewhere. Default: Any."
+                    description: "Which destinations the cluster's KvorumBackups may\
+                      \ use. Any allows every destination. Own allows only the destination\
+                      \ and encryption key set here, so that someone who may create\
+                      \ a KvorumBackup cannot copy the data elsewhere. Default: Any."
                     enum:
                     - "Any"
                     - "Own"
@@ -121,23 +122,23 @@ spec:
                     anyOf:
                     - type: "integer"
                     - type: "string"
-                    description: "Bytes that a backup reads from its member in a second\
-                      \ at most, for example 20Mi. Without it: as fast as it can."
+                    description: "Maximum rate at which a backup reads from its member,\
+                      \ in bytes per second, for example 20Mi. Default: unlimited."
                     x-kubernetes-int-or-string: true
                   delta:
-                    description: "Deltas between full backups: what was written since\
-                      \ the backup before."
+                    description: "Continuous incremental backups (deltas). A delta\
+                      \ contains the writes since the previous backup."
                     properties:
                       enabled:
                         default: false
-                        description: "Whether deltas are taken by themselves. It needs\
-                          \ a destination. Default: false."
+                        description: "Whether the operator takes deltas automatically.\
+                          \ It requires a destination. Default: false."
                         type: "boolean"
                       interval:
                         default: "5m"
-                        description: "From the end of one backup to the next delta.\
-                          \ What was written since the last one is what can be lost.\
-                          \ Default: 5m."
+                        description: "Time from the end of one backup to the start\
+                          \ of the next delta. It determines how much data you can\
+                          \ lose (the RPO). Default: 5m."
                         maxLength: 32
                         pattern: "^([0-9]{1,6}(ms|s|m|h))+$"
                         type: "string"
@@ -145,17 +146,17 @@ spec:
                         anyOf:
                         - type: "integer"
                         - type: "string"
-                        description: "Bytes that the deltas behind one full backup\
-                          \ may have together; then a new full one is taken. Without\
-                          \ it: 1Gi."
+                        description: "Maximum total size of the deltas after one full\
+                          \ backup. When it is reached, the operator takes a new full\
+                          \ backup. Default: 1Gi."
                         x-kubernetes-int-or-string: true
                     type: "object"
                   destination:
-                    description: "Where all backups go that name no place of their\
-                      \ own."
+                    description: "Where backups are stored, unless a backup has its\
+                      \ own destination."
                     properties:
                       gcs:
-                        description: "A bucket of Google Cloud Storage."
+                        description: "A bucket in Google Cloud Storage."
                         properties:
                           bucket:
                             description: "Name of the bucket, which must exist."
@@ -164,13 +165,13 @@ spec:
                             pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                             type: "string"
                           credentialsSecretRef:
-                            description: "Name of a Secret with an HMAC key as AWS_ACCESS_KEY_ID\
-                              \ and AWS_SECRET_ACCESS_KEY."
+                            description: "Name of a Secret with an HMAC key, stored\
+                              \ as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
                             maxLength: 253
                             type: "string"
                           prefix:
                             description: "Path within the bucket, for example shop/demo.\
-                              \ Two clusters need two."
+                              \ Each cluster needs its own."
                             maxLength: 512
                             pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
                             type: "string"
@@ -178,18 +179,17 @@ spec:
                         - "bucket"
                         type: "object"
                       pvc:
-                        description: "A folder of a volume."
+                        description: "A directory on a PVC."
                         properties:
                           claimName:
-                            description: "Name of a PersistentVolumeClaim of this\
-                              \ namespace, which every node that runs backups must\
-                              \ be able to mount."
+                            description: "Name of a PVC in this namespace. Every node\
+                              \ that runs backup Jobs must be able to mount it."
                             maxLength: 253
                             minLength: 1
                             type: "string"
                           path:
-                            description: "Folder within the volume, for example shop/demo.\
-                              \ Two clusters need two."
+                            description: "Directory within the volume, for example\
+                              \ shop/demo. Each cluster needs its own."
                             maxLength: 512
                             pattern: "^[^\\x00-\\x1f\\x7f]*$"
                             type: "string"
@@ -197,8 +197,7 @@ spec:
                         - "claimName"
                         type: "object"
                       s3:
-                        description: "A bucket of Amazon S3 or of a store that speaks\
-                          \ its API."
+                        description: "A bucket in Amazon S3 or in S3-compatible storage."
                         properties:
                           bucket:
                             description: "Name of the bucket, which must exist."
@@ -207,31 +206,31 @@ spec:
                             pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                             type: "string"
                           caSecretRef:
-                            description: "Name of a Secret whose ca.crt the endpoint's\
-                              \ certificate is checked with. Without it: the authorities\
-                              \ that every system trusts."
+                            description: "Name of a Secret with the CA certificate\
+                              \ of the endpoint, under the key ca.crt. Default: the\
+                              \ system's trusted CAs."
                             maxLength: 253
                             type: "string"
                           credentialsSecretRef:
                             description: "Name of a Secret with AWS_ACCESS_KEY_ID,\
-                              \ AWS_SECRET_ACCESS_KEY and, if need be, AWS_SESSION_TOKEN."
+                              \ AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN."
                             maxLength: 253
                             type: "string"
                           endpoint:
-                            description: "Address of the store, for example https://s3.example:9000.\
-                              \ Without it: Amazon's."
+                            description: "URL of the S3 endpoint, for example https://s3.example:9000.\
+                              \ Default: Amazon S3."
                             maxLength: 512
                             pattern: "^(https?://[!-~]+)?$"
                             type: "string"
                           pathStyle:
                             default: false
-                            description: "The bucket is part of the path and not of\
-                              \ the host name. Most stores of one's own need it. Default:\
-                              \ false."
+                            description: "Whether the bucket name is part of the URL's\
+                              \ path instead of its host name. Most self-hosted storage\
+                              \ needs this. Default: false."
                             type: "boolean"
                           prefix:
                             description: "Path within the bucket, for example shop/demo.\
-                              \ Two clusters need two."
+                              \ Each cluster needs its own."
                             maxLength: 512
                             pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
                             type: "string"
@@ -244,19 +243,22 @@ spec:
                         type: "object"
                     type: "object"
                     x-kubernetes-validations:
-                    - message: "a destination is exactly one of s3, gcs and pvc"
+                    - message: "a destination must have exactly one of s3, gcs and\
+                        \ pvc"
                       rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.pvc)\
                         \ ? 1 : 0) == 1"
                   encryptionKeySecretRef:
-                    description: "Name of a Secret whose key named key has 32 bytes:\
-                      \ raw, in base64 or as 64 hexadecimal digits. Keep a copy: without\
-                      \ it no backup can be read. Without this field: not encrypted."
+                    description: "Name of a Secret that has a 32-byte encryption key\
+                      \ under the key named key: raw, in base64 or as 64 hexadecimal\
+                      \ digits. Keep a copy, because no backup can be read without\
+                      \ the key. Default: backups are not encrypted."
                     maxLength: 253
                     type: "string"
                   resources:
-                    description: "Resources of the Jobs that take and delete backups.\
-                      \ Without them: 100m and 256Mi, 768Mi at most, and the members'\
-                      \ limit of processors. A verification has what a member has."
+                    description: "CPU and memory of the Jobs that take and delete\
+                      \ backups. A verification Job gets the resources of a member.\
+                      \ Default: requests of 100m and 256Mi, a memory limit of 768Mi,\
+                      \ and the members' CPU limit."
                     properties:
                       claims:
                         description: "See kubectl explain pod.spec.containers.resources.claims"
@@ -289,61 +291,63 @@ spec:
                         type: "object"
                     type: "object"
                   serviceAccountName:
-                    description: "Name of the ServiceAccount that the Jobs run as,\
-                      \ for example one that the cloud lets into the bucket. Without\
-                      \ it: default."
+                    description: "Name of the ServiceAccount of the backup Jobs, for\
+                      \ example one with a cloud identity for the bucket. Default:\
+                      \ the ServiceAccount named default."
                     maxLength: 253
                     type: "string"
                 type: "object"
               bootstrap:
-                description: "What a new cluster begins with. Without it, the cluster\
-                  \ adopts the PVCs of an earlier cluster of this name, or starts\
-                  \ empty if there are none. It is read once and cannot be changed."
+                description: "The data that a new cluster starts with. It is read\
+                  \ once and cannot be changed. Default: the cluster adopts the PVCs\
+                  \ of an earlier cluster of this name, or starts empty if there are\
+                  \ none."
                 properties:
                   empty:
-                    description: "Start empty even if a deleted cluster of the same\
-                      \ name has left PVCs. They are kept, but not used. Without this\
-                      \ field the new cluster adopts them."
+                    description: "Starts the cluster empty even if a deleted cluster\
+                      \ of the same name has left PVCs. They are kept, but not used.\
+                      \ If false, the new cluster adopts them."
                     type: "boolean"
                   recovery:
-                    description: "Begin with the data of a backup."
+                    description: "Restores the cluster from a backup."
                     properties:
                       backupRef:
-                        description: "Name of a KvorumBackup of this namespace. Either\
-                          \ this or location."
+                        description: "Name of a KvorumBackup in this namespace. Set\
+                          \ either this or location."
                         maxLength: 253
                         type: "string"
                       encryptionKeySecretRef:
-                        description: "Name of a Secret with the key that the backup\
-                          \ was encrypted with. Without it: the one of spec.backup."
+                        description: "Name of the Secret with the key that the backup\
+                          \ was encrypted with. Default: spec.backup.encryptionKeySecretRef."
                         maxLength: 253
                         type: "string"
                       location:
-                        description: "Address of a backup, as its status.artefact.uri\
-                          \ says, or of a repository, whose newest backup is meant:\
-                          \ s3://bucket/prefix, gs://bucket/prefix or pvc://claim/path."
+                        description: "URL of a backup (its status.artefact.uri), or\
+                          \ URL of a repository to select its newest backup: s3://bucket/prefix,\
+                          \ gs://bucket/prefix or pvc://claim/path."
                         maxLength: 1024
                         pattern: "^(s3|gs|pvc)://[^/]+(/.*)?$"
                         type: "string"
                       markCompacted:
                         default: true
-                        description: "Watches from before the backup end with an error,\
+                        description: "Whether the restored revisions are marked as\
+                          \ compacted. Watches from before the restore then fail,\
                           \ so that clients read again and miss nothing. Default:\
                           \ true."
                         type: "boolean"
                       revisionBump:
                         default: 1000000000
-                        description: "How far revisions jump, so that no client has\
-                          \ seen a higher one than the new cluster gives. Default:\
-                          \ 1000000000."
+                        description: "How much the revision is raised, so that no\
+                          \ client has seen a higher revision than the restored cluster's.\
+                          \ Default: 1000000000."
                         minimum: 0
                         type: "integer"
                       source:
-                        description: "How the location is reached: endpoint and credentials.\
-                          \ Without it: as spec.backup.destination says."
+                        description: "The endpoint and credentials for location. Default:\
+                          \ those of spec.backup.destination."
                         properties:
                           gcs:
-                            description: "A bucket of Google Cloud Storage."
+                            description: "A bucket in Google Cloud Storage."
                             properties:
                               bucket:
                                 description: "Name of the bucket, which must exist."
@@ -352,13 +356,13 @@ spec:
                                 pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                                 type: "string"
                               credentialsSecretRef:
-                                description: "Name of a Secret with an HMAC key as\
-                                  \ AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
+                                description: "Name of a Secret with an HMAC key, stored\
+                                  \ as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
                                 maxLength: 253
                                 type: "string"
                               prefix:
                                 description: "Path within the bucket, for example\
-                                  \ shop/demo. Two clusters need two."
+                                  \ shop/demo. Each cluster needs its own."
                                 maxLength: 512
                                 pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
                                 type: "string"
@@ -366,18 +370,18 @@ spec:
                             - "bucket"
                             type: "object"
                           pvc:
-                            description: "A folder of a volume."
+                            description: "A directory on a PVC."
                             properties:
                               claimName:
-                                description: "Name of a PersistentVolumeClaim of this\
-                                  \ namespace, which every node that runs backups\
-                                  \ must be able to mount."
+                                description: "Name of a PVC in this namespace. Every\
+                                  \ node that runs backup Jobs must be able to mount\
+                                  \ it."
                                 maxLength: 253
                                 minLength: 1
                                 type: "string"
                               path:
-                                description: "Folder within the volume, for example\
-                                  \ shop/demo. Two clusters need two."
+                                description: "Directory within the volume, for example\
+                                  \ shop/demo. Each cluster needs its own."
                                 maxLength: 512
                                 pattern: "^[^\\x00-\\x1f\\x7f]*$"
                                 type: "string"
@@ -385,8 +389,8 @@ spec:
                             - "claimName"
                             type: "object"
                           s3:
-                            description: "A bucket of Amazon S3 or of a store that\
-                              \ speaks its API."
+                            description: "A bucket in Amazon S3 or in S3-compatible\
+                              \ storage."
                             properties:
                               bucket:
                                 description: "Name of the bucket, which must exist."
@@ -395,31 +399,31 @@ spec:
                                 pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                                 type: "string"
                               caSecretRef:
-                                description: "Name of a Secret whose ca.crt the endpoint's\
-                                  \ certificate is checked with. Without it: the authorities\
-                                  \ that every system trusts."
+                                description: "Name of a Secret with the CA certificate\
+                                  \ of the endpoint, under the key ca.crt. Default:\
+                                  \ the system's trusted CAs."
                                 maxLength: 253
                                 type: "string"
                               credentialsSecretRef:
                                 description: "Name of a Secret with AWS_ACCESS_KEY_ID,\
-                                  \ AWS_SECRET_ACCESS_KEY and, if need be, AWS_SESSION_TOKEN."
+                                  \ AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN."
                                 maxLength: 253
                                 type: "string"
                               endpoint:
-                                description: "Address of the store, for example https://s3.example:9000.\
-                                  \ Without it: Amazon's."
+                                description: "URL of the S3 endpoint, for example\
+                                  \ https://s3.example:9000. Default: Amazon S3."
                                 maxLength: 512
                                 pattern: "^(https?://[!-~]+)?$"
                                 type: "string"
                               pathStyle:
                                 default: false
-                                description: "The bucket is part of the path and not\
-                                  \ of the host name. Most stores of one's own need\
-                                  \ it. Default: false."
+                                description: "Whether the bucket name is part of the\
+                                  \ URL's path instead of its host name. Most self-hosted\
+                                  \ storage needs this. Default: false."
                                 type: "boolean"
                               prefix:
                                 description: "Path within the bucket, for example\
-                                  \ shop/demo. Two clusters need two."
+                                  \ shop/demo. Each cluster needs its own."
                                 maxLength: 512
                                 pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
                                 type: "string"
@@ -432,20 +436,21 @@ spec:
                             type: "object"
                         type: "object"
                         x-kubernetes-validations:
-                        - message: "a destination is exactly one of s3, gcs and pvc"
+                        - message: "a destination must have exactly one of s3, gcs\
+                            \ and pvc"
                           rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0)\
                             \ + (has(self.pvc) ? 1 : 0) == 1"
                       target:
-                        description: "How far the backup and its deltas are replayed.\
-                          \ Without it: to the end."
+                        description: "The target of a point-in-time recovery (PITR).\
+                          \ Default: the backup and its deltas are restored completely."
                         properties:
                           revision:
-                            description: "The last revision to be restored. Either\
+                            description: "The last revision to restore. Set either\
                               \ this or time."
                             minimum: 1
                             type: "integer"
                           time:
-                            description: "The moment up to which writes are restored,\
+                            description: "The time up to which writes are restored,\
                               \ for example 2026-01-02T03:04:05Z."
                             maxLength: 64
                             pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\\\
@@ -453,151 +458,150 @@ spec:
                             type: "string"
                         type: "object"
                         x-kubernetes-validations:
-                        - message: "a target is a revision or a time"
+                        - message: "set either revision or time, not both"
                           rule: "!(has(self.revision) && has(self.time))"
                     type: "object"
                     x-kubernetes-validations:
-                    - message: "a recovery is from a backupRef or from a location"
+                    - message: "a recovery must have exactly one of backupRef and\
+                        \ location"
                       rule: "has(self.backupRef) != has(self.location)"
-                    - message: "source goes with a location"
+                    - message: "source requires location"
                       rule: "!has(self.source) || has(self.location)"
                   volumeClaim:
-                    description: "Name of a claim that a deleted cluster of the same\
-                      \ name has left. The new cluster goes on with what is in it.\
-                      \ Best is the claim that is marked kvorum.io/stopped-last."
+                    description: "Name of a PVC that a deleted cluster of the same\
+                      \ name has left. The new cluster continues with its data. Prefer\
+                      \ the PVC with the annotation kvorum.io/stopped-last."
                     maxLength: 253
                     pattern: "^data-.+-[0-9]+-[0-9a-f]+$"
                     type: "string"
                 type: "object"
                 x-kubernetes-validations:
-                - message: "a cluster begins with a recovery or with a volumeClaim"
+                - message: "set either recovery or volumeClaim, not both"
                   rule: "!(has(self.recovery) && has(self.volumeClaim))"
-                - message: "an empty cluster has no recovery and no volumeClaim"
+                - message: "empty cannot be combined with recovery or volumeClaim"
                   rule: "!(has(self.empty) && self.empty) || !(has(self.recovery)\
                     \ || has(self.volumeClaim))"
               config:
                 additionalProperties:
                   maxLength: 1024
                   type: "string"
-                description: "Options of the server that have no field here, by their\
-                  \ names on the command line without dashes, for example {log-level:\
-                  \ debug, snapshot-count: \"5000\"}. Those that the operator sets\
-                  \ itself are refused."
+                description: "Server options that have no field of their own, by their\
+                  \ command-line names without the leading dashes, for example {log-level:\
+                  \ debug, snapshot-count: \"5000\"}. Options that the operator sets\
+                  \ itself are rejected."
                 maxProperties: 64
                 type: "object"
               deletion:
-                description: "What happens before a deleted or hibernated cluster\
-                  \ stops."
+                description: "Deletion protection, and the final backup of a deleted\
+                  \ or hibernated cluster."
                 properties:
                   finalBackup:
                     default: false
-                    description: "A backup is taken and verified before a deleted\
-                      \ or hibernated cluster stops. It needs backup.destination.\
+                    description: "Whether a backup is taken and verified before a\
+                      \ deleted or hibernated cluster stops. It requires backup.destination.\
                       \ Default: false."
                     type: "boolean"
                   protect:
                     default: false
                     description: "Deletion protection. While it is true, requests\
-                      \ to delete the cluster, its members' PVCs or its CAs are refused.\
+                      \ to delete the cluster, its members' PVCs or its CAs are rejected.\
                       \ If the cluster is deleted anyway, its members keep running\
                       \ until this is set to false. Default: false."
                     type: "boolean"
                 type: "object"
               electionTimeout:
-                description: "After how long without a leader the members elect another,\
-                  \ for example 1s. Ten times the heartbeat is usual. Without it:\
-                  \ the server's default."
+                description: "How long members wait for the leader before they elect\
+                  \ a new one, for example 1s. It is usually ten times heartbeatInterval.\
+                  \ Default: the server's default."
                 maxLength: 32
                 pattern: "^([0-9]{1,6}(ms|s|m|h))+$"
                 type: "string"
               healing:
-                description: "What happens to a member that is not well."
+                description: "The automatic repair of unhealthy members."
                 properties:
                   maxAttempts:
                     default: 3
-                    description: "How many new pods it gets before that. Default:\
-                      \ 3."
+                    description: "How many times the pod is re-created before the\
+                      \ member is replaced. Default: 3."
                     maximum: 100
                     minimum: 0
                     type: "integer"
                   recreateAfter:
                     default: "5m"
-                    description: "After how long a member that is not well gets a\
-                      \ new pod on its old volume. Default: 5m."
+                    description: "How long a member may be unhealthy before its pod\
+                      \ is re-created on the same PVC. Default: 5m."
                     maxLength: 32
                     pattern: "^([0-9]{1,6}(ms|s|m|h))+$"
                     type: "string"
                   replaceAfter:
                     default: "15m"
-                    description: "After how long it is replaced by a new member on\
-                      \ a new volume, as long as the others have a majority without\
-                      \ it. Default: 15m."
+                    description: "How long a member may be unhealthy before it is\
+                      \ replaced by a new member with a new PVC. The other members\
+                      \ must have a quorum. Default: 15m."
                     maxLength: 32
                     pattern: "^([0-9]{1,6}(ms|s|m|h))+$"
                     type: "string"
                 type: "object"
               heartbeatInterval:
-                description: "How often the leader tells the others that it is there,\
-                  \ for example 100ms. About the round-trip time between members.\
-                  \ Without it: the server's default."
+                description: "How often the leader sends heartbeats, for example 100ms.\
+                  \ It should be close to the round-trip time between members. Default:\
+                  \ the server's default."
                 maxLength: 32
                 pattern: "^([0-9]{1,6}(ms|s|m|h))+$"
                 type: "string"
               hibernated:
                 default: false
-                description: "All pods are stopped and all volumes kept. Set it back\
-                  \ to false to start the cluster again with its data. Default: false."
+                description: "Stops all pods and keeps all PVCs. Set it back to false\
+                  \ to start the cluster again with its data. Default: false."
                 type: "boolean"
               image:
-                description: "Where the members' image comes from. Without it: the\
-                  \ image and the pull secrets that the operator was installed with."
+                description: "The members' image. Default: the image and the pull\
+                  \ Secrets that the operator was installed with."
                 properties:
                   digests:
                     additionalProperties:
                       maxLength: 71
                       pattern: "^sha256:[0-9a-f]{64}$"
                       type: "string"
-                    description: "Digest of the image of each version, for policies\
-                      \ that demand one, for example {0.1.0: \"sha256:...\"}. A version\
+                    description: "The image digest of each version, for policies that\
+                      \ require one, for example {0.1.0: \"sha256:...\"}. A version\
                       \ that is not listed is pulled by its tag."
                     maxProperties: 64
                     type: "object"
                   pullPolicy:
-                    description: "When a node pulls the image."
+                    description: "The image pull policy."
                     enum:
                     - "Always"
                     - "IfNotPresent"
                     - "Never"
                     type: "string"
                   pullSecrets:
-                    description: "Names of Secrets of this namespace that the image\
-                      \ is pulled with. Without any: those that the operator was installed\
-                      \ with."
+                    description: "Names of image pull Secrets in this namespace. Default:\
+                      \ those that the operator was installed with."
                     items:
                       maxLength: 253
                       type: "string"
                     maxItems: 16
                     type: "array"
                   repository:
-                    description: "Image without its tag, for example registry.example/mirror/kvorum;\
-                      \ the tag is the version. Without it: the operator's default\
-                      \ image."
+                    description: "The image without its tag, for example registry.example/mirror/kvorum.\
+                      \ The tag is spec.version. Default: the operator's default image."
                     maxLength: 512
                     type: "string"
                 type: "object"
               injection:
-                description: "Which pods may have an agent of this cluster, by the\
-                  \ label kvorum.io/inject. Without it: those of the cluster's own\
-                  \ namespace."
+                description: "Which pods may get an agent for this cluster as a sidecar,\
+                  \ through the label kvorum.io/inject. Default: the pods in the cluster's\
+                  \ own namespace."
                 properties:
                   enabled:
                     default: true
-                    description: "Whether pods get agents. With false no more pods\
-                      \ do, and the users of all workloads are removed from the store.\
-                      \ Default: true."
+                    description: "Whether agents are injected into pods. If false,\
+                      \ new pods get no agent, and the users of all workloads are\
+                      \ removed from the cluster. Default: true."
                     type: "boolean"
                   namespaces:
-                    description: "Other namespaces whose pods may have an agent, for\
+                    description: "Other namespaces whose pods may get an agent, for\
                       \ example [{name: web, prefixes: [shop/web/]}]."
                     items:
                       properties:
@@ -608,9 +612,9 @@ spec:
                           pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
                           type: "string"
                         prefixes:
-                          description: "Prefixes of keys that pods there may ask for,\
-                            \ and longer ones that begin so. Without any they only\
-                            \ find services."
+                          description: "The key prefixes that pods in the namespace\
+                            \ may request, including longer ones that start with them.\
+                            \ If it is empty, the pods can only discover services."
                           items:
                             maxLength: 512
                             minLength: 1
@@ -625,7 +629,7 @@ spec:
                     type: "array"
                 type: "object"
                 x-kubernetes-validations:
-                - message: "a namespace is listed once"
+                - message: "each namespace may be listed only once"
                   rule: "!has(self.namespaces) || self.namespaces.all(one, self.namespaces.exists_one(other,\
                     \ other.name == one.name))"
               jobTemplate:
@@ -637,7 +641,7 @@ spec:
                     additionalProperties:
                       maxLength: 4096
                       type: "string"
-                    description: "More annotations, for example {linkerd.io/inject:\
+                    description: "Additional annotations, for example {linkerd.io/inject:\
                       \ disabled}."
                     maxProperties: 64
                     type: "object"
@@ -646,25 +650,26 @@ spec:
                       maxLength: 63
                       pattern: "^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$"
                       type: "string"
-                    description: "More labels, for example {sidecar.istio.io/inject:\
+                    description: "Additional labels, for example {sidecar.istio.io/inject:\
                       \ \"false\"}."
                     maxProperties: 64
                     type: "object"
                 type: "object"
               jvmOptions:
-                description: "Options of the members' Java runtime, for example [-XX:MaxRAMPercentage=40]."
+                description: "JVM options for the members, for example [-XX:MaxRAMPercentage=40]."
                 items:
                   maxLength: 256
                   type: "string"
                 maxItems: 32
                 type: "array"
               leader:
-                description: "Where the leader should be."
+                description: "The placement of the leader."
                 properties:
                   preferredZones:
-                    description: "Zones where the leader should be, best first, for\
-                      \ example [eu-1a, eu-1b]: the one with most clients. Without\
-                      \ any: it stays where it was elected."
+                    description: "The zones in which the leader should run, in order\
+                      \ of preference, for example [eu-1a, eu-1b]. List the zone with\
+                      \ the most clients first. Default: the leader stays where it\
+                      \ was elected."
                     items:
                       maxLength: 63
                       type: "string"
@@ -672,22 +677,22 @@ spec:
                     type: "array"
                 type: "object"
               maintenance:
-                description: "Scheduled work on the database, and what happens when\
-                  \ it is full."
+                description: "Scheduled compaction and defragmentation, and what happens\
+                  \ when the database is full."
                 properties:
                   compaction:
-                    description: "When old revisions of keys are thrown away. Without\
-                      \ it: only as autoCompaction says."
+                    description: "Scheduled compaction, which removes old revisions\
+                      \ of keys. Default: only autoCompaction applies."
                     properties:
                       keepRevisions:
                         default: 1000
-                        description: "How many of the newest revisions stay readable.\
-                          \ Default: 1000."
+                        description: "How many of the newest revisions to keep. Default:\
+                          \ 1000."
                         minimum: 0
                         type: "integer"
                       schedule:
-                        description: "When: a cron expression of five fields, for\
-                          \ example 0 4 * * *."
+                        description: "A cron expression with five fields, for example\
+                          \ 0 4 * * *."
                         maxLength: 128
                         type: "string"
                       timeZone:
@@ -700,14 +705,13 @@ spec:
                     - "schedule"
                     type: "object"
                   defragmentation:
-                    description: "When the members' files give back the space that\
-                      \ the database no longer uses, one member after the other. Without\
-                      \ it: never by itself."
+                    description: "Scheduled defragmentation, which releases unused\
+                      \ disk space on one member at a time. Default: never."
                     properties:
                       fragmentationAbove:
                         default: 30
-                        description: "Percent of a member's file that must be unused;\
-                          \ one with less is left alone. Default: 30."
+                        description: "A member is defragmented only if at least this\
+                          \ percentage of its database is unused. Default: 30."
                         maximum: 100
                         minimum: 0
                         type: "integer"
@@ -716,13 +720,12 @@ spec:
                         - type: "integer"
                         - type: "string"
                         default: "64Mi"
-                        description: "A member that would give back less than this\
-                          \ is left alone. Default: 64Mi."
+                        description: "A member is defragmented only if that releases\
+                          \ at least this much space. Default: 64Mi."
                         x-kubernetes-int-or-string: true
                       schedule:
-                        description: "When: a cron expression of five fields, for\
-                          \ example 30 4 * * 0. It begins within update.maintenanceWindows\
-                          \ only."
+                        description: "A cron expression with five fields, for example\
+                          \ 30 4 * * 0. The defragmentation starts only within update.maintenanceWindows."
                         maxLength: 128
                         type: "string"
                       timeZone:
@@ -737,16 +740,16 @@ spec:
                   onQuotaExceeded:
                     default: "Alert"
                     description: "What happens when the database reaches its quota:\
-                      \ Alert (a condition says so) or CompactAndDefragment (the operator\
-                      \ makes space and lets writes in again). Default: Alert."
+                      \ Alert (a condition reports it) or CompactAndDefragment (the\
+                      \ operator frees space and allows writes again). Default: Alert."
                     enum:
                     - "Alert"
                     - "CompactAndDefragment"
                     type: "string"
                 type: "object"
               monitoring:
-                description: "Objects for the Prometheus operator; without its kinds\
-                  \ in the Kubernetes cluster nothing is made."
+                description: "Resources for the Prometheus Operator. They are created\
+                  \ only if its CRDs are installed."
                 properties:
                   dashboard:
                     default: false
@@ -758,30 +761,30 @@ spec:
                       maxLength: 63
                       pattern: "^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$"
                       type: "string"
-                    description: "More labels of both. kube-prometheus-stack looks\
-                      \ at objects with {release: ITS_RELEASE} alone."
+                    description: "Additional labels for both resources. kube-prometheus-stack\
+                      \ selects only resources with {release: ITS_RELEASE_NAME}."
                     maxProperties: 64
                     type: "object"
                   prometheusRule:
                     default: false
-                    description: "Make a PrometheusRule with alerts: members missing,\
-                      \ no majority, no leader, database nearly full, slow disk. Default:\
-                      \ false."
+                    description: "Whether to create a PrometheusRule with alerts for\
+                      \ missing members, a lost quorum, no leader, a nearly full database\
+                      \ and a slow disk. Default: false."
                     type: "boolean"
                   serviceMonitor:
                     default: false
-                    description: "Make a ServiceMonitor, so that Prometheus reads\
-                      \ every member's metrics. Default: false."
+                    description: "Whether to create a ServiceMonitor, so that Prometheus\
+                      \ scrapes every member's metrics. Default: false."
                     type: "boolean"
                 type: "object"
               networkPolicy:
-                description: "A NetworkPolicy for the members' pods. Without it: none\
+                description: "A NetworkPolicy for the members' pods. Default: none\
                   \ is created."
                 properties:
                   clients:
-                    description: "Who may connect to the client port, written like\
-                      \ the from list of a NetworkPolicy. Without it: all pods of\
-                      \ the cluster's namespace."
+                    description: "Who may connect to the client port, in the format\
+                      \ of a NetworkPolicy's from list. Default: all pods in the cluster's\
+                      \ namespace."
                     items:
                       properties:
                         ipBlock:
@@ -858,10 +861,10 @@ spec:
                     type: "array"
                   egress:
                     default: false
-                    description: "Whether the policies also limit the outgoing connections\
-                      \ of members and backup Jobs: to members, DNS and the ports\
-                      \ of the cluster's buckets. Set it in a namespace that denies\
-                      \ egress by default. Default: false."
+                    description: "Whether the policies also limit the egress of members\
+                      \ and backup Jobs to the members, DNS and the ports of the cluster's\
+                      \ buckets. Set it in a namespace that denies egress by default.\
+                      \ Default: false."
                     type: "boolean"
                   enabled:
                     default: false
@@ -869,9 +872,8 @@ spec:
                       \ Default: false."
                     type: "boolean"
                   metrics:
-                    description: "Who may connect to the metrics port, written like\
-                      \ the from list of a NetworkPolicy. Without it: all pods of\
-                      \ all namespaces."
+                    description: "Who may connect to the metrics port, in the format\
+                      \ of a NetworkPolicy's from list. Default: all pods in all namespaces."
                     items:
                       properties:
                         ipBlock:
@@ -949,15 +951,15 @@ spec:
                 type: "object"
               paused:
                 default: false
-                description: "The operator only watches and reports: it changes, heals\
-                  \ and restarts nothing. The members serve on. Default: false."
+                description: "Pauses reconciliation. The operator still reports the\
+                  \ status, but it changes, repairs and restarts nothing. The members\
+                  \ keep serving. Default: false."
                 type: "boolean"
               podTemplate:
-                description: "What the members' pods have besides what the operator\
-                  \ gives them."
+                description: "Additional settings for the members' pods."
                 properties:
                   affinity:
-                    description: "Which nodes the pods should or must run on."
+                    description: "The affinity and anti-affinity of the pods."
                     properties:
                       nodeAffinity:
                         description: "See kubectl explain pod.spec.affinity.nodeAffinity"
@@ -1443,13 +1445,13 @@ spec:
                     additionalProperties:
                       maxLength: 4096
                       type: "string"
-                    description: "More annotations of the pods. They can be changed\
-                      \ without a restart."
+                    description: "Additional annotations for the pods. A change needs\
+                      \ no restart."
                     maxProperties: 64
                     type: "object"
                   extraEnv:
-                    description: "More environment variables of the members and of\
-                      \ backups, for example [{name: TZ, value: UTC}]."
+                    description: "Additional environment variables for the members\
+                      \ and backup Jobs, for example [{name: TZ, value: UTC}]."
                     items:
                       properties:
                         name:
@@ -1538,8 +1540,8 @@ spec:
                       maxLength: 63
                       pattern: "^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$"
                       type: "string"
-                    description: "More labels of the pods. They can be changed without\
-                      \ a restart."
+                    description: "Additional labels for the pods. A change needs no\
+                      \ restart."
                     maxProperties: 64
                     type: "object"
                   nodeSelector:
@@ -1552,14 +1554,14 @@ spec:
                     maxProperties: 64
                     type: "object"
                   priorityClassName:
-                    description: "PriorityClass of the pods. A high one keeps members\
-                      \ from being evicted for others."
+                    description: "The PriorityClass of the pods. A high priority protects\
+                      \ members from preemption."
                     maxLength: 253
                     type: "string"
                   securityContext:
-                    description: "Users and groups of the pods. Without it: user,\
-                      \ group and volumes' group 1001, or what the platform gives\
-                      \ them where it does, as OpenShift."
+                    description: "The security context of the pods. Default: user,\
+                      \ group and fsGroup 1001, or the IDs that the platform assigns,\
+                      \ as on OpenShift."
                     properties:
                       appArmorProfile:
                         description: "See kubectl explain pod.spec.securityContext.appArmorProfile"
@@ -1655,13 +1657,13 @@ spec:
                         type: "object"
                     type: "object"
                   terminationGracePeriodSeconds:
-                    description: "Seconds that a member has to hand over its leadership\
-                      \ and close its files. Without it: 60."
+                    description: "How many seconds a member has to transfer its leadership\
+                      \ and close its files. Default: 60."
                     minimum: 1
                     type: "integer"
                   tolerations:
-                    description: "Taints of nodes that the pods put up with. Backups'\
-                      \ pods have them too."
+                    description: "The tolerations of the pods. They also apply to\
+                      \ the pods of backup Jobs."
                     items:
                       properties:
                         effect:
@@ -1683,8 +1685,8 @@ spec:
                     maxItems: 64
                     type: "array"
                   topologySpreadConstraints:
-                    description: "How members are spread. Without any: over zones\
-                      \ if possible, and over nodes."
+                    description: "How the members are spread. Default: over nodes\
+                      \ and, if possible, over zones."
                     items:
                       properties:
                         labelSelector:
@@ -1744,24 +1746,24 @@ spec:
                     type: "array"
                 type: "object"
               quotaBytes:
-                description: "Largest size of the database in bytes, at least 64 MiB.\
-                  \ When it is reached, nothing more can be written until space is\
-                  \ made. Without it: 2147483648 (2 GiB)."
+                description: "The maximum size of the database in bytes, at least\
+                  \ 64 MiB. When it is reached, writes are rejected until space is\
+                  \ freed. Default: 2147483648 (2 GiB)."
                 minimum: 67108864
                 type: "integer"
               replicas:
                 default: 3
-                description: "How many voting members the cluster has: 1, 3, 5 or\
-                  \ 7. Three go on without one of them, five without two. It can be\
-                  \ changed at any time. Default: 3."
+                description: "The number of voting members: 1, 3, 5 or 7. Three members\
+                  \ tolerate one failure, and five tolerate two. It can be changed\
+                  \ at any time. Default: 3."
                 type: "integer"
                 x-kubernetes-validations:
-                - message: "replicas is 1, 3, 5 or 7"
+                - message: "replicas must be 1, 3, 5 or 7"
                   rule: "self in [1, 3, 5, 7]"
               resources:
-                description: "Processors and memory of each member, as of a container.\
-                  \ Without it: requests of 100m and 384Mi and no limits. Java uses\
-                  \ half of a memory limit as its heap."
+                description: "CPU and memory of each member's container. The JVM uses\
+                  \ half of a memory limit for its heap. Default: requests of 100m\
+                  \ and 384Mi, and no limits."
                 properties:
                   claims:
                     description: "See kubectl explain pod.spec.containers.resources.claims"
@@ -1797,15 +1799,15 @@ spec:
                 description: "The Services that clients connect to."
                 properties:
                   client:
-                    description: "The Service CLUSTER-client, which leads to all voters\
-                      \ that serve."
+                    description: "The Service CLUSTER-client, which selects all voters\
+                      \ that are serving."
                     properties:
                       annotations:
                         additionalProperties:
                           maxLength: 4096
                           type: "string"
-                        description: "Annotations of the Service, for example those\
-                          \ that a cloud's load balancer is configured by."
+                        description: "Annotations of the Service, for example to configure\
+                          \ a cloud load balancer."
                         maxProperties: 64
                         type: "object"
                       labels:
@@ -1813,7 +1815,7 @@ spec:
                           maxLength: 63
                           pattern: "^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$"
                           type: "string"
-                        description: "More labels of the Service."
+                        description: "Additional labels for the Service."
                         maxProperties: 64
                         type: "object"
                       type:
@@ -1828,14 +1830,14 @@ spec:
                     type: "object"
                   external:
                     description: "A second Service, CLUSTER-external, for clients\
-                      \ outside of the Kubernetes cluster. Without it: none."
+                      \ outside the Kubernetes cluster. Default: none is created."
                     properties:
                       annotations:
                         additionalProperties:
                           maxLength: 4096
                           type: "string"
-                        description: "Annotations of the Service, for example those\
-                          \ that a cloud's load balancer is configured by."
+                        description: "Annotations of the Service, for example to configure\
+                          \ a cloud load balancer."
                         maxProperties: 64
                         type: "object"
                       labels:
@@ -1843,7 +1845,7 @@ spec:
                           maxLength: 63
                           pattern: "^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$"
                           type: "string"
-                        description: "More labels of the Service."
+                        description: "Additional labels for the Service."
                         maxProperties: 64
                         type: "object"
                       type:
@@ -1858,14 +1860,14 @@ spec:
                     type: "object"
                 type: "object"
               storage:
-                description: "The members' volumes."
+                description: "The members' PVCs."
                 properties:
                   annotations:
                     additionalProperties:
                       maxLength: 4096
                       type: "string"
-                    description: "More annotations of the members' PVCs. A change\
-                      \ also reaches the PVCs that exist."
+                    description: "Additional annotations for the members' PVCs. A\
+                      \ change also applies to existing PVCs."
                     maxProperties: 64
                     type: "object"
                   labels:
@@ -1873,26 +1875,26 @@ spec:
                       maxLength: 63
                       pattern: "^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$"
                       type: "string"
-                    description: "More labels of the members' PVCs. A change also\
-                      \ reaches the PVCs that exist."
+                    description: "Additional labels for the members' PVCs. A change\
+                      \ also applies to existing PVCs."
                     maxProperties: 64
                     type: "object"
                   retention:
-                    description: "What happens to volumes whose member is gone."
+                    description: "What happens to a PVC when its member is gone."
                     properties:
                       whenDeleted:
                         default: "Retain"
-                        description: "Whether the volumes stay when the cluster is\
-                          \ deleted: Retain or Delete. Default: Retain."
+                        description: "Whether the PVCs are kept (Retain) or deleted\
+                          \ (Delete) when the cluster is deleted. Default: Retain."
                         enum:
                         - "Delete"
                         - "Retain"
                         type: "string"
                       whenRemoved:
                         default: "Delete"
-                        description: "Whether a volume stays when its member is removed\
-                          \ or replaced: Retain or Delete. The other members have\
-                          \ its data. Default: Delete."
+                        description: "Whether a PVC is kept (Retain) or deleted (Delete)\
+                          \ when its member is removed or replaced. The other members\
+                          \ have the same data. Default: Delete."
                         enum:
                         - "Delete"
                         - "Retain"
@@ -1902,21 +1904,22 @@ spec:
                     anyOf:
                     - type: "integer"
                     - type: "string"
-                    description: "Size of each member's volume, for example 8Gi, at\
-                      \ least 64Mi. Plan twice the quota of the database. It can grow\
-                      \ and never shrink."
+                    description: "Size of each member's PVC, for example 8Gi, and\
+                      \ at least 64Mi. Plan for twice the database quota. It can be\
+                      \ raised, but not lowered."
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: "volumes only grow"
+                    - message: "storage.size cannot be lowered, because volumes cannot\
+                        \ shrink"
                       rule: "quantity(string(self)).compareTo(quantity(string(oldSelf)))\
                         \ >= 0"
-                    - message: "a volume has at least 64Mi"
+                    - message: "storage.size must be at least 64Mi"
                       rule: "quantity(string(self)).compareTo(quantity('64Mi')) >=\
                         \ 0"
                   storageClassName:
-                    description: "Storage class of the volumes. A change replaces\
-                      \ the members one at a time. Without it, new volumes get the\
-                      \ default class of the Kubernetes cluster."
+                    description: "The StorageClass of the PVCs. A change replaces\
+                      \ the members one at a time. Default: new PVCs get the default\
+                      \ StorageClass."
                     maxLength: 253
                     type: "string"
                 required:
@@ -1930,30 +1933,31 @@ spec:
                   peer:
                     mode: "Managed"
                     clientAuth: "Optional"
-                description: "Encryption. Without it: everything is encrypted, with\
+                description: "TLS and mTLS. Default: all connections use TLS, with\
                   \ certificates that the operator issues and renews."
                 properties:
                   client:
                     default:
                       mode: "Managed"
                       clientAuth: "Optional"
-                    description: "Between clients and members."
+                    description: "TLS between clients and members."
                     properties:
                       clientAuth:
                         default: "Optional"
-                        description: "Whether clients must show a certificate: Required\
-                          \ demands one, Optional and None do not. Members always\
-                          \ show each other theirs. Default: Optional."
+                        description: "Whether clients must present a certificate (mTLS).\
+                          \ Required enforces one, and Optional and None do not. Members\
+                          \ always present certificates to each other. Default: Optional."
                         enum:
                         - "None"
                         - "Optional"
                         - "Required"
                         type: "string"
                       extraNames:
-                        description: "For tls.client: more DNS names and IP addresses\
-                          \ in the members' certificates, for example [etcd.example.com,\
-                          \ 203.0.113.7]. The addresses of the cluster's load balancers\
-                          \ are added automatically. A change restarts no member."
+                        description: "For tls.client, additional DNS names and IP\
+                          \ addresses (SANs) for the members' certificates, for example\
+                          \ [etcd.example.com, 203.0.113.7]. The addresses of the\
+                          \ cluster's load balancers are added automatically. A change\
+                          \ restarts no member."
                         items:
                           maxLength: 253
                           minLength: 1
@@ -1963,17 +1967,17 @@ spec:
                         maxItems: 32
                         type: "array"
                       issuerRef:
-                        description: "With mode CertManager: the issuer."
+                        description: "For mode CertManager, the issuer to use."
                         properties:
                           group:
                             default: "cert-manager.io"
-                            description: "API group of the issuer; another one for\
-                              \ issuers of others than cert-manager. Default: cert-manager.io."
+                            description: "The API group of the issuer. Change it for\
+                              \ an external issuer. Default: cert-manager.io."
                             maxLength: 253
                             type: "string"
                           kind:
                             default: "Issuer"
-                            description: "Issuer (of this namespace) or ClusterIssuer.\
+                            description: "Issuer (in this namespace) or ClusterIssuer.\
                               \ Default: Issuer."
                             maxLength: 63
                             type: "string"
@@ -1986,10 +1990,9 @@ spec:
                         type: "object"
                       mode:
                         default: "Managed"
-                        description: "Where certificates come from: Managed (the operator\
-                          \ issues and renews them), CertManager (an issuer of cert-manager\
-                          \ does), Secret (you do) or Disabled (no encryption). Default:\
-                          \ Managed."
+                        description: "Who issues the certificates: Managed (the operator,\
+                          \ which also renews them), CertManager (a cert-manager issuer),\
+                          \ Secret (you) or Disabled (no encryption). Default: Managed."
                         enum:
                         - "CertManager"
                         - "Disabled"
@@ -1997,42 +2000,46 @@ spec:
                         - "Secret"
                         type: "string"
                       secretRef:
-                        description: "With mode Secret: name of a Secret with ca.crt,\
-                          \ tls.crt and tls.key for all members. The certificate must\
-                          \ cover *.CLUSTER-peer.NAMESPACE.svc and CLUSTER-client.NAMESPACE.svc."
+                        description: "For mode Secret, the name of a Secret with ca.crt,\
+                          \ tls.crt and tls.key for all members. The certificate's\
+                          \ SANs must cover *.CLUSTER-peer.NAMESPACE.svc and CLUSTER-client.NAMESPACE.svc."
                         maxLength: 253
                         type: "string"
                     required:
                     - "mode"
                     type: "object"
                     x-kubernetes-validations:
-                    - message: "secretRef goes with mode Secret"
+                    - message: "secretRef is required with mode Secret, and is not\
+                        \ allowed with other modes"
                       rule: "(self.mode == 'Secret') == has(self.secretRef)"
-                    - message: "issuerRef goes with mode CertManager"
+                    - message: "issuerRef is required with mode CertManager, and is\
+                        \ not allowed with other modes"
                       rule: "(self.mode == 'CertManager') == has(self.issuerRef)"
-                    - message: "extraNames goes with mode Managed or CertManager"
+                    - message: "extraNames requires mode Managed or CertManager"
                       rule: "!has(self.extraNames) || self.mode in ['Managed', 'CertManager']"
                   peer:
                     default:
                       mode: "Managed"
                       clientAuth: "Optional"
-                    description: "Among members. It cannot be switched on or off later."
+                    description: "TLS between members. It cannot be enabled or disabled\
+                      \ after the cluster is created."
                     properties:
                       clientAuth:
                         default: "Optional"
-                        description: "Whether clients must show a certificate: Required\
-                          \ demands one, Optional and None do not. Members always\
-                          \ show each other theirs. Default: Optional."
+                        description: "Whether clients must present a certificate (mTLS).\
+                          \ Required enforces one, and Optional and None do not. Members\
+                          \ always present certificates to each other. Default: Optional."
                         enum:
                         - "None"
                         - "Optional"
                         - "Required"
                         type: "string"
                       extraNames:
-                        description: "For tls.client: more DNS names and IP addresses\
-                          \ in the members' certificates, for example [etcd.example.com,\
-                          \ 203.0.113.7]. The addresses of the cluster's load balancers\
-                          \ are added automatically. A change restarts no member."
+                        description: "For tls.client, additional DNS names and IP\
+                          \ addresses (SANs) for the members' certificates, for example\
+                          \ [etcd.example.com, 203.0.113.7]. The addresses of the\
+                          \ cluster's load balancers are added automatically. A change\
+                          \ restarts no member."
                         items:
                           maxLength: 253
                           minLength: 1
@@ -2042,17 +2049,17 @@ spec:
                         maxItems: 32
                         type: "array"
                       issuerRef:
-                        description: "With mode CertManager: the issuer."
+                        description: "For mode CertManager, the issuer to use."
                         properties:
                           group:
                             default: "cert-manager.io"
-                            description: "API group of the issuer; another one for\
-                              \ issuers of others than cert-manager. Default: cert-manager.io."
+                            description: "The API group of the issuer. Change it for\
+                              \ an external issuer. Default: cert-manager.io."
                             maxLength: 253
                             type: "string"
                           kind:
                             default: "Issuer"
-                            description: "Issuer (of this namespace) or ClusterIssuer.\
+                            description: "Issuer (in this namespace) or ClusterIssuer.\
                               \ Default: Issuer."
                             maxLength: 63
                             type: "string"
@@ -2065,10 +2072,9 @@ spec:
                         type: "object"
                       mode:
                         default: "Managed"
-                        description: "Where certificates come from: Managed (the operator\
-                          \ issues and renews them), CertManager (an issuer of cert-manager\
-                          \ does), Secret (you do) or Disabled (no encryption). Default:\
-                          \ Managed."
+                        description: "Who issues the certificates: Managed (the operator,\
+                          \ which also renews them), CertManager (a cert-manager issuer),\
+                          \ Secret (you) or Disabled (no encryption). Default: Managed."
                         enum:
                         - "CertManager"
                         - "Disabled"
@@ -2076,57 +2082,60 @@ spec:
                         - "Secret"
                         type: "string"
                       secretRef:
-                        description: "With mode Secret: name of a Secret with ca.crt,\
-                          \ tls.crt and tls.key for all members. The certificate must\
-                          \ cover *.CLUSTER-peer.NAMESPACE.svc and CLUSTER-client.NAMESPACE.svc."
+                        description: "For mode Secret, the name of a Secret with ca.crt,\
+                          \ tls.crt and tls.key for all members. The certificate's\
+                          \ SANs must cover *.CLUSTER-peer.NAMESPACE.svc and CLUSTER-client.NAMESPACE.svc."
                         maxLength: 253
                         type: "string"
                     required:
                     - "mode"
                     type: "object"
                     x-kubernetes-validations:
-                    - message: "secretRef goes with mode Secret"
+                    - message: "secretRef is required with mode Secret, and is not\
+                        \ allowed with other modes"
                       rule: "(self.mode == 'Secret') == has(self.secretRef)"
-                    - message: "issuerRef goes with mode CertManager"
+                    - message: "issuerRef is required with mode CertManager, and is\
+                        \ not allowed with other modes"
                       rule: "(self.mode == 'CertManager') == has(self.issuerRef)"
-                    - message: "extraNames goes with mode Managed or CertManager"
+                    - message: "extraNames requires mode Managed or CertManager"
                       rule: "!has(self.extraNames) || self.mode in ['Managed', 'CertManager']"
                 type: "object"
                 x-kubernetes-validations:
                 - message: "extraNames is for tls.client only"
                   rule: "!has(self.peer) || !has(self.peer.extraNames)"
               update:
-                description: "How changes reach running members."
+                description: "How rolling updates are performed."
                 properties:
                   leader:
                     default: "TransferThenRestart"
-                    description: "What happens when the leader alone is left to be\
-                      \ restarted: TransferThenRestart hands its leadership over first,\
-                      \ WaitForUser leaves it to you. Default: TransferThenRestart."
+                    description: "What happens when only the leader is left to restart.\
+                      \ TransferThenRestart transfers its leadership and restarts\
+                      \ it. WaitForUser leaves that to you. Default: TransferThenRestart."
                     enum:
                     - "TransferThenRestart"
                     - "WaitForUser"
                     type: "string"
                   maintenanceWindows:
-                    description: "Times in which members may be restarted for a change,\
-                      \ for example [{schedule: \"0 4 * * *\", durationMinutes: 120}].\
-                      \ Without any: at any time."
+                    description: "The time windows in which members may be restarted\
+                      \ for a change, for example [{schedule: \"0 4 * * *\", durationMinutes:\
+                      \ 120}]. Default: any time."
                     items:
                       properties:
                         durationMinutes:
-                          description: "Minutes that it stays open. Without it: 60."
+                          description: "How many minutes the window stays open. Default:\
+                            \ 60."
                           maximum: 10080
                           minimum: 1
                           type: "integer"
                         schedule:
-                          description: "When it opens: a cron expression of five fields\
-                            \ (minute, hour, day of month, month, day of week), for\
-                            \ example 0 4 * * 0."
+                          description: "When the window opens, as a cron expression\
+                            \ with five fields (minute, hour, day of month, month,\
+                            \ day of week), for example 0 4 * * 0."
                           maxLength: 128
                           type: "string"
                         timeZone:
                           description: "Time zone of the schedule, for example Europe/Berlin.\
-                            \ Without it: UTC."
+                            \ Default: UTC."
                           maxLength: 64
                           type: "string"
                       required:
@@ -2136,28 +2145,28 @@ spec:
                     type: "array"
                   maxLagEntries:
                     default: 1000
-                    description: "How many entries of the log a member may be behind\
+                    description: "How many Raft log entries a member may lag behind\
                       \ the leader and still count as caught up. Default: 1000."
                     minimum: 0
                     type: "integer"
                   minReadySeconds:
                     default: 10
-                    description: "Seconds between two members, in which the first\
-                      \ has to stay well. Default: 10."
+                    description: "How many seconds a restarted member must stay healthy\
+                      \ before the next one is restarted. Default: 10."
                     maximum: 86400
                     minimum: 0
                     type: "integer"
                   progressDeadlineSeconds:
                     default: 1800
-                    description: "Seconds that one member may take before its update\
-                      \ counts as failed. Default: 1800."
+                    description: "How many seconds the update of one member may take\
+                      \ before it counts as failed. Default: 1800."
                     maximum: 604800
                     minimum: 1
                     type: "integer"
                   strategy:
                     default: "Rolling"
-                    description: "Who restarts members after a change: Rolling (the\
-                      \ operator, one after the other, the leader last) or Manual\
+                    description: "Who restarts the members after a change: Rolling\
+                      \ (the operator, one at a time and the leader last) or Manual\
                       \ (you, by deleting pods or with a KvorumOperation). Default:\
                       \ Rolling."
                     enum:
@@ -2166,10 +2175,10 @@ spec:
                     type: "string"
                 type: "object"
               version:
-                description: "Version of Kvorum that the members run, which is the\
-                  \ tag of their image, for example 0.1.0. Raise it by one minor version\
-                  \ at a time; members are then restarted one after the other. Going\
-                  \ back works within a minor version only."
+                description: "The Kvorum version that the members run, which is also\
+                  \ the tag of their image, for example 0.1.0. A change causes a rolling\
+                  \ update. Raise it by one minor version at a time. You can roll\
+                  \ back until every member has run a new minor version."
                 maxLength: 64
                 pattern: "^[0-9]{1,4}\\.[0-9]{1,4}\\.[0-9]{1,4}(-[0-9A-Za-z.-]+)?$"
                 type: "string"
@@ -2181,71 +2190,72 @@ spec:
             - message: "bootstrap is read once and cannot be changed"
               rule: "has(self.bootstrap) == has(oldSelf.bootstrap) && (!has(self.bootstrap)\
                 \ || self.bootstrap == oldSelf.bootstrap)"
-            - message: "auth needs TLS for clients"
+            - message: "auth requires TLS for clients"
               rule: "!(has(self.auth) && self.auth.enabled) || (has(self.tls) && self.tls.client.mode\
                 \ != 'Disabled')"
-            - message: "TLS between peers cannot be switched on or off later"
+            - message: "TLS between peers cannot be enabled or disabled after the\
+                \ cluster is created"
               rule: "has(self.tls) == has(oldSelf.tls) && (!has(self.tls) || (self.tls.peer.mode\
                 \ == 'Disabled') == (oldSelf.tls.peer.mode == 'Disabled'))"
-            - message: "delta backups and a final backup need backup.destination"
+            - message: "delta backups and a final backup require backup.destination"
               rule: "!((has(self.backup) && has(self.backup.delta) && self.backup.delta.enabled)\
                 \ || (has(self.deletion) && self.deletion.finalBackup)) || (has(self.backup)\
                 \ && has(self.backup.destination))"
           status:
-            description: "What the operator found and did. It alone writes here."
+            description: "The observed state. Only the operator writes it."
             properties:
               backup:
-                description: "What could be restored."
+                description: "What can be restored from backups."
                 properties:
                   deltaLagSeconds:
                     description: "Seconds since the last delta."
                     type: "integer"
                   firstRecoverableTime:
-                    description: "The earliest moment that could be restored."
+                    description: "The earliest point in time that can be restored."
                     maxLength: 64
                     type: "string"
                   lastRevision:
-                    description: "The newest revision that could be restored."
+                    description: "The newest revision that can be restored."
                     type: "integer"
                   lastSuccessfulTime:
-                    description: "When the newest backup was completed."
+                    description: "When the newest backup completed."
                     maxLength: 64
                     type: "string"
                   lastVerifiedBackup:
-                    description: "Name of the newest KvorumBackup that is verified."
+                    description: "Name of the newest verified KvorumBackup."
                     maxLength: 253
                     type: "string"
                   lastVerifiedRevision:
-                    description: "The newest revision in it."
+                    description: "The newest revision in that backup."
                     type: "integer"
                   lastVerifiedTime:
-                    description: "When a backup was last restored and found equal."
+                    description: "When a backup was last verified successfully."
                     maxLength: 64
                     type: "string"
                 type: "object"
               certificates:
-                description: "Certificates and when they end."
+                description: "The certificates and their expiry times."
                 items:
                   properties:
                     name:
-                      description: "Name of its Secret."
+                      description: "Name of the certificate's Secret."
                       maxLength: 253
                       type: "string"
                     notAfter:
-                      description: "When it ends."
+                      description: "When the certificate expires."
                       maxLength: 64
                       type: "string"
                   type: "object"
                 maxItems: 32
                 type: "array"
               clusterID:
-                description: "Identity of the data, hexadecimal. Only a quorum recovery\
-                  \ or a restore in place changes it."
+                description: "The cluster ID, in hexadecimal. Only a quorum recovery\
+                  \ or an in-place restore changes it."
                 maxLength: 16
                 type: "string"
               conditions:
-                description: "Facts about the cluster, each true, false or unknown.\
-                  \ Ready says whether it serves as specified."
+                description: "The conditions of the cluster. Ready shows whether it\
+                  \ serves as specified."
                 items:
                   properties:
                     lastTransitionTime:
@@ -2253,14 +2263,16 @@ spec:
                       maxLength: 64
                       type: "string"
                     message:
-                      description: "Why, and what can be done, for people."
+                      description: "A human-readable explanation of the status, and\
+                        \ what to do about it."
                       maxLength: 2048
                       type: "string"
                     observedGeneration:
-                      description: "Generation of the object that it speaks of."
+                      description: "The generation of the resource that the condition\
+                        \ describes."
                       type: "integer"
                     reason:
-                      description: "Why, in one word for programs."
+                      description: "A machine-readable reason for the status."
                       maxLength: 128
                       type: "string"
                     status:
@@ -2271,7 +2283,7 @@ spec:
                       - "Unknown"
                       type: "string"
                     type:
-                      description: "What it is about, for example Ready."
+                      description: "The type of the condition, for example Ready."
                       maxLength: 64
                       type: "string"
                   required:
@@ -2285,14 +2297,14 @@ spec:
                 - "type"
                 x-kubernetes-list-type: "map"
               currentAction:
-                description: "The procedure that is under way. The operator reads\
-                  \ it after a restart of its own to finish what it began."
+                description: "The procedure that is in progress. After a restart,\
+                  \ the operator reads it to finish what it started."
                 properties:
                   attempt:
-                    description: "How often the present step was carried out."
+                    description: "How many times the current step has been attempted."
                     type: "integer"
                   cause:
-                    description: "Why it began, in one word for programs."
+                    description: "A machine-readable reason why the procedure started."
                     enum:
                     - "Abandoned"
                     - "Corrupt"
@@ -2307,53 +2319,54 @@ spec:
                     - "VolumeLost"
                     type: "string"
                   deadline:
-                    description: "After this it is given up."
+                    description: "When the procedure is abandoned if it has not finished."
                     maxLength: 64
                     type: "string"
                   done:
-                    description: "Members that this procedure has finished with."
+                    description: "The members that this procedure has finished."
                     items:
                       maxLength: 253
                       type: "string"
                     maxItems: 32
                     type: "array"
                   keepVolume:
-                    description: "Whether the volume of the member that is removed\
-                      \ is kept, whatever the specification says."
+                    description: "Whether the PVC of the removed member is kept, regardless\
+                      \ of the spec."
                     type: "boolean"
                   member:
-                    description: "Member that it is about; empty for the whole cluster."
+                    description: "The member that the procedure affects. Empty if\
+                      \ it affects the whole cluster."
                     maxLength: 253
                     type: "string"
                   memberID:
-                    description: "Id of the member that is added or removed, hexadecimal."
+                    description: "ID of the member that is added or removed, in hexadecimal."
                     maxLength: 16
                     type: "string"
                   operation:
-                    description: "Name of the KvorumOperation that asked for it; empty\
-                      \ for none."
+                    description: "Name of the KvorumOperation that requested the procedure,\
+                      \ if any."
                     maxLength: 253
                     type: "string"
                   outcome:
-                    description: "What came of the last action: empty while nothing\
-                      \ is known, running, done, or what went wrong."
+                    description: "The result of the last action: empty while it is\
+                      \ unknown, running, done, or an error message."
                     maxLength: 1024
                     type: "string"
                   podUID:
-                    description: "Pod that is to go."
+                    description: "UID of the pod that is to be deleted."
                     maxLength: 64
                     type: "string"
                   reason:
-                    description: "Why it began."
+                    description: "A human-readable reason why the procedure started."
                     maxLength: 256
                     type: "string"
                   revision:
-                    description: "Of a compaction: revisions before this one go. Of\
-                      \ a restore in place: the newest revision that anybody may have\
-                      \ seen before."
+                    description: "For a compaction, the revision before which history\
+                      \ is removed. For an in-place restore, the highest revision\
+                      \ that a client may have seen before."
                     type: "integer"
                   startedAt:
-                    description: "When the procedure began."
+                    description: "When the procedure started."
                     maxLength: 64
                     type: "string"
                   step:
@@ -2361,32 +2374,34 @@ spec:
                     maxLength: 64
                     type: "string"
                   stepSince:
-                    description: "When the present step began."
+                    description: "When the current step started."
                     maxLength: 64
                     type: "string"
                   successor:
-                    description: "Member that alone may lead next; empty for any."
+                    description: "The only member that may become the next leader.\
+                      \ Empty allows any member."
                     maxLength: 253
                     type: "string"
                   target:
-                    description: "Member that shall lead, while leadership is moved."
+                    description: "During a leadership transfer, the member that should\
+                      \ become the leader."
                     maxLength: 253
                     type: "string"
                   term:
-                    description: "Term in which that was asked; only a higher one\
-                      \ confirms it. Of a restore in place: the newest revision that\
-                      \ anybody may have seen before."
+                    description: "The Raft term in which the transfer was requested.\
+                      \ Only a higher term confirms it. For an in-place restore, the\
+                      \ highest revision that a client may have seen before."
                     type: "integer"
                   tried:
-                    description: "Members that were asked to take over leadership,\
-                      \ whether they did or not."
+                    description: "The members that were asked to take over the leadership,\
+                      \ with or without success."
                     items:
                       maxLength: 253
                       type: "string"
                     maxItems: 16
                     type: "array"
                   type:
-                    description: "Which procedure."
+                    description: "The type of the procedure."
                     enum:
                     - "AddMember"
                     - "Bootstrap"
@@ -2404,10 +2419,10 @@ spec:
                     type: "string"
                 type: "object"
               leader:
-                description: "The member that leads."
+                description: "The current leader."
                 properties:
                   memberID:
-                    description: "Its id, hexadecimal."
+                    description: "The member ID, in hexadecimal."
                     maxLength: 16
                     type: "string"
                   name:
@@ -2415,29 +2430,31 @@ spec:
                     maxLength: 253
                     type: "string"
                   since:
-                    description: "When it was first seen to lead."
+                    description: "When the member was first observed as the leader."
                     maxLength: 64
                     type: "string"
                   term:
-                    description: "Term that it leads in. Each election raises it."
+                    description: "The Raft term of the leader. Each election raises\
+                      \ it."
                     type: "integer"
                 type: "object"
               members:
-                description: "Each member at a glance; its KvorumMember says more."
+                description: "A summary of each member. Its KvorumMember has the details."
                 items:
                   properties:
                     databaseBytes:
-                      description: "Size of its database in bytes, rounded."
+                      description: "Size of the member's database in bytes, rounded."
                       type: "integer"
                     inUseBytes:
-                      description: "Bytes of it that are in use, rounded."
+                      description: "The bytes of the database that are in use, rounded."
                       type: "integer"
                     lagEntries:
-                      description: "Entries of the log that it is behind the leader."
+                      description: "How many Raft log entries the member lags behind\
+                        \ the leader."
                       type: "integer"
                     memberID:
-                      description: "Its id, hexadecimal, as etcdctl member list shows\
-                        \ it."
+                      description: "The member ID in hexadecimal, as etcdctl member\
+                        \ list shows it."
                       maxLength: 16
                       type: "string"
                     name:
@@ -2445,11 +2462,11 @@ spec:
                       maxLength: 253
                       type: "string"
                     node:
-                      description: "Node that it runs on."
+                      description: "The node that the member runs on."
                       maxLength: 253
                       type: "string"
                     phase:
-                      description: "Where it is in its life."
+                      description: "The lifecycle phase of the member."
                       enum:
                       - "CatchingUp"
                       - "Draining"
@@ -2463,25 +2480,26 @@ spec:
                       - "Voting"
                       type: "string"
                     ready:
-                      description: "Whether its pod is ready."
+                      description: "Whether the member's pod is ready."
                       type: "boolean"
                     revisionHash:
-                      description: "Hash of what its pod was made from; see targetHash."
+                      description: "Hash of the template that the member's pod was\
+                        \ created from. Compare it with targetHash."
                       maxLength: 128
                       type: "string"
                     role:
-                      description: "What it does: Learner, Voter or Leader."
+                      description: "The member's role: Learner, Voter or Leader."
                       enum:
                       - "Leader"
                       - "Learner"
                       - "Voter"
                       type: "string"
                     version:
-                      description: "Version that it runs."
+                      description: "The version that the member runs."
                       maxLength: 64
                       type: "string"
                     zone:
-                      description: "Zone of its node."
+                      description: "The zone of the member's node."
                       maxLength: 63
                       type: "string"
                   required:
@@ -2493,98 +2511,104 @@ spec:
                 - "name"
                 x-kubernetes-list-type: "map"
               memory:
-                description: "What the operator must not forget over a restart of\
-                  \ its own."
+                description: "Internal state that the operator keeps across its own\
+                  \ restarts."
                 properties:
                   blocked:
-                    description: "Guard that held the last plan back."
+                    description: "The code of the guard that blocked the last change,\
+                      \ for example G6."
                     maxLength: 256
                     type: "string"
                   clusterToken:
-                    description: "Token of the cluster after a quorum recovery; empty\
-                      \ before the first."
+                    description: "The cluster token after a quorum recovery. Empty\
+                      \ before the first recovery."
                     maxLength: 128
                     type: "string"
                   failures:
-                    description: "Procedures that failed since one succeeded."
+                    description: "The number of procedures that have failed since\
+                      \ the last successful one."
                     type: "integer"
                   finalBackup:
-                    description: "Name of the backup that is taken before the members\
-                      \ stop for good or for a long time."
+                    description: "Name of the backup that is taken before the cluster\
+                      \ is deleted or hibernated."
                     maxLength: 253
                     type: "string"
                   finalBackupVerified:
-                    description: "That backup is verified, so that they may."
+                    description: "Whether the final backup is verified, so that the\
+                      \ members may stop."
                     type: "boolean"
                   hashMismatch:
-                    description: "What the last comparison found to differ; empty\
-                      \ for nothing."
+                    description: "The mismatch that the last comparison found, if\
+                      \ any."
                     maxLength: 2048
                     type: "string"
                   hibernated:
-                    description: "The members were stopped on your wish and did not\
-                      \ lead again since."
+                    description: "Whether the members were hibernated and have not\
+                      \ elected a leader since."
                     type: "boolean"
                   lastCompaction:
-                    description: "Moment of the schedule that was last served."
+                    description: "The last scheduled compaction time that was handled."
                     maxLength: 64
                     type: "string"
                   lastComparison:
                     description: "When the running operator first compared the members'\
-                      \ data, or last did so after a difference."
+                      \ data, or when it last did so after a mismatch."
                     maxLength: 64
                     type: "string"
                   lastDefragmentation:
-                    description: "Moment of the schedule that was last served."
+                    description: "The last scheduled defragmentation time that was\
+                      \ handled."
                     maxLength: 64
                     type: "string"
                   lastDisruption:
-                    description: "When the last disruptive action ended well."
+                    description: "When the last disruptive action finished successfully."
                     maxLength: 64
                     type: "string"
                   leaderMoveSince:
-                    description: "Since when the leader is in a place where it should\
-                      \ not be."
+                    description: "Since when the leader has been on a node or in a\
+                      \ zone that it should leave."
                     maxLength: 64
                     type: "string"
                   paused:
-                    description: "An Event has said that the cluster is paused."
+                    description: "Whether an Event has reported that the cluster is\
+                      \ paused."
                     type: "boolean"
                   quorumLostSince:
-                    description: "When a majority was first missed."
+                    description: "When the loss of quorum was first observed."
                     maxLength: 64
                     type: "string"
                   recovered:
                     description: "Name of the KvorumOperation whose recovery formed\
-                      \ the present cluster."
+                      \ the current cluster."
                     maxLength: 253
                     type: "string"
                   retryAfter:
-                    description: "After a failed procedure none but healing begins\
-                      \ before this."
+                    description: "After a failed procedure, only repairs start before\
+                      \ this time."
                     maxLength: 64
                     type: "string"
                   revisionFloor:
-                    description: "Revision that the present data began with after\
-                      \ it came from a backup; 0 for data that never did."
+                    description: "The revision at which the current data started after\
+                      \ a restore. It is 0 if the data was never restored."
                     type: "integer"
                   rootSecret:
-                    description: "Secret with root's password while users are in force,\
-                      \ so that they can be switched off."
+                    description: "The Secret with the root password while authentication\
+                      \ is enabled. The operator needs it to disable authentication."
                     maxLength: 253
                     type: "string"
                 type: "object"
               nextMemberOrdinal:
-                description: "Number of the next new member. Numbers are never used\
-                  \ again."
+                description: "The number of the next new member. Numbers are not reused,\
+                  \ except that a cluster that has adopted existing PVCs can reuse\
+                  \ the number of a removed member whose PVC is gone."
                 type: "integer"
               observedGeneration:
-                description: "Generation of the specification that the last pass worked\
-                  \ from. While metadata.generation is higher, the rest of the status\
-                  \ is about an older one."
+                description: "The generation of the spec that was last reconciled.\
+                  \ While metadata.generation is higher, the status describes an older\
+                  \ spec."
                 type: "integer"
               phase:
-                description: "Where the cluster is in its life, in one word."
+                description: "The lifecycle phase of the cluster."
                 enum:
                 - "Bootstrapping"
                 - "Degraded"
@@ -2600,30 +2624,31 @@ spec:
                 - "Updating"
                 type: "string"
               quorum:
-                description: "Whether a majority is there, in numbers."
+                description: "The member counts that determine the quorum."
                 properties:
                   faultTolerance:
-                    description: "Healthy voters that may fail now without writes\
-                      \ being stopped."
+                    description: "How many more voters can fail without a loss of\
+                      \ quorum."
                     type: "integer"
                   healthyVoters:
-                    description: "Voters that are well."
+                    description: "The number of healthy voters."
                     type: "integer"
                   learners:
-                    description: "Members that copy the data and do not vote yet."
+                    description: "The number of members that replicate the data but\
+                      \ do not vote yet."
                     type: "integer"
                   required:
-                    description: "Voters that are needed to write."
+                    description: "The number of voters needed for a quorum."
                     type: "integer"
                   voters:
-                    description: "Members that vote."
+                    description: "The number of voting members."
                     type: "integer"
                 type: "object"
               replicas:
-                description: "Voters that the cluster has."
+                description: "The current number of voters."
                 type: "integer"
               selector:
-                description: "Selector of the members' pods, for autoscalers."
+                description: "The label selector of the members' pods, for autoscalers."
                 maxLength: 512
                 type: "string"
               storage:
@@ -2635,78 +2660,77 @@ spec:
                     maxLength: 32
                     type: "string"
                   inUse:
-                    description: "How much of it is in use."
+                    description: "How much of that database is in use."
                     maxLength: 32
                     type: "string"
                   pendingResize:
-                    description: "Members whose volume is still growing."
+                    description: "The members whose PVCs are still being expanded."
                     items:
                       maxLength: 253
                       type: "string"
                     maxItems: 32
                     type: "array"
                   quotaUsedPercent:
-                    description: "Percent of the quota that is in use."
+                    description: "The percentage of the quota that is in use."
                     type: "integer"
                 type: "object"
               summary:
-                description: "Voters that are well of those wanted, and learners,\
-                  \ for example 3/3+1L."
+                description: "Healthy voters, desired voters and learners, for example\
+                  \ 3/3+1L."
                 maxLength: 64
                 type: "string"
               survivors:
-                description: "What each member still has. Only while the majority\
-                  \ is lost: it shows which one to recover from."
+                description: "The data that each surviving member has. It is set only\
+                  \ while the quorum is lost, and shows which member to recover from."
                 items:
                   properties:
                     lastIndex:
-                      description: "Index of the last entry of its log."
+                      description: "Index of the last entry in the member's Raft log."
                       type: "integer"
                     name:
                       description: "Name of the member."
                       maxLength: 253
                       type: "string"
                     revision:
-                      description: "The newest revision that it has."
+                      description: "The newest revision that the member has."
                       type: "integer"
                     term:
-                      description: "Term of that entry."
+                      description: "The Raft term of that entry."
                       type: "integer"
                     volume:
-                      description: "Whether its volume is Present, Missing, Lost or\
-                        \ Unreadable."
+                      description: "The state of the member's volume: Present, Missing,\
+                        \ Lost or Unreadable."
                       maxLength: 64
                       type: "string"
                   type: "object"
                 maxItems: 32
                 type: "array"
               targetHash:
-                description: "Hash of what the specification asks of a pod. Members\
-                  \ with another revisionHash will be restarted."
+                description: "Hash of the desired pod template. Members with a different\
+                  \ revisionHash will be restarted."
                 maxLength: 128
                 type: "string"
               version:
-                description: "The version that all members run, and the one that they\
-                  \ are started with."
+                description: "The current and the target version of the members."
                 properties:
                   cluster:
-                    description: "Version that all voters run; during an update the\
-                      \ one before."
+                    description: "The version that all voters run. During a rolling\
+                      \ update, it is the old version."
                     maxLength: 64
                     type: "string"
                   target:
-                    description: "Version that members are started with."
+                    description: "The version that members are started with."
                     maxLength: 64
                     type: "string"
                 type: "object"
             type: "object"
         type: "object"
         x-kubernetes-validations:
-        - message: "the name has at most 40 characters, so that member names and DNS\
-            \ labels fit"
+        - message: "the name must have at most 40 characters, so that member names\
+            \ and DNS labels fit"
           rule: "size(self.metadata.name) <= 40"
-        - message: "the name begins with a letter and has lower-case letters, digits\
-            \ and hyphens alone: Services and hosts are called after it"
+        - message: "the name must start with a letter and have only lowercase letters,\
+            \ digits and hyphens, because Services and hosts are named after it"
           optionalOldSelf: true
           rule: "oldSelf.hasValue() || self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')"
     served: true

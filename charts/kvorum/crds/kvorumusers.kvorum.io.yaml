@@ -47,15 +47,16 @@ spec:
     name: "v1alpha1"
     schema:
       openAPIV3Schema:
-        description: "A user of a cluster, its permissions, and the Secret with which\
-          \ an application connects."
+        description: "A KvorumUser describes a user of a cluster and its permissions.\
+          \ The operator creates the user, and a Secret with which an application\
+          \ connects."
         properties:
           spec:
-            description: "What is asked for."
+            description: "The desired state."
             properties:
               authentication:
                 default: "Password"
-                description: "Password, or Certificate for mTLS. Certificate needs\
+                description: "Password, or Certificate for mTLS. Certificate requires\
                   \ a cluster whose tls.client has mode Managed and clientAuth Required.\
                   \ It cannot be changed. Default: Password."
                 enum:
@@ -63,9 +64,9 @@ spec:
                 - "Password"
                 type: "string"
               clusterNamespace:
-                description: "Namespace of the cluster, if it is not that of this\
-                  \ object. The cluster must list this object's namespace and prefixes\
-                  \ in spec.injection.namespaces. It cannot be changed."
+                description: "Namespace of the cluster, if it differs from that of\
+                  \ this resource. The cluster must list this resource's namespace\
+                  \ and prefixes in spec.injection.namespaces. It cannot be changed."
                 maxLength: 63
                 minLength: 1
                 pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
@@ -88,8 +89,8 @@ spec:
                       - "Write"
                       type: "string"
                     prefix:
-                      description: "The beginning of the keys, for example shop/web/.\
-                        \ The empty string means all keys."
+                      description: "The key prefix, for example shop/web/. The empty\
+                        \ string matches all keys."
                       maxLength: 256
                       pattern: "^[^\\x00-\\x1f\\x7f]*$"
                       type: "string"
@@ -114,8 +115,8 @@ spec:
                     pattern: "^([0-9]{1,6}(ms|s|m|h))+$"
                     type: "string"
                   schedule:
-                    description: "A cron expression of five fields, for example 0\
-                      \ 3 1 * * for once a month. Without it, credentials are rotated\
+                    description: "A cron expression with five fields, for example\
+                      \ 0 3 1 * * for once a month. Default: credentials are rotated\
                       \ only when the annotation kvorum.io/rotate changes."
                     maxLength: 128
                     minLength: 1
@@ -128,14 +129,14 @@ spec:
                     type: "string"
                 type: "object"
               secretName:
-                description: "Name of the Secret that the operator creates. Without\
-                  \ it: kvorum-user-NAME. It cannot be changed."
+                description: "Name of the Secret that the operator creates. It cannot\
+                  \ be changed. Default: kvorum-user-NAME."
                 maxLength: 253
                 minLength: 1
                 pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
                 type: "string"
               secretTemplate:
-                description: "Labels, annotations and further keys of the Secret."
+                description: "Labels, annotations and additional keys of the Secret."
                 properties:
                   annotations:
                     additionalProperties:
@@ -146,9 +147,9 @@ spec:
                   extraKeys:
                     additionalProperties:
                       type: "string"
-                    description: "Further keys, each a copy of one of the Secret's\
-                      \ own, for charts that expect a certain name. For example {etcd-password:\
-                      \ password}."
+                    description: "Additional keys, each a copy of one of the Secret's\
+                      \ own keys, for charts that expect a certain name. For example,\
+                      \ {etcd-password: password}."
                     maxProperties: 16
                     type: "object"
                   labels:
@@ -160,9 +161,9 @@ spec:
                 type: "object"
               username:
                 description: "A fixed username, for applications that cannot read\
-                  \ it from the Secret. Its old password stops working at once when\
-                  \ it is rotated. Without it, each rotation creates a new username\
-                  \ and the old one keeps working for a while. It cannot be changed."
+                  \ it from the Secret. A rotation then invalidates the old password\
+                  \ immediately. It cannot be changed. Default: each rotation creates\
+                  \ a new username, and the old one keeps working for the grace period."
                 maxLength: 64
                 minLength: 1
                 pattern: "^[A-Za-z0-9][-A-Za-z0-9_.@]*$"
@@ -184,20 +185,20 @@ spec:
                 \ && (!has(self.secretName) || self.secretName == oldSelf.secretName)"
             - message: "root cannot be a KvorumUser; choose another username"
               rule: "!has(self.username) || self.username != 'root'"
-            - message: "username goes with authentication Password; a certificate\
-                \ carries its own name"
+            - message: "username requires authentication Password, because a certificate\
+                \ has its own name"
               rule: "!has(self.username) || self.authentication == 'Password'"
             - message: "a fixed username has one password, so a scheduled rotation\
                 \ would lock clients out; remove username or rotation.schedule"
               rule: "!has(self.username) || !has(self.rotation) || !has(self.rotation.schedule)"
-            - message: "a prefix is listed once"
+            - message: "each prefix may be listed only once"
               rule: "self.permissions.all(a, self.permissions.exists_one(b, b.prefix\
                 \ == a.prefix))"
           status:
-            description: "What the operator found and did. It alone writes here."
+            description: "The observed state. Only the operator writes it."
             properties:
               conditions:
-                description: "Ready says whether the credentials work. Rotated says\
+                description: "Ready shows whether the credentials work. Rotated shows\
                   \ whether old credentials are still valid, and why."
                 items:
                   properties:
@@ -206,14 +207,16 @@ spec:
                       maxLength: 64
                       type: "string"
                     message:
-                      description: "Why, and what can be done, for people."
+                      description: "A human-readable explanation of the status, and\
+                        \ what to do about it."
                       maxLength: 2048
                       type: "string"
                     observedGeneration:
-                      description: "Generation of the object that it speaks of."
+                      description: "The generation of the resource that the condition\
+                        \ describes."
                       type: "integer"
                     reason:
-                      description: "Why, in one word for programs."
+                      description: "A machine-readable reason for the status."
                       maxLength: 128
                       type: "string"
                     status:
@@ -224,7 +227,7 @@ spec:
                       - "Unknown"
                       type: "string"
                     type:
-                      description: "What it is about, for example Ready."
+                      description: "The type of the condition, for example Ready."
                       maxLength: 64
                       type: "string"
                   required:
@@ -242,11 +245,11 @@ spec:
                 maxLength: 64
                 type: "string"
               nextRotationTime:
-                description: "When the schedule rotates them."
+                description: "When the schedule rotates the credentials next."
                 maxLength: 64
                 type: "string"
               observedGeneration:
-                description: "Generation of the specification that this status describes."
+                description: "The generation of the spec that this status describes."
                 type: "integer"
               previousUsernames:
                 description: "Users from before a rotation that still work, oldest\
@@ -257,7 +260,7 @@ spec:
                 type: "array"
               rotationRequest:
                 description: "The last value of the annotation kvorum.io/rotate that\
-                  \ was acted on."
+                  \ the operator acted on."
                 maxLength: 253
                 type: "string"
               secretName:
@@ -265,7 +268,7 @@ spec:
                 maxLength: 253
                 type: "string"
               username:
-                description: "The user in the store whose credentials the Secret holds."
+                description: "The user whose credentials are in the Secret."
                 maxLength: 64
                 type: "string"
             type: "object"
@@ -273,8 +276,8 @@ spec:
         - "spec"
         type: "object"
         x-kubernetes-validations:
-        - message: "the name has at most 50 characters, so that usernames fit into\
-            \ a certificate"
+        - message: "the name must have at most 50 characters, so that usernames fit\
+            \ into a certificate"
           rule: "size(self.metadata.name) <= 50"
     served: true
     storage: true

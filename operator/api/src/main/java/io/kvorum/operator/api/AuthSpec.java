@@ -8,9 +8,9 @@ import io.fabric8.generator.annotation.Size;
 /** Users and roles. */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record AuthSpec(
-    @JsonPropertyDescription("Whether clients must log in. It needs TLS for clients, and can be switched on and off at any time.")
+    @JsonPropertyDescription("Whether clients must authenticate. It requires TLS for clients, and can be enabled and disabled at any time.")
         @Default("false") Boolean enabled,
-    @JsonPropertyDescription("Name of a Secret whose key password is root's password. Without it: the operator makes one, CLUSTER-root.")
+    @JsonPropertyDescription("Name of a Secret that has the root password under the key password. Default: the operator creates the Secret CLUSTER-root.")
         @Size(max = 253) String rootCredentialsSecretRef) {
   public AuthSpec {
     enabled = enabled != null && enabled;

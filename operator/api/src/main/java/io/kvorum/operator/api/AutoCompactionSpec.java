@@ -9,9 +9,9 @@ import io.fabric8.generator.annotation.Size;
 /** The server's own compaction. */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record AutoCompactionSpec(
-    @JsonPropertyDescription("What retention counts: time (Periodic) or revisions (Revision).")
+    @JsonPropertyDescription("Whether retention is a duration (Periodic) or a number of revisions (Revision).")
         @Default("Periodic") Mode mode,
-    @JsonPropertyDescription("How much history stays readable: a duration such as 1h, or a number of revisions such as 10000.")
+    @JsonPropertyDescription("How much history to keep: a duration such as 1h, or a number of revisions such as 10000.")
         @Default("1h") @Size(max = 32) String retention) {
   public AutoCompactionSpec {
     mode = mode == null ? Mode.PERIODIC : mode;

@@ -15,28 +15,30 @@ import java.time.Duration;
 /** Where backups go and how they are cut. */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record BackupSpec(
-    @JsonPropertyDescription("Where all backups go that name no place of their own.")
+    @JsonPropertyDescription("Where backups are stored, unless a backup has its own destination.")
         Destination destination,
-    @JsonPropertyDescription("Deltas between full backups: what was written since the backup before.")
+    @JsonPropertyDescription("Continuous incremental backups (deltas). A delta contains the writes since the previous backup.")
         Delta delta,
     @JsonPropertyDescription(
-        "Name of a Secret whose key named key has 32 bytes: raw, in base64 or as 64 hexadecimal digits. Keep a copy: without it no backup can be read. "
-            + "Without this field: not encrypted.")
+        "Name of a Secret that has a 32-byte encryption key under the key named key: raw, in base64 or as 64 hexadecimal digits. Keep a copy,"
+            + " because no backup can be read without the key. Default: backups are not encrypted.")
         @Size(max = 253) String encryptionKeySecretRef,
-    @JsonPropertyDescription("Bytes that a backup reads from its member in a second at most, for example 20Mi. Without it: as fast as it can.")
+    @JsonPropertyDescription("Maximum rate at which a backup reads from its member, in bytes per second, for example 20Mi. Default: unlimited.")
         Quantity bytesPerSecond,
     @JsonPropertyDescription(
-        "Resources of the Jobs that take and delete backups. Without them: 100m and 256Mi, 768Mi at most, and the members' limit of processors. A verification has "
-            + "what a member has.")
+        "CPU and memory of the Jobs that take and delete backups. A verification Job gets the resources of a member. Default: requests of "
+            + "100m and 256Mi, a memory limit of 768Mi, and the members' CPU limit.")
         ResourceRequirements resources,
-    @JsonPropertyDescription("Name of the ServiceAccount that the Jobs run as, for example one that the cloud lets into the bucket. Without it: default.")
+    @JsonPropertyDescription(
+        "Name of the ServiceAccount of the backup Jobs, for example one with a cloud identity for the bucket. Default: the ServiceAccount named "
+            + "default.")
         @Size(max = 253) String serviceAccountName,
     @JsonPropertyDescription(
-        "Where KvorumBackups of this cluster may go: Any (to wherever they say) or Own (to destination alone, encrypted as it is here). Own keeps people who "
-            + "may create a KvorumBackup from taking the data elsewhere.")
+        "Which destinations the cluster's KvorumBackups may use. Any allows every destination. Own allows only the destination and encryption"
+            + " key set here, so that someone who may create a KvorumBackup cannot copy the data elsewhere.")
         @Default("Any") AllowedDestinations allowedDestinations,
     @JsonPropertyDescription(
-        "Whether this cluster may write to, and prune, a repository that holds another cluster's backups. Without it such a backup fails with "
+        "Whether this cluster may write to and prune a repository that has another cluster's backups. If false, such a backup fails with "
             + "ForeignRepository, unless this cluster was restored from that repository.")
         @Default("false") Boolean allowSharedRepository) {
   public BackupSpec {
@@ -68,13 +70,13 @@ public record BackupSpec(
   /** Exactly one place. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   @ValidationRule(
-      value = "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.pvc) ? 1 : 0) == 1", message = "a destination is exactly one of s3, gcs and pvc")
+      value = "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.pvc) ? 1 : 0) == 1", message = "a destination must have exactly one of s3, gcs and pvc")
   public record Destination(
-      @JsonPropertyDescription("A bucket of Amazon S3 or of a store that speaks its API.")
+      @JsonPropertyDescription("A bucket in Amazon S3 or in S3-compatible storage.")
           S3 s3,
-      @JsonPropertyDescription("A bucket of Google Cloud Storage.")
+      @JsonPropertyDescription("A bucket in Google Cloud Storage.")
           Gcs gcs,
-      @JsonPropertyDescription("A folder of a volume.")
+      @JsonPropertyDescription("A directory on a PVC.")
           Pvc pvc) {}
 
   /** A bucket of an S3-compatible store. */
@@ -82,18 +84,18 @@ public record BackupSpec(
   public record S3(
       @JsonPropertyDescription("Name of the bucket, which must exist.")
           @Required @Size(min = 1, max = 253) @Pattern(Api.BUCKET) String bucket,
-      @JsonPropertyDescription("Path within the bucket, for example shop/demo. Two clusters need two.")
+      @JsonPropertyDescription("Path within the bucket, for example shop/demo. Each cluster needs its own.")
           @Size(max = 512) @Pattern(Api.PREFIX) String prefix,
-      @JsonPropertyDescription("Address of the store, for example https://s3.example:9000. Without it: Amazon's.")
+      @JsonPropertyDescription("URL of the S3 endpoint, for example https://s3.example:9000. Default: Amazon S3.")
           @Size(max = 512) @Pattern("^(https?://[!-~]+)?$") String endpoint,
       @JsonPropertyDescription("Region of the bucket, for example eu-central-1.")
           @Size(max = 64) String region,
-      @JsonPropertyDescription("The bucket is part of the path and not of the host name. Most stores of one's own need it.")
+      @JsonPropertyDescription("Whether the bucket name is part of the URL's path instead of its host name. Most self-hosted storage needs this.")
           @Default("false") Boolean pathStyle,
       @JsonPropertyDescription(
-          "Name of a Secret whose ca.crt the endpoint's certificate is checked with. Without it: the authorities that every system trusts.")
+          "Name of a Secret with the CA certificate of the endpoint, under the key ca.crt. Default: the system's trusted CAs.")
           @Size(max = 253) String caSecretRef,
-      @JsonPropertyDescription("Name of a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, if need be, AWS_SESSION_TOKEN.")
+      @JsonPropertyDescription("Name of a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN.")
           @Size(max = 253) String credentialsSecretRef) {
     public S3 {
       prefix = Api.orEmpty(prefix);
@@ -110,9 +112,9 @@ public record BackupSpec(
   public record Gcs(
       @JsonPropertyDescription("Name of the bucket, which must exist.")
           @Required @Size(min = 1, max = 253) @Pattern(Api.BUCKET) String bucket,
-      @JsonPropertyDescription("Path within the bucket, for example shop/demo. Two clusters need two.")
+      @JsonPropertyDescription("Path within the bucket, for example shop/demo. Each cluster needs its own.")
           @Size(max = 512) @Pattern(Api.PREFIX) String prefix,
-      @JsonPropertyDescription("Name of a Secret with an HMAC key as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.")
+      @JsonPropertyDescription("Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.")
           @Size(max = 253) String credentialsSecretRef) {
     public Gcs {
       prefix = Api.orEmpty(prefix);
@@ -123,9 +125,9 @@ public record BackupSpec(
   /** A folder of a volume. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record Pvc(
-      @JsonPropertyDescription("Name of a PersistentVolumeClaim of this namespace, which every node that runs backups must be able to mount.")
+      @JsonPropertyDescription("Name of a PVC in this namespace. Every node that runs backup Jobs must be able to mount it.")
           @Required @Size(min = 1, max = 253) String claimName,
-      @JsonPropertyDescription("Folder within the volume, for example shop/demo. Two clusters need two.")
+      @JsonPropertyDescription("Directory within the volume, for example shop/demo. Each cluster needs its own.")
           @Size(max = 512) @Pattern(Api.LINE) String path) {
     public Pvc {
       path = Api.orEmpty(path);
@@ -135,11 +137,12 @@ public record BackupSpec(
   /** What is taken by itself between full backups. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record Delta(
-      @JsonPropertyDescription("Whether deltas are taken by themselves. It needs a destination.")
+      @JsonPropertyDescription("Whether the operator takes deltas automatically. It requires a destination.")
           @Default("false") Boolean enabled,
-      @JsonPropertyDescription("From the end of one backup to the next delta. What was written since the last one is what can be lost.")
+      @JsonPropertyDescription("Time from the end of one backup to the start of the next delta. It determines how much data you can lose (the RPO).")
           @Default("5m") @Size(max = 32) @Pattern(Api.DURATION) String interval,
-      @JsonPropertyDescription("Bytes that the deltas behind one full backup may have together; then a new full one is taken. Without it: 1Gi.")
+      @JsonPropertyDescription(
+          "Maximum total size of the deltas after one full backup. When it is reached, the operator takes a new full backup. Default: 1Gi.")
           Quantity maxBytes) {
     private static final long DEFAULT_BYTES = 1L << 30;
 

@@ -10,17 +10,17 @@ import java.util.Set;
 /** One fact about an object, for automation. */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record Condition(
-    @JsonPropertyDescription("What it is about, for example Ready.")
+    @JsonPropertyDescription("The type of the condition, for example Ready.")
         @Required @Size(max = 64) String type,
     @JsonPropertyDescription("True, False or Unknown.")
         @Required Status status,
-    @JsonPropertyDescription("Why, in one word for programs.")
+    @JsonPropertyDescription("A machine-readable reason for the status.")
         @Required @Size(max = 128) String reason,
-    @JsonPropertyDescription("Why, and what can be done, for people.")
+    @JsonPropertyDescription("A human-readable explanation of the status, and what to do about it.")
         @Size(max = Api.MESSAGE) String message,
     @JsonPropertyDescription("When the status last changed.")
         @Size(max = 64) String lastTransitionTime,
-    @JsonPropertyDescription("Generation of the object that it speaks of.")
+    @JsonPropertyDescription("The generation of the resource that the condition describes.")
         Long observedGeneration) {
   private static final Set<String> GOOD_WHEN_FALSE = Set.of("Progressing", "Degraded", "OperatorAttention");
 

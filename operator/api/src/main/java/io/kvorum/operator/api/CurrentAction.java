@@ -11,47 +11,48 @@ import java.util.List;
 @RecordBuilder
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record CurrentAction(
-    @JsonPropertyDescription("Which procedure.")
+    @JsonPropertyDescription("The type of the procedure.")
         Type type,
-    @JsonPropertyDescription("Member that it is about; empty for the whole cluster.")
+    @JsonPropertyDescription("The member that the procedure affects. Empty if it affects the whole cluster.")
         @Size(max = Api.NAME) String member,
     @JsonPropertyDescription("The step that comes next or is being confirmed.")
         @Size(max = 64) String step,
-    @JsonPropertyDescription("When the procedure began.")
+    @JsonPropertyDescription("When the procedure started.")
         @Size(max = 64) String startedAt,
-    @JsonPropertyDescription("After this it is given up.")
+    @JsonPropertyDescription("When the procedure is abandoned if it has not finished.")
         @Size(max = 64) String deadline,
-    @JsonPropertyDescription("How often the present step was carried out.")
+    @JsonPropertyDescription("How many times the current step has been attempted.")
         Integer attempt,
-    @JsonPropertyDescription("When the present step began.")
+    @JsonPropertyDescription("When the current step started.")
         @Size(max = 64) String stepSince,
-    @JsonPropertyDescription("Member that shall lead, while leadership is moved.")
+    @JsonPropertyDescription("During a leadership transfer, the member that should become the leader.")
         @Size(max = Api.NAME) String target,
     @JsonPropertyDescription(
-        "Term in which that was asked; only a higher one confirms it. Of a restore in place: the newest revision that anybody may have seen before.")
+        "The Raft term in which the transfer was requested. Only a higher term confirms it. For an in-place restore, the highest revision "
+            + "that a client may have seen before.")
         Long term,
-    @JsonPropertyDescription("Members that were asked to take over leadership, whether they did or not.")
+    @JsonPropertyDescription("The members that were asked to take over the leadership, with or without success.")
         @Size(max = 16) List<@Size(max = Api.NAME) String> tried,
-    @JsonPropertyDescription("Id of the member that is added or removed, hexadecimal.")
+    @JsonPropertyDescription("ID of the member that is added or removed, in hexadecimal.")
         @Size(max = 16) String memberID,
-    @JsonPropertyDescription("Pod that is to go.")
+    @JsonPropertyDescription("UID of the pod that is to be deleted.")
         @Size(max = 64) String podUID,
-    @JsonPropertyDescription("Members that this procedure has finished with.")
+    @JsonPropertyDescription("The members that this procedure has finished.")
         @Size(max = 32) List<@Size(max = Api.NAME) String> done,
-    @JsonPropertyDescription("What came of the last action: empty while nothing is known, running, done, or what went wrong.")
+    @JsonPropertyDescription("The result of the last action: empty while it is unknown, running, done, or an error message.")
         @Size(max = 1024) String outcome,
-    @JsonPropertyDescription("Name of the KvorumOperation that asked for it; empty for none.")
+    @JsonPropertyDescription("Name of the KvorumOperation that requested the procedure, if any.")
         @Size(max = Api.NAME) String operation,
-    @JsonPropertyDescription("Why it began.")
+    @JsonPropertyDescription("A human-readable reason why the procedure started.")
         @Size(max = 256) String reason,
-    @JsonPropertyDescription("Why it began, in one word for programs.")
+    @JsonPropertyDescription("A machine-readable reason why the procedure started.")
         Cause cause,
-    @JsonPropertyDescription("Whether the volume of the member that is removed is kept, whatever the specification says.")
+    @JsonPropertyDescription("Whether the PVC of the removed member is kept, regardless of the spec.")
         Boolean keepVolume,
-    @JsonPropertyDescription("Member that alone may lead next; empty for any.")
+    @JsonPropertyDescription("The only member that may become the next leader. Empty allows any member.")
         @Size(max = Api.NAME) String successor,
     @JsonPropertyDescription(
-        "Of a compaction: revisions before this one go. Of a restore in place: the newest revision that anybody may have seen before.")
+        "For a compaction, the revision before which history is removed. For an in-place restore, the highest revision that a client may have seen before.")
         Long revision) {
   /** The {@link #outcome} of an action that went well. */
   public static final String DONE = "done";

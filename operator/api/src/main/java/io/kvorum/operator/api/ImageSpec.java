@@ -12,15 +12,15 @@ import java.util.Map;
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record ImageSpec(
     @JsonPropertyDescription(
-        "Image without its tag, for example registry.example/mirror/kvorum; the tag is the version. Without it: the operator's default image.")
+        "The image without its tag, for example registry.example/mirror/kvorum. The tag is spec.version. Default: the operator's default image.")
         @Size(max = 512) String repository,
     @JsonPropertyDescription(
-        "Digest of the image of each version, for policies that demand one, for example {0.1.0: \"sha256:...\"}. A version that is not listed is pulled "
-            + "by its tag.")
+        "The image digest of each version, for policies that require one, for example {0.1.0: \"sha256:...\"}. A version that is not listed "
+            + "is pulled by its tag.")
         @Size(max = 64) Map<String, @Pattern("^sha256:[0-9a-f]{64}$") @Size(max = 71) String> digests,
-    @JsonPropertyDescription("When a node pulls the image.")
+    @JsonPropertyDescription("The image pull policy.")
         PullPolicy pullPolicy,
-    @JsonPropertyDescription("Names of Secrets of this namespace that the image is pulled with. Without any: those that the operator was installed with.")
+    @JsonPropertyDescription("Names of image pull Secrets in this namespace. Default: those that the operator was installed with.")
         @Size(max = 16) List<@Size(max = 253) String> pullSecrets) {
   /** The operator's default image. */
   public static final ImageSpec DEFAULTS = new ImageSpec("", null, null, List.of());

@@ -16,11 +16,12 @@ import java.util.List;
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 @ValidationRule(
     value = "!has(self.namespaces) || self.namespaces.all(one, self.namespaces.exists_one(other, other.name == one.name))",
-    message = "a namespace is listed once")
+    message = "each namespace may be listed only once")
 public record InjectionSpec(
-    @JsonPropertyDescription("Whether pods get agents. With false no more pods do, and the users of all workloads are removed from the store.")
+    @JsonPropertyDescription(
+        "Whether agents are injected into pods. If false, new pods get no agent, and the users of all workloads are removed from the cluster.")
         @Default("true") Boolean enabled,
-    @JsonPropertyDescription("Other namespaces whose pods may have an agent, for example [{name: web, prefixes: [shop/web/]}].")
+    @JsonPropertyDescription("Other namespaces whose pods may get an agent, for example [{name: web, prefixes: [shop/web/]}].")
         @Size(max = 64) List<Allowed> namespaces) {
   /** Own namespace only. */
   public static final InjectionSpec DEFAULTS = new InjectionSpec(null, null);
@@ -35,7 +36,9 @@ public record InjectionSpec(
   public record Allowed(
       @JsonPropertyDescription("Name of the namespace.")
           @Required @Size(min = 1, max = 63) @Pattern("^[a-z0-9]([-a-z0-9]*[a-z0-9])?$") String name,
-      @JsonPropertyDescription("Prefixes of keys that pods there may ask for, and longer ones that begin so. Without any they only find services.")
+      @JsonPropertyDescription(
+          "The key prefixes that pods in the namespace may request, including longer ones that start with them. If it is empty, the pods can only"
+              + " discover services.")
           @Size(max = 64) List<@Size(min = 1, max = 512) @Pattern("^[!-+\\--~]+$") String> prefixes) {
     public Allowed {
       name = Api.orEmpty(name);

@@ -9,10 +9,10 @@ import java.util.Map;
 /** Metadata of the Jobs and pods that run one command for a cluster and then exit. */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record JobTemplate(
-    @JsonPropertyDescription("More labels, for example {sidecar.istio.io/inject: \"false\"}.")
+    @JsonPropertyDescription("Additional labels, for example {sidecar.istio.io/inject: \"false\"}.")
         @Size(max = 64)
         Map<String, @Size(max = 63) @Pattern(Api.LABEL) String> labels,
-    @JsonPropertyDescription("More annotations, for example {linkerd.io/inject: disabled}.")
+    @JsonPropertyDescription("Additional annotations, for example {linkerd.io/inject: disabled}.")
         @Size(max = 64)
         Map<String, @Size(max = 4096) String> annotations) {
   /** The template without labels or annotations. */

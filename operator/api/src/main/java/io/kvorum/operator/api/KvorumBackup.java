@@ -13,13 +13,13 @@ import io.fabric8.kubernetes.model.annotation.ShortNames;
 import io.fabric8.kubernetes.model.annotation.Version;
 
 /** One run of a backup and what came of it. It outlives the cluster that it was taken of. */
-@JsonClassDescription("One backup of a cluster, and what came of it. It outlives its cluster and cannot be changed.")
+@JsonClassDescription("A KvorumBackup requests one backup of a cluster and records the result. It is immutable, and it outlives its cluster.")
 @Group(Api.GROUP)
 @Version(Api.VERSION)
 @Plural("kvorumbackups")
 @ShortNames("kvb")
 @Categories("kvorum")
-@ValidationRule(value = "size(self.metadata.name) <= 63", message = "the name has at most 63 characters, so that it fits a label")
+@ValidationRule(value = "size(self.metadata.name) <= 63", message = "the name must have at most 63 characters, so that it fits into a label")
 @AdditionalPrinterColumn(name = "Cluster", jsonPath = ".spec.clusterRef", type = Type.STRING)
 @AdditionalPrinterColumn(name = "Type", jsonPath = ".status.type", type = Type.STRING)
 @AdditionalPrinterColumn(name = "Phase", jsonPath = ".status.phase", type = Type.STRING)

@@ -13,13 +13,14 @@ import io.fabric8.kubernetes.model.annotation.ShortNames;
 import io.fabric8.kubernetes.model.annotation.Version;
 
 /** When backups of a cluster are taken, how long they are kept and how often they are proven. */
-@JsonClassDescription("When backups of a cluster are taken, how long they are kept and how often one is verified.")
+@JsonClassDescription(
+    "A KvorumBackupSchedule takes backups of a cluster on a cron schedule, and sets how long they are kept and how often they are verified.")
 @Group(Api.GROUP)
 @Version(Api.VERSION)
 @Plural("kvorumbackupschedules")
 @ShortNames("kvbs")
 @Categories("kvorum")
-@ValidationRule(value = "size(self.metadata.name) <= 52", message = "the name has at most 52 characters, so that the names of its runs fit")
+@ValidationRule(value = "size(self.metadata.name) <= 52", message = "the name must have at most 52 characters, so that the names of its backups fit")
 @AdditionalPrinterColumn(name = "Cluster", jsonPath = ".spec.clusterRef", type = Type.STRING)
 @AdditionalPrinterColumn(name = "Schedule", jsonPath = ".spec.schedule", type = Type.STRING)
 @AdditionalPrinterColumn(name = "Suspended", jsonPath = ".spec.suspend", type = Type.BOOLEAN)

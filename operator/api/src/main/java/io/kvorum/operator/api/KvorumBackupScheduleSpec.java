@@ -17,22 +17,22 @@ import java.util.Optional;
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 @ValidationRule(value = "self.clusterRef == oldSelf.clusterRef", message = "clusterRef cannot be changed")
 public record KvorumBackupScheduleSpec(
-    @JsonPropertyDescription("Name of the KvorumCluster, in the same namespace. It cannot be changed.")
+    @JsonPropertyDescription("Name of the KvorumCluster in the same namespace. It cannot be changed.")
         @Required @Size(min = 1, max = 40) String clusterRef,
     @JsonPropertyDescription(
-        "When: a cron expression of five fields (minute, hour, day of month, month, day of week), for example 0 3 * * * for every night at three.")
+        "A cron expression with five fields (minute, hour, day of month, month, day of week), for example 0 3 * * * for every night at 03:00.")
         @Required @Size(min = 1, max = 128) String schedule,
     @JsonPropertyDescription("Time zone of the schedule, for example Europe/Berlin.")
         @Default("UTC") @Size(max = 64) String timeZone,
-    @JsonPropertyDescription("No new backups are taken. Old ones are still deleted as retention says.")
+    @JsonPropertyDescription("Whether new backups are suspended. Retention still deletes old backups.")
         @Default("false") Boolean suspend,
-    @JsonPropertyDescription("A backup that could not begin for so many seconds is left out. Without it: it begins however late it is.")
+    @JsonPropertyDescription("A backup is skipped if it cannot start within this many seconds of its scheduled time. Default: it starts however late it is.")
         @Min(10) @Max(31536000) Long startingDeadlineSeconds,
     @JsonPropertyDescription("Which backups are kept.")
         @Required Retention retention,
-    @JsonPropertyDescription("How often a backup is restored and compared. Without it: never.")
+    @JsonPropertyDescription("How often a backup is verified by restoring it. Default: never.")
         Verify verify,
-    @JsonPropertyDescription("What each backup is like.")
+    @JsonPropertyDescription("The settings of each backup.")
         Template template) {
   public KvorumBackupScheduleSpec {
     timeZone = timeZone == null || timeZone.isEmpty() ? "UTC" : timeZone;
@@ -42,12 +42,13 @@ public record KvorumBackupScheduleSpec(
 
   /** Which runs are kept: those that one of the two names. A chain is kept or deleted as a whole; the newest one and the newest verified one are always kept. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
-  @ValidationRule(value = "has(self.keepLast) || has(self.keepFor)", message = "retention needs keepLast or keepFor")
+  @ValidationRule(value = "has(self.keepLast) || has(self.keepFor)", message = "retention requires keepLast or keepFor")
   public record Retention(
       @JsonPropertyDescription(
-          "How many successful backups are kept, for example 14. What this or keepFor names stays; the newest and the newest verified one always do.")
+          "How many successful backups to keep, for example 14. A backup is kept if this or keepFor covers it. The newest backup and the "
+              + "newest verified one are always kept.")
           @Min(1) @Max(1000) Integer keepLast,
-      @JsonPropertyDescription("How long backups are kept after they were completed, for example 720h.")
+      @JsonPropertyDescription("How long to keep backups after they have completed, for example 720h.")
           @Size(max = 32) @Pattern(Api.DURATION) String keepFor) {
     /** {@link #keepFor} as a duration. */
     public Optional<Duration> keptFor() {
@@ -57,20 +58,20 @@ public record KvorumBackupScheduleSpec(
 
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record Verify(
-      @JsonPropertyDescription("Every how many backups one is verified: 1 for all of them.")
+      @JsonPropertyDescription("Verifies every Nth backup. With 1, all backups are verified.")
           @Required @Min(1) @Max(1000) Integer every) {}
 
   /** What each run is made of. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
-  @ValidationRule(value = "!has(self.encryptionKeySecretRef) || has(self.destination)", message = "encryptionKeySecretRef goes with a destination")
+  @ValidationRule(value = "!has(self.encryptionKeySecretRef) || has(self.destination)", message = "encryptionKeySecretRef requires a destination")
   public record Template(
-      @JsonPropertyDescription("Full or Delta.")
+      @JsonPropertyDescription("The type of the backups: Full, or Delta for incremental backups.")
           @Default("Full") KvorumBackupSpec.Type type,
-      @JsonPropertyDescription("Where they go. Without it: where the cluster's spec.backup.destination says.")
+      @JsonPropertyDescription("Where the backups are stored. Default: the cluster's spec.backup.destination.")
           BackupSpec.Destination destination,
-      @JsonPropertyDescription("Name of a Secret with the key to encrypt them with. Only with a destination; otherwise the cluster's counts.")
+      @JsonPropertyDescription("Name of a Secret with the encryption key. It requires destination. If destination is not set, the cluster's key is used.")
           @Size(max = 253) String encryptionKeySecretRef,
-      @JsonPropertyDescription("What happens to the stored data when a backup's object is deleted, by retention too: Delete or Retain.")
+      @JsonPropertyDescription("Whether the stored data is deleted (Delete) or kept (Retain) when a KvorumBackup is deleted, whether by you or by retention.")
           @Default("Delete") DeletionPolicy deletionPolicy) {
     static final Template DEFAULTS = new Template(null, null, null, null);
 

@@ -7,23 +7,23 @@ import io.fabric8.generator.annotation.Size;
 /** How a schedule is doing. */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record KvorumBackupScheduleStatus(
-    @JsonPropertyDescription("Generation of the specification that the last pass worked from.")
+    @JsonPropertyDescription("The generation of the spec that was last reconciled.")
         Long observedGeneration,
-    @JsonPropertyDescription("Moment of the schedule that was last served by a backup, or given up as missed.")
+    @JsonPropertyDescription("The last scheduled time for which a backup was started or recorded as missed.")
         @Size(max = 64) String lastScheduleTime,
-    @JsonPropertyDescription("The next moment.")
+    @JsonPropertyDescription("The next scheduled time.")
         @Size(max = 64) String nextScheduleTime,
-    @JsonPropertyDescription("Name of the newest KvorumBackup that was completed.")
+    @JsonPropertyDescription("Name of the newest completed KvorumBackup.")
         @Size(max = Api.NAME) String lastSuccessfulBackup,
-    @JsonPropertyDescription("Name of the newest one that is verified.")
+    @JsonPropertyDescription("Name of the newest verified KvorumBackup.")
         @Size(max = Api.NAME) String lastVerifiedBackup,
-    @JsonPropertyDescription("Name of the one under way; empty for none.")
+    @JsonPropertyDescription("Name of the running KvorumBackup, if any.")
         @Size(max = Api.NAME) String active,
-    @JsonPropertyDescription("Moments of the schedule that no backup served.")
+    @JsonPropertyDescription("The number of scheduled times for which no backup was taken.")
         Long missedRuns,
-    @JsonPropertyDescription("Backups begun since the schedule was made.")
+    @JsonPropertyDescription("The number of backups started since the schedule was created.")
         Long runs,
-    @JsonPropertyDescription("What is wrong with it; empty when nothing is.")
+    @JsonPropertyDescription("What is wrong with the schedule. Empty if nothing is.")
         @Size(max = Api.MESSAGE) String message) {
   /** Of a schedule that nobody has looked at. */
   public static final KvorumBackupScheduleStatus EMPTY = new KvorumBackupScheduleStatus(null, null, null, null, null, null, null, null, null);

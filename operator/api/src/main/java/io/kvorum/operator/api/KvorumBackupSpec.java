@@ -11,21 +11,24 @@ import io.fabric8.generator.annotation.ValidationRule;
 /** One run, never changed after it was asked for. */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 @ValidationRule(value = "self == oldSelf", message = "a backup cannot be changed")
-@ValidationRule(value = "!has(self.encryptionKeySecretRef) || has(self.destination)", message = "encryptionKeySecretRef goes with a destination")
+@ValidationRule(value = "!has(self.encryptionKeySecretRef) || has(self.destination)", message = "encryptionKeySecretRef requires a destination")
 public record KvorumBackupSpec(
-    @JsonPropertyDescription("Name of the KvorumCluster, in the same namespace.")
+    @JsonPropertyDescription("Name of the KvorumCluster in the same namespace.")
         @Required @Size(min = 1, max = 40) String clusterRef,
-    @JsonPropertyDescription("Full for everything, Delta for what was written since the backup before. A delta that has none to build on becomes a full one.")
+    @JsonPropertyDescription(
+        "Full backs up all data. Delta is an incremental backup of the writes since the previous backup. A delta that has no backup to build on "
+            + "becomes a full backup.")
         @Default("Full") Type type,
-    @JsonPropertyDescription("Where it goes. Without it: where the cluster's spec.backup.destination says.")
+    @JsonPropertyDescription("Where the backup is stored. Default: the cluster's spec.backup.destination.")
         BackupSpec.Destination destination,
     @JsonPropertyDescription(
-        "Name of a Secret with the key to encrypt it with, see the cluster's spec.backup. Only with a destination of its own; otherwise the cluster's "
-            + "counts.")
+        "Name of a Secret with the encryption key, in the same format as for the cluster's spec.backup. It requires destination. If "
+            + "destination is not set, the cluster's key is used.")
         @Size(max = 253) String encryptionKeySecretRef,
-    @JsonPropertyDescription("Restore it in a place of its own afterwards and compare. Only that proves that it can be restored.")
+    @JsonPropertyDescription(
+        "Whether the backup is restored into a temporary directory and compared with the live data. Only this proves that it can be restored.")
         @Default("false") Boolean verify,
-    @JsonPropertyDescription("What happens to the stored data when this object is deleted: Retain or Delete.")
+    @JsonPropertyDescription("Whether the stored data is kept (Retain) or deleted (Delete) when this resource is deleted.")
         @Default("Retain") DeletionPolicy deletionPolicy) {
   public KvorumBackupSpec {
     type = type == null ? Type.FULL : type;

@@ -12,43 +12,43 @@ import java.util.Optional;
 @RecordBuilder
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record KvorumBackupStatus(
-    @JsonPropertyDescription("Generation of the specification that the last pass worked from.")
+    @JsonPropertyDescription("The generation of the spec that was last reconciled.")
         Long observedGeneration,
-    @JsonPropertyDescription("How far it has come. Completed means stored, Verified means restored and found equal.")
+    @JsonPropertyDescription("The phase of the backup. Completed means that it is stored. Verified means that it was restored and matched the live data.")
         Phase phase,
-    @JsonPropertyDescription("What is taken; Full where a delta had none to build on.")
+    @JsonPropertyDescription("The type of backup that is taken. It is Full if a requested delta had no backup to build on.")
         KvorumBackupSpec.Type type,
-    @JsonPropertyDescription("When it began.")
+    @JsonPropertyDescription("When the backup started.")
         @Size(max = 64) String startedAt,
-    @JsonPropertyDescription("When its Job was last seen at work.")
+    @JsonPropertyDescription("When its Job was last seen running.")
         @Size(max = 64) String heartbeatAt,
-    @JsonPropertyDescription("When it was stored or given up.")
+    @JsonPropertyDescription("When the backup completed or failed.")
         @Size(max = 64) String completedAt,
-    @JsonPropertyDescription("Member that it is read from.")
+    @JsonPropertyDescription("The member that the backup reads from.")
         @Size(max = Api.NAME) String source,
-    @JsonPropertyDescription("UID of the KvorumCluster object that it was taken of.")
+    @JsonPropertyDescription("UID of the KvorumCluster that was backed up.")
         @Size(max = 64) String clusterUID,
-    @JsonPropertyDescription("Where it was put, whatever the cluster says by now.")
+    @JsonPropertyDescription("Where the backup was stored. It does not follow later changes to the cluster's destination.")
         BackupSpec.Destination destination,
-    @JsonPropertyDescription("Name of the Secret with the key that it was encrypted with; empty for none.")
+    @JsonPropertyDescription("Name of the Secret with the encryption key. Empty if the backup is not encrypted.")
         @Size(max = Api.NAME) String encryptionKeySecretRef,
-    @JsonPropertyDescription("Its size, for example 312Mi.")
+    @JsonPropertyDescription("The size of the backup, for example 312Mi.")
         @Size(max = 32) String size,
-    @JsonPropertyDescription("What was stored.")
+    @JsonPropertyDescription("Details of the stored backup.")
         Artefact artefact,
-    @JsonPropertyDescription("What the last comparison found.")
+    @JsonPropertyDescription("The result of the last verification.")
         Verification verification,
-    @JsonPropertyDescription("Name of the Job that is under way; empty for none.")
+    @JsonPropertyDescription("Name of the running Job, if any.")
         @Size(max = 63) String job,
-    @JsonPropertyDescription("Jobs of the present step that were begun.")
+    @JsonPropertyDescription("The number of Jobs started for the current step.")
         Integer attempts,
-    @JsonPropertyDescription("The next attempt is not made before this.")
+    @JsonPropertyDescription("The earliest time of the next attempt.")
         @Size(max = 64) String retryAfter,
-    @JsonPropertyDescription("Why it failed, in one word for programs.")
+    @JsonPropertyDescription("A machine-readable reason why the backup failed.")
         @Size(max = 64) String reason,
-    @JsonPropertyDescription("Why it failed, what it waits for, or how far it is.")
+    @JsonPropertyDescription("Why the backup failed, what it is waiting for, or its progress.")
         @Size(max = Api.MESSAGE) String message,
-    @JsonPropertyDescription("Completed, Verified, RepositoryChecked, OwnsData and DeletesData, each true, false or unknown.")
+    @JsonPropertyDescription("The conditions Completed, Verified, RepositoryChecked, OwnsData and DeletesData.")
         @Size(max = 8) List<Condition> conditions) {
   /** Condition: the artefact is published. */
   public static final String COMPLETED = "Completed";
@@ -122,33 +122,33 @@ public record KvorumBackupStatus(
   /** What was published. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record Artefact(
-      @JsonPropertyDescription("Its name in the repository.")
+      @JsonPropertyDescription("ID of the backup in the repository.")
           @Size(max = 128) String id,
-      @JsonPropertyDescription("Its address, for spec.bootstrap.recovery.location of a new cluster.")
+      @JsonPropertyDescription("URL of the backup, for use in spec.bootstrap.recovery.location of a new cluster.")
           @Size(max = 1024) String uri,
-      @JsonPropertyDescription("Bytes that a restore reads of it, without those that it builds on.")
+      @JsonPropertyDescription("The bytes that a restore reads from this backup, excluding the backups that it builds on.")
           Long sizeBytes,
-      @JsonPropertyDescription("Bytes that this run sent; the rest was there already.")
+      @JsonPropertyDescription("The bytes that this backup uploaded. The rest was already in the repository.")
           Long newBytes,
-      @JsonPropertyDescription("SHA-256 of its manifest.")
+      @JsonPropertyDescription("SHA-256 of the backup's manifest.")
           @Size(max = 64) String sha256,
-      @JsonPropertyDescription("The first revision in it.")
+      @JsonPropertyDescription("The first revision in the backup.")
           Long fromRevision,
-      @JsonPropertyDescription("The last revision in it.")
+      @JsonPropertyDescription("The last revision in the backup.")
           Long toRevision,
-      @JsonPropertyDescription("Id of the cluster that it was taken of, hexadecimal.")
+      @JsonPropertyDescription("ID of the cluster that was backed up, in hexadecimal.")
           @Size(max = 16) String clusterID,
-      @JsonPropertyDescription("Version of Kvorum that took it.")
+      @JsonPropertyDescription("The Kvorum version that took the backup.")
           @Size(max = 64) String version,
       @JsonPropertyDescription("Hash of the live member's data at contentHashRevision.")
           Long contentHash,
-      @JsonPropertyDescription("Revision of the hash.")
+      @JsonPropertyDescription("The revision at which the hash was computed.")
           Long contentHashRevision,
-      @JsonPropertyDescription("Compacted revision that goes with the hash.")
+      @JsonPropertyDescription("The compacted revision at the time of the hash.")
           Long contentHashCompactRevision,
-      @JsonPropertyDescription("Id of the backup that a delta builds on; empty for a full one.")
+      @JsonPropertyDescription("ID of the backup that this delta builds on. Empty for a full backup.")
           @Size(max = 128) String previous,
-      @JsonPropertyDescription("SHA-256 of that one's manifest.")
+      @JsonPropertyDescription("SHA-256 of the previous backup's manifest.")
           @Size(max = 64) String previousSha256) {
     public Artefact {
       id = Api.orEmpty(id);
@@ -168,17 +168,17 @@ public record KvorumBackupStatus(
   /** The last comparison of what a restore gives with what was taken. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record Verification(
-      @JsonPropertyDescription("When it ended.")
+      @JsonPropertyDescription("When the verification finished.")
           @Size(max = 64) String at,
       @JsonPropertyDescription("The newest revision after the restore.")
           Long restoredRevision,
-      @JsonPropertyDescription("The content is equal.")
+      @JsonPropertyDescription("Whether the restored content matches the live member's.")
           Boolean hashMatched,
-      @JsonPropertyDescription("Seconds that the restore took.")
+      @JsonPropertyDescription("How many seconds the restore took.")
           Double seconds,
-      @JsonPropertyDescription("The annotation kvorum.io/verify that asked for it; empty for spec.verify.")
+      @JsonPropertyDescription("The value of the annotation kvorum.io/verify that requested the verification. Empty if spec.verify did.")
           @Size(max = Api.NAME) String request,
-      @JsonPropertyDescription("Why it is not equal, or could not be compared.")
+      @JsonPropertyDescription("Why the content does not match, or could not be compared.")
           @Size(max = Api.MESSAGE) String message) {
     public Verification {
       at = Api.orEmpty(at);

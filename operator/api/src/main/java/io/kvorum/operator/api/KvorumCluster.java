@@ -14,16 +14,16 @@ import io.fabric8.kubernetes.model.annotation.Version;
 
 /** The cluster that a user wants, and how it is doing. */
 @JsonClassDescription(
-    "A Kvorum cluster: how many members it has, of which version, with which volumes, and how it is doing. Two fields are enough: version and storage.size.")
+    "A KvorumCluster describes a Kvorum cluster: its members, version, storage and other settings. Only version and storage.size are required.")
 @Group(Api.GROUP)
 @Version(Api.VERSION)
 @Plural("kvorumclusters")
 @ShortNames("kvc")
 @Categories("kvorum")
-@ValidationRule(value = "size(self.metadata.name) <= 40", message = "the name has at most 40 characters, so that member names and DNS labels fit")
+@ValidationRule(value = "size(self.metadata.name) <= 40", message = "the name must have at most 40 characters, so that member names and DNS labels fit")
 @ValidationRule(
     value = "oldSelf.hasValue() || self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')", optionalOldSelf = true,
-    message = "the name begins with a letter and has lower-case letters, digits and hyphens alone: Services and hosts are called after it")
+    message = "the name must start with a letter and have only lowercase letters, digits and hyphens, because Services and hosts are named after it")
 @AdditionalPrinterColumn(name = "Ready", jsonPath = ".status.conditions[?(@.type==\"Ready\")].status", type = Type.STRING)
 @AdditionalPrinterColumn(name = "Members", jsonPath = ".status.summary", type = Type.STRING)
 @AdditionalPrinterColumn(name = "Leader", jsonPath = ".status.leader.name", type = Type.STRING)

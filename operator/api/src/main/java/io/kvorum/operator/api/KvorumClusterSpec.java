@@ -20,54 +20,54 @@ import java.util.Map;
     message = "bootstrap is read once and cannot be changed")
 @ValidationRule(
     value = "!(has(self.auth) && self.auth.enabled) || (has(self.tls) && self.tls.client.mode != 'Disabled')",
-    message = "auth needs TLS for clients")
+    message = "auth requires TLS for clients")
 @ValidationRule(
     value = "has(self.tls) == has(oldSelf.tls) && (!has(self.tls) || (self.tls.peer.mode == 'Disabled') == (oldSelf.tls.peer.mode == 'Disabled'))",
-    message = "TLS between peers cannot be switched on or off later")
+    message = "TLS between peers cannot be enabled or disabled after the cluster is created")
 @ValidationRule(
     value = "!((has(self.backup) && has(self.backup.delta) && self.backup.delta.enabled) || (has(self.deletion) && self.deletion.finalBackup))"
         + " || (has(self.backup) && has(self.backup.destination))",
-    message = "delta backups and a final backup need backup.destination")
+    message = "delta backups and a final backup require backup.destination")
 public record KvorumClusterSpec(
     @JsonPropertyDescription(
-        "How many voting members the cluster has: 1, 3, 5 or 7. Three go on without one of them, five without two. It can be changed at any time.")
-        @Default("3") @SpecReplicas @ValidationRule(value = "self in [1, 3, 5, 7]", message = "replicas is 1, 3, 5 or 7") Integer replicas,
+        "The number of voting members: 1, 3, 5 or 7. Three members tolerate one failure, and five tolerate two. It can be changed at any time.")
+        @Default("3") @SpecReplicas @ValidationRule(value = "self in [1, 3, 5, 7]", message = "replicas must be 1, 3, 5 or 7") Integer replicas,
     @JsonPropertyDescription(
-        "Version of Kvorum that the members run, which is the tag of their image, for example 0.1.0. Raise it by one minor version at a time; members "
-            + "are then restarted one after the other. Going back works within a minor version only.")
+        "The Kvorum version that the members run, which is also the tag of their image, for example 0.1.0. A change causes a rolling update. "
+            + "Raise it by one minor version at a time. You can roll back until every member has run a new minor version.")
         @Required @Size(max = 64) @Pattern("^[0-9]{1,4}\\.[0-9]{1,4}\\.[0-9]{1,4}(-[0-9A-Za-z.-]+)?$") String version,
-    @JsonPropertyDescription("Where the members' image comes from. Without it: the image and the pull secrets that the operator was installed with.")
+    @JsonPropertyDescription("The members' image. Default: the image and the pull Secrets that the operator was installed with.")
         ImageSpec image,
-    @JsonPropertyDescription("The operator only watches and reports: it changes, heals and restarts nothing. The members serve on.")
+    @JsonPropertyDescription(
+        "Pauses reconciliation. The operator still reports the status, but it changes, repairs and restarts nothing. The members keep serving.")
         @Default("false") Boolean paused,
-    @JsonPropertyDescription("All pods are stopped and all volumes kept. Set it back to false to start the cluster again with its data.")
+    @JsonPropertyDescription("Stops all pods and keeps all PVCs. Set it back to false to start the cluster again with its data.")
         @Default("false") Boolean hibernated,
-    @JsonPropertyDescription("The members' volumes.")
+    @JsonPropertyDescription("The members' PVCs.")
         @Required StorageSpec storage,
     @JsonPropertyDescription(
-        "Options of the server that have no field here, by their names on the command line without dashes, for example {log-level: debug, "
-            + "snapshot-count: \"5000\"}. Those that the operator sets itself are refused.")
+        "Server options that have no field of their own, by their command-line names without the leading dashes, for example {log-level: "
+            + "debug, snapshot-count: \"5000\"}. Options that the operator sets itself are rejected.")
         @Size(max = 64) Map<String, @Size(max = 1024) String> config,
     @JsonPropertyDescription(
-        "Largest size of the database in bytes, at least 64 MiB. When it is reached, nothing more can be written until space is made. Without it: "
+        "The maximum size of the database in bytes, at least 64 MiB. When it is reached, writes are rejected until space is freed. Default: "
             + "2147483648 (2 GiB).")
         @Min(67108864) Long quotaBytes,
-    @JsonPropertyDescription("How the server itself throws old revisions of keys away. Without it: it does not.")
+    @JsonPropertyDescription("Automatic compaction of old revisions by the members. Default: disabled.")
         AutoCompactionSpec autoCompaction,
     @JsonPropertyDescription(
-        "How often the leader tells the others that it is there, for example 100ms. About the round-trip time between members. Without it: the server's "
-            + "default.")
+        "How often the leader sends heartbeats, for example 100ms. It should be close to the round-trip time between members. Default: the server's default.")
         @Size(max = 32) @Pattern(Api.DURATION) String heartbeatInterval,
     @JsonPropertyDescription(
-        "After how long without a leader the members elect another, for example 1s. Ten times the heartbeat is usual. Without it: the server's default.")
+        "How long members wait for the leader before they elect a new one, for example 1s. It is usually ten times heartbeatInterval. "
+            + "Default: the server's default.")
         @Size(max = 32) @Pattern(Api.DURATION) String electionTimeout,
     @JsonPropertyDescription(
-        "Processors and memory of each member, as of a container. Without it: requests of 100m and 384Mi and no limits. Java uses half of a memory limit "
-            + "as its heap.")
+        "CPU and memory of each member's container. The JVM uses half of a memory limit for its heap. Default: requests of 100m and 384Mi, and no limits.")
         ResourceRequirements resources,
-    @JsonPropertyDescription("Options of the members' Java runtime, for example [-XX:MaxRAMPercentage=40].")
+    @JsonPropertyDescription("JVM options for the members, for example [-XX:MaxRAMPercentage=40].")
         @Size(max = 32) List<@Size(max = 256) String> jvmOptions,
-    @JsonPropertyDescription("What the members' pods have besides what the operator gives them.")
+    @JsonPropertyDescription("Additional settings for the members' pods.")
         PodTemplate podTemplate,
     @JsonPropertyDescription(
         "Labels and annotations of backup Jobs, their pods and inspection pods, for example to keep them out of a service mesh. They override those of "
@@ -75,29 +75,33 @@ public record KvorumClusterSpec(
         JobTemplate jobTemplate,
     @JsonPropertyDescription("The Services that clients connect to.")
         ServicesSpec services,
-    @JsonPropertyDescription("A NetworkPolicy for the members' pods. Without it: none is created.")
+    @JsonPropertyDescription("A NetworkPolicy for the members' pods. Default: none is created.")
         NetworkPolicySpec networkPolicy,
-    @JsonPropertyDescription("Encryption. Without it: everything is encrypted, with certificates that the operator issues and renews.")
+    @JsonPropertyDescription("TLS and mTLS. Default: all connections use TLS, with certificates that the operator issues and renews.")
         @Default(TlsSpec.DEFAULT) TlsSpec tls,
-    @JsonPropertyDescription("Users and roles. Without it: whoever reaches the cluster may read and write everything.")
+    @JsonPropertyDescription("Authentication and RBAC. Default: anyone who can connect may read and write all keys.")
         AuthSpec auth,
-    @JsonPropertyDescription("Where the leader should be.")
+    @JsonPropertyDescription("The placement of the leader.")
         LeaderSpec leader,
-    @JsonPropertyDescription("How changes reach running members.")
+    @JsonPropertyDescription("How rolling updates are performed.")
         UpdateSpec update,
-    @JsonPropertyDescription("What happens to a member that is not well.")
+    @JsonPropertyDescription("The automatic repair of unhealthy members.")
         HealingSpec healing,
-    @JsonPropertyDescription("Scheduled work on the database, and what happens when it is full.")
+    @JsonPropertyDescription("Scheduled compaction and defragmentation, and what happens when the database is full.")
         MaintenanceSpec maintenance,
-    @JsonPropertyDescription("Where backups go, and deltas that are taken by themselves. Full backups on a schedule are a KvorumBackupSchedule.")
+    @JsonPropertyDescription("The backup destination and continuous incremental backups. For scheduled full backups, create a KvorumBackupSchedule.")
         BackupSpec backup,
-    @JsonPropertyDescription("What a new cluster begins with. Without it, the cluster adopts the PVCs of an earlier cluster of this name, or starts empty if there are none. It is read once and cannot be changed.")
+    @JsonPropertyDescription(
+        "The data that a new cluster starts with. It is read once and cannot be changed. Default: the cluster adopts the PVCs of an earlier "
+            + "cluster of this name, or starts empty if there are none.")
         BootstrapSpec bootstrap,
-    @JsonPropertyDescription("What happens before a deleted or hibernated cluster stops.")
+    @JsonPropertyDescription("Deletion protection, and the final backup of a deleted or hibernated cluster.")
         DeletionSpec deletion,
-    @JsonPropertyDescription("Objects for the Prometheus operator; without its kinds in the Kubernetes cluster nothing is made.")
+    @JsonPropertyDescription("Resources for the Prometheus Operator. They are created only if its CRDs are installed.")
         MonitoringSpec monitoring,
-    @JsonPropertyDescription("Which pods may have an agent of this cluster, by the label kvorum.io/inject. Without it: those of the cluster's own namespace.")
+    @JsonPropertyDescription(
+        "Which pods may get an agent for this cluster as a sidecar, through the label kvorum.io/inject. Default: the pods in the cluster's own "
+            + "namespace.")
         InjectionSpec injection) {
 
   /** Quota that the server uses when none is given, in bytes. */

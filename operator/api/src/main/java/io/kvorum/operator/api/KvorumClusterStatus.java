@@ -16,44 +16,45 @@ import java.util.Optional;
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record KvorumClusterStatus(
     @JsonPropertyDescription(
-        "Generation of the specification that the last pass worked from. While metadata.generation is higher, the rest of the status is about an older "
-            + "one.")
+        "The generation of the spec that was last reconciled. While metadata.generation is higher, the status describes an older spec.")
         Long observedGeneration,
-    @JsonPropertyDescription("Where the cluster is in its life, in one word.")
+    @JsonPropertyDescription("The lifecycle phase of the cluster.")
         Phase phase,
-    @JsonPropertyDescription("Voters that are well of those wanted, and learners, for example 3/3+1L.")
+    @JsonPropertyDescription("Healthy voters, desired voters and learners, for example 3/3+1L.")
         @Size(max = 64) String summary,
-    @JsonPropertyDescription("Voters that the cluster has.")
+    @JsonPropertyDescription("The current number of voters.")
         @StatusReplicas Integer replicas,
-    @JsonPropertyDescription("Selector of the members' pods, for autoscalers.")
+    @JsonPropertyDescription("The label selector of the members' pods, for autoscalers.")
         @LabelSelector @Size(max = 512) String selector,
-    @JsonPropertyDescription("Identity of the data, hexadecimal. Only a quorum recovery or a restore in place changes it.")
+    @JsonPropertyDescription("The cluster ID, in hexadecimal. Only a quorum recovery or an in-place restore changes it.")
         @Size(max = 16) String clusterID,
-    @JsonPropertyDescription("The member that leads.")
+    @JsonPropertyDescription("The current leader.")
         Leader leader,
-    @JsonPropertyDescription("The version that all members run, and the one that they are started with.")
+    @JsonPropertyDescription("The current and the target version of the members.")
         Version version,
-    @JsonPropertyDescription("Whether a majority is there, in numbers.")
+    @JsonPropertyDescription("The member counts that determine the quorum.")
         Quorum quorum,
-    @JsonPropertyDescription("Each member at a glance; its KvorumMember says more.")
+    @JsonPropertyDescription("A summary of each member. Its KvorumMember has the details.")
         @Size(max = 32) List<Member> members,
-    @JsonPropertyDescription("The procedure that is under way. The operator reads it after a restart of its own to finish what it began.")
+    @JsonPropertyDescription("The procedure that is in progress. After a restart, the operator reads it to finish what it started.")
         CurrentAction currentAction,
-    @JsonPropertyDescription("Number of the next new member. Numbers are never used again.")
+    @JsonPropertyDescription(
+        "The number of the next new member. Numbers are not reused, except that a cluster that has adopted existing PVCs can reuse the number of "
+            + "a removed member whose PVC is gone.")
         Integer nextMemberOrdinal,
-    @JsonPropertyDescription("Hash of what the specification asks of a pod. Members with another revisionHash will be restarted.")
+    @JsonPropertyDescription("Hash of the desired pod template. Members with a different revisionHash will be restarted.")
         @Size(max = 128) String targetHash,
     @JsonPropertyDescription("How full the database is.")
         Storage storage,
-    @JsonPropertyDescription("What could be restored.")
+    @JsonPropertyDescription("What can be restored from backups.")
         Backup backup,
-    @JsonPropertyDescription("Certificates and when they end.")
+    @JsonPropertyDescription("The certificates and their expiry times.")
         @Size(max = 32) List<Certificate> certificates,
-    @JsonPropertyDescription("What each member still has. Only while the majority is lost: it shows which one to recover from.")
+    @JsonPropertyDescription("The data that each surviving member has. It is set only while the quorum is lost, and shows which member to recover from.")
         @Size(max = 32) List<Survivor> survivors,
-    @JsonPropertyDescription("Facts about the cluster, each true, false or unknown. Ready says whether it serves as specified.")
+    @JsonPropertyDescription("The conditions of the cluster. Ready shows whether it serves as specified.")
         @Size(max = 32) List<Condition> conditions,
-    @JsonPropertyDescription("What the operator must not forget over a restart of its own.")
+    @JsonPropertyDescription("Internal state that the operator keeps across its own restarts.")
         Memory memory) {
   /** Of a cluster that was never looked at. */
   public static final KvorumClusterStatus EMPTY = KvorumClusterStatusBuilder.builder().build();
@@ -110,32 +111,32 @@ public record KvorumClusterStatus(
   public record Leader(
       @JsonPropertyDescription("Name of the member.")
           @Size(max = Api.NAME) String name,
-      @JsonPropertyDescription("Its id, hexadecimal.")
+      @JsonPropertyDescription("The member ID, in hexadecimal.")
           @Size(max = 16) String memberID,
-      @JsonPropertyDescription("Term that it leads in. Each election raises it.")
+      @JsonPropertyDescription("The Raft term of the leader. Each election raises it.")
           Long term,
-      @JsonPropertyDescription("When it was first seen to lead.")
+      @JsonPropertyDescription("When the member was first observed as the leader.")
           @Size(max = 64) String since) {}
 
   /** The version that all members agreed to, and the one that is wanted. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record Version(
-      @JsonPropertyDescription("Version that all voters run; during an update the one before.")
+      @JsonPropertyDescription("The version that all voters run. During a rolling update, it is the old version.")
           @Size(max = 64) String cluster,
-      @JsonPropertyDescription("Version that members are started with.")
+      @JsonPropertyDescription("The version that members are started with.")
           @Size(max = 64) String target) {}
 
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record Quorum(
-      @JsonPropertyDescription("Members that vote.")
+      @JsonPropertyDescription("The number of voting members.")
           Integer voters,
-      @JsonPropertyDescription("Voters that are well.")
+      @JsonPropertyDescription("The number of healthy voters.")
           Integer healthyVoters,
-      @JsonPropertyDescription("Members that copy the data and do not vote yet.")
+      @JsonPropertyDescription("The number of members that replicate the data but do not vote yet.")
           Integer learners,
-      @JsonPropertyDescription("Voters that are needed to write.")
+      @JsonPropertyDescription("The number of voters needed for a quorum.")
           Integer required,
-      @JsonPropertyDescription("Healthy voters that may fail now without writes being stopped.")
+      @JsonPropertyDescription("How many more voters can fail without a loss of quorum.")
           Integer faultTolerance) {}
 
   /** One member at a glance. */
@@ -143,27 +144,27 @@ public record KvorumClusterStatus(
   public record Member(
       @JsonPropertyDescription("Name of the member and of its pod.")
           @Required @Size(max = Api.NAME) String name,
-      @JsonPropertyDescription("Its id, hexadecimal, as etcdctl member list shows it.")
+      @JsonPropertyDescription("The member ID in hexadecimal, as etcdctl member list shows it.")
           @Size(max = 16) String memberID,
-      @JsonPropertyDescription("What it does: Learner, Voter or Leader.")
+      @JsonPropertyDescription("The member's role: Learner, Voter or Leader.")
           KvorumMemberStatus.Role role,
-      @JsonPropertyDescription("Where it is in its life.")
+      @JsonPropertyDescription("The lifecycle phase of the member.")
           KvorumMemberStatus.Phase phase,
-      @JsonPropertyDescription("Whether its pod is ready.")
+      @JsonPropertyDescription("Whether the member's pod is ready.")
           Boolean ready,
-      @JsonPropertyDescription("Version that it runs.")
+      @JsonPropertyDescription("The version that the member runs.")
           @Size(max = 64) String version,
-      @JsonPropertyDescription("Hash of what its pod was made from; see targetHash.")
+      @JsonPropertyDescription("Hash of the template that the member's pod was created from. Compare it with targetHash.")
           @Size(max = 128) String revisionHash,
-      @JsonPropertyDescription("Entries of the log that it is behind the leader.")
+      @JsonPropertyDescription("How many Raft log entries the member lags behind the leader.")
           Long lagEntries,
-      @JsonPropertyDescription("Size of its database in bytes, rounded.")
+      @JsonPropertyDescription("Size of the member's database in bytes, rounded.")
           Long databaseBytes,
-      @JsonPropertyDescription("Bytes of it that are in use, rounded.")
+      @JsonPropertyDescription("The bytes of the database that are in use, rounded.")
           Long inUseBytes,
-      @JsonPropertyDescription("Zone of its node.")
+      @JsonPropertyDescription("The zone of the member's node.")
           @Size(max = 63) String zone,
-      @JsonPropertyDescription("Node that it runs on.")
+      @JsonPropertyDescription("The node that the member runs on.")
           @Size(max = Api.NAME) String node) {}
 
   /** Sizes are of the largest member, such as "312Mi". */
@@ -171,11 +172,11 @@ public record KvorumClusterStatus(
   public record Storage(
       @JsonPropertyDescription("Size of the largest member's database, for example 312Mi.")
           @Size(max = 32) String databaseSize,
-      @JsonPropertyDescription("How much of it is in use.")
+      @JsonPropertyDescription("How much of that database is in use.")
           @Size(max = 32) String inUse,
-      @JsonPropertyDescription("Percent of the quota that is in use.")
+      @JsonPropertyDescription("The percentage of the quota that is in use.")
           Integer quotaUsedPercent,
-      @JsonPropertyDescription("Members whose volume is still growing.")
+      @JsonPropertyDescription("The members whose PVCs are still being expanded.")
           @Size(max = 32) List<@Size(max = Api.NAME) String> pendingResize) {
     public Storage {
       pendingResize = pendingResize == null ? List.of() : List.copyOf(pendingResize);
@@ -185,27 +186,27 @@ public record KvorumClusterStatus(
   /** What could be restored. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record Backup(
-      @JsonPropertyDescription("When the newest backup was completed.")
+      @JsonPropertyDescription("When the newest backup completed.")
           @Size(max = 64) String lastSuccessfulTime,
-      @JsonPropertyDescription("When a backup was last restored and found equal.")
+      @JsonPropertyDescription("When a backup was last verified successfully.")
           @Size(max = 64) String lastVerifiedTime,
-      @JsonPropertyDescription("The earliest moment that could be restored.")
+      @JsonPropertyDescription("The earliest point in time that can be restored.")
           @Size(max = 64) String firstRecoverableTime,
-      @JsonPropertyDescription("The newest revision that could be restored.")
+      @JsonPropertyDescription("The newest revision that can be restored.")
           Long lastRevision,
       @JsonPropertyDescription("Seconds since the last delta.")
           Long deltaLagSeconds,
-      @JsonPropertyDescription("Name of the newest KvorumBackup that is verified.")
+      @JsonPropertyDescription("Name of the newest verified KvorumBackup.")
           @Size(max = Api.NAME) String lastVerifiedBackup,
-      @JsonPropertyDescription("The newest revision in it.")
+      @JsonPropertyDescription("The newest revision in that backup.")
           Long lastVerifiedRevision) {}
 
   /** A certificate's end. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record Certificate(
-      @JsonPropertyDescription("Name of its Secret.")
+      @JsonPropertyDescription("Name of the certificate's Secret.")
           @Size(max = Api.NAME) String name,
-      @JsonPropertyDescription("When it ends.")
+      @JsonPropertyDescription("When the certificate expires.")
           @Size(max = 64) String notAfter) {}
 
   /** What a member still has. */
@@ -213,54 +214,54 @@ public record KvorumClusterStatus(
   public record Survivor(
       @JsonPropertyDescription("Name of the member.")
           @Size(max = Api.NAME) String name,
-      @JsonPropertyDescription("Index of the last entry of its log.")
+      @JsonPropertyDescription("Index of the last entry in the member's Raft log.")
           Long lastIndex,
-      @JsonPropertyDescription("Term of that entry.")
+      @JsonPropertyDescription("The Raft term of that entry.")
           Long term,
-      @JsonPropertyDescription("The newest revision that it has.")
+      @JsonPropertyDescription("The newest revision that the member has.")
           Long revision,
-      @JsonPropertyDescription("Whether its volume is Present, Missing, Lost or Unreadable.")
+      @JsonPropertyDescription("The state of the member's volume: Present, Missing, Lost or Unreadable.")
           @Size(max = 64) String volume) {}
 
   /** What the operator must not forget over a restart of its own. */
   @RecordBuilder
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record Memory(
-      @JsonPropertyDescription("When the last disruptive action ended well.")
+      @JsonPropertyDescription("When the last disruptive action finished successfully.")
           @Size(max = 64) String lastDisruption,
-      @JsonPropertyDescription("When a majority was first missed.")
+      @JsonPropertyDescription("When the loss of quorum was first observed.")
           @Size(max = 64) String quorumLostSince,
-      @JsonPropertyDescription("Since when the leader is in a place where it should not be.")
+      @JsonPropertyDescription("Since when the leader has been on a node or in a zone that it should leave.")
           @Size(max = 64) String leaderMoveSince,
-      @JsonPropertyDescription("Moment of the schedule that was last served.")
+      @JsonPropertyDescription("The last scheduled defragmentation time that was handled.")
           @Size(max = 64) String lastDefragmentation,
-      @JsonPropertyDescription("Moment of the schedule that was last served.")
+      @JsonPropertyDescription("The last scheduled compaction time that was handled.")
           @Size(max = 64) String lastCompaction,
-      @JsonPropertyDescription("Token of the cluster after a quorum recovery; empty before the first.")
+      @JsonPropertyDescription("The cluster token after a quorum recovery. Empty before the first recovery.")
           @Size(max = 128) String clusterToken,
-      @JsonPropertyDescription("Guard that held the last plan back.")
+      @JsonPropertyDescription("The code of the guard that blocked the last change, for example G6.")
           @Size(max = 256) String blocked,
-      @JsonPropertyDescription("Name of the KvorumOperation whose recovery formed the present cluster.")
+      @JsonPropertyDescription("Name of the KvorumOperation whose recovery formed the current cluster.")
           @Size(max = Api.NAME) String recovered,
-      @JsonPropertyDescription("After a failed procedure none but healing begins before this.")
+      @JsonPropertyDescription("After a failed procedure, only repairs start before this time.")
           @Size(max = 64) String retryAfter,
-      @JsonPropertyDescription("Procedures that failed since one succeeded.")
+      @JsonPropertyDescription("The number of procedures that have failed since the last successful one.")
           Integer failures,
-      @JsonPropertyDescription("The members were stopped on your wish and did not lead again since.")
+      @JsonPropertyDescription("Whether the members were hibernated and have not elected a leader since.")
           Boolean hibernated,
-      @JsonPropertyDescription("An Event has said that the cluster is paused.")
+      @JsonPropertyDescription("Whether an Event has reported that the cluster is paused.")
           Boolean paused,
-      @JsonPropertyDescription("When the running operator first compared the members' data, or last did so after a difference.")
+      @JsonPropertyDescription("When the running operator first compared the members' data, or when it last did so after a mismatch.")
           @Size(max = 64) String lastComparison,
-      @JsonPropertyDescription("What the last comparison found to differ; empty for nothing.")
+      @JsonPropertyDescription("The mismatch that the last comparison found, if any.")
           @Size(max = Api.MESSAGE) String hashMismatch,
-      @JsonPropertyDescription("Secret with root's password while users are in force, so that they can be switched off.")
+      @JsonPropertyDescription("The Secret with the root password while authentication is enabled. The operator needs it to disable authentication.")
           @Size(max = 253) String rootSecret,
-      @JsonPropertyDescription("Name of the backup that is taken before the members stop for good or for a long time.")
+      @JsonPropertyDescription("Name of the backup that is taken before the cluster is deleted or hibernated.")
           @Size(max = Api.NAME) String finalBackup,
-      @JsonPropertyDescription("That backup is verified, so that they may.")
+      @JsonPropertyDescription("Whether the final backup is verified, so that the members may stop.")
           Boolean finalBackupVerified,
-      @JsonPropertyDescription("Revision that the present data began with after it came from a backup; 0 for data that never did.")
+      @JsonPropertyDescription("The revision at which the current data started after a restore. It is 0 if the data was never restored.")
           Long revisionFloor) {
     /** Nothing to remember. */
     public static final Memory EMPTY = MemoryBuilder.builder().build();

@@ -12,7 +12,7 @@ import io.fabric8.kubernetes.model.annotation.ShortNames;
 import io.fabric8.kubernetes.model.annotation.Version;
 
 /** One member of a cluster: its identity and how far its life has come. The operator alone writes it; deleting one asks for its replacement. */
-@JsonClassDescription("One member of a cluster. The operator writes it; deleting one asks for its replacement.")
+@JsonClassDescription("A KvorumMember represents one member of a cluster. The operator manages it. Delete it to have the member replaced.")
 @Group(Api.GROUP)
 @Version(Api.VERSION)
 @Plural("kvorummembers")

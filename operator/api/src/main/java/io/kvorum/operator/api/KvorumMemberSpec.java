@@ -17,22 +17,22 @@ import java.util.List;
         + " && (!has(oldSelf.initialPeers) || size(oldSelf.initialPeers) == 0 || (has(self.initialPeers) && self.initialPeers == oldSelf.initialPeers))",
     message = "a member's identity cannot be changed")
 public record KvorumMemberSpec(
-    @JsonPropertyDescription("Name of its KvorumCluster.")
+    @JsonPropertyDescription("Name of the member's KvorumCluster.")
         @Required @Size(max = 40) String clusterName,
-    @JsonPropertyDescription("CLUSTER-ORDINAL. The name is never used again after the member's end.")
+    @JsonPropertyDescription("The member's name, CLUSTER-ORDINAL. A replacement gets a new name, as the cluster's status.nextMemberOrdinal describes.")
         @Required @Size(max = 63) String memberName,
-    @JsonPropertyDescription("Number of the member in its cluster.")
+    @JsonPropertyDescription("The number of the member in its cluster.")
         @Required @Min(0) Integer ordinal,
-    @JsonPropertyDescription("Keeps the volumes of clusters of the same name apart.")
+    @JsonPropertyDescription("A token that distinguishes the volumes of clusters that have the same name.")
         @Required @Size(max = 128) String clusterToken,
-    @JsonPropertyDescription("Address where the other members reach it.")
+    @JsonPropertyDescription("The URL at which the other members reach this one.")
         @Required @Size(max = 512) String peerURL,
-    @JsonPropertyDescription("Members that it starts with, as NAME=ADDRESS. Written once, when the cluster has accepted it.")
+    @JsonPropertyDescription("The initial cluster members, as NAME=URL. It is written once, when the member is added to the cluster.")
         @Size(max = 32) List<@Size(max = 512) String> initialPeers,
     @JsonPropertyDescription(
-        "How it first comes into being: Seed (alone, empty), Join (of a cluster that has accepted it) or RestoreSeed (alone, from a backup).")
+        "How the member first starts: Seed (alone and empty), Join (joins a cluster that has added it) or RestoreSeed (alone, from a backup).")
         @Required JoinMode joinMode,
-    @JsonPropertyDescription("Name of its PersistentVolumeClaim.")
+    @JsonPropertyDescription("Name of the member's PVC.")
         @Required @Size(max = Api.NAME) String volumeClaimName) {
   public KvorumMemberSpec {
     initialPeers = initialPeers == null ? List.of() : List.copyOf(initialPeers);

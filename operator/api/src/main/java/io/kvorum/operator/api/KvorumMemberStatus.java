@@ -11,41 +11,42 @@ import java.util.List;
 @RecordBuilder
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record KvorumMemberStatus(
-    @JsonPropertyDescription("Its id in the cluster, hexadecimal; empty before the cluster has accepted it.")
+    @JsonPropertyDescription("The member ID, in hexadecimal. Empty until the member has been added to the cluster.")
         @Size(max = 16) String memberID,
-    @JsonPropertyDescription("What it does: Learner, Voter or Leader.")
+    @JsonPropertyDescription("The member's role: Learner, Voter or Leader.")
         Role role,
-    @JsonPropertyDescription("Where it is in its life.")
+    @JsonPropertyDescription("The lifecycle phase of the member.")
         Phase phase,
-    @JsonPropertyDescription("Name of its pod.")
+    @JsonPropertyDescription("Name of the member's pod.")
         @Size(max = Api.NAME) String podName,
-    @JsonPropertyDescription("UID of its pod.")
+    @JsonPropertyDescription("UID of the member's pod.")
         @Size(max = 64) String podUID,
-    @JsonPropertyDescription("Node that it runs on.")
+    @JsonPropertyDescription("The node that the member runs on.")
         @Size(max = Api.NAME) String nodeName,
-    @JsonPropertyDescription("Zone of that node.")
+    @JsonPropertyDescription("The zone of that node.")
         @Size(max = 63) String zone,
-    @JsonPropertyDescription("Hash of what its pod was made from.")
+    @JsonPropertyDescription("Hash of the template that the member's pod was created from.")
         @Size(max = 128) String templateHash,
-    @JsonPropertyDescription("Version that it runs.")
+    @JsonPropertyDescription("The version that the member runs.")
         @Size(max = 64) String version,
-    @JsonPropertyDescription("New pods that it got since it was last well.")
+    @JsonPropertyDescription("How many times the pod has been re-created since the member was last healthy.")
         Integer attempts,
     @JsonPropertyDescription("When the phase last changed.")
         @Size(max = 64) String lastTransition,
-    @JsonPropertyDescription("Entries of the log that it is behind the leader.")
+    @JsonPropertyDescription("How many Raft log entries the member lags behind the leader.")
         Long lagEntries,
-    @JsonPropertyDescription("When it was first seen not to be well; empty while it is.")
+    @JsonPropertyDescription("When the member was first observed as unhealthy. Empty while it is healthy.")
         @Size(max = 64) String unhealthySince,
-    @JsonPropertyDescription("True if it is unhealthy although another member is healthy with the same pod template. A rollout is then not the cause.")
+    @JsonPropertyDescription(
+        "True if the member is unhealthy although another member is healthy with the same pod template. A rolling update is then not the cause.")
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean failsAlone,
-    @JsonPropertyDescription("Looks at it in a row in which it lagged little. Several make a learner a voter.")
+    @JsonPropertyDescription("The number of consecutive checks in which the member had little lag. A learner is promoted after several.")
         Integer caughtUp,
-    @JsonPropertyDescription("Why it should be restarted.")
+    @JsonPropertyDescription("Why the member needs a restart.")
         @Size(max = 16) List<@Size(max = 64) String> restartReasons,
-    @JsonPropertyDescription("When its container last ran out of memory.")
+    @JsonPropertyDescription("When the member's container last ran out of memory.")
         @Size(max = 64) String lastOutOfMemory,
-    @JsonPropertyDescription("Facts about the member, each true, false or unknown.")
+    @JsonPropertyDescription("The conditions of the member.")
         @Size(max = 8) List<Condition> conditions) {
   /** Of a member that was just made. */
   public static final KvorumMemberStatus EMPTY = KvorumMemberStatusBuilder.builder().build();

@@ -12,7 +12,8 @@ import io.fabric8.kubernetes.model.annotation.ShortNames;
 import io.fabric8.kubernetes.model.annotation.Version;
 
 /** Something to be done once, never changed after it was asked for. */
-@JsonClassDescription("Something to be done once with a cluster: spec.clusterRef and exactly one of the others. It cannot be changed, only deleted.")
+@JsonClassDescription(
+    "A KvorumOperation requests a one-time task on a cluster. Set spec.clusterRef and exactly one task. It is immutable, but can be deleted.")
 @Group(Api.GROUP)
 @Version(Api.VERSION)
 @Plural("kvorumoperations")

@@ -18,31 +18,31 @@ import java.util.List;
 @ValidationRule(
     value = "[has(self.transferLeader), has(self.restart), has(self.replaceMember), has(self.defragment), has(self.compact),"
         + " has(self.rotateCertificates), has(self.recoverQuorum), has(self.restoreInPlace), has(self.verifyBackup)].filter(x, x).size() == 1",
-    message = "an operation is exactly one of the nine")
+    message = "an operation must have exactly one task, such as restart or compact")
 public record KvorumOperationSpec(
-    @JsonPropertyDescription("Name of the KvorumCluster, in the same namespace.")
+    @JsonPropertyDescription("Name of the KvorumCluster in the same namespace.")
         @Required @Size(max = 40) String clusterRef,
-    @JsonPropertyDescription("Seconds after its end at which this object is deleted.")
+    @JsonPropertyDescription("How many seconds after it has finished the operation is deleted.")
         @Default("86400") @Min(0) Integer ttlSecondsAfterFinished,
-    @JsonPropertyDescription("Seconds after which it has failed.")
+    @JsonPropertyDescription("How many seconds the operation may take before it fails.")
         @Default("3600") @Min(1) Integer deadlineSeconds,
-    @JsonPropertyDescription("Hand leadership to another member.")
+    @JsonPropertyDescription("Transfers the leadership to another member.")
         TransferLeader transferLeader,
-    @JsonPropertyDescription("Restart members, one after the other and the leader last.")
+    @JsonPropertyDescription("Restarts members one at a time, with the leader last.")
         Restart restart,
-    @JsonPropertyDescription("Replace a member by a new one with a volume of its own.")
+    @JsonPropertyDescription("Replaces a member with a new one that has a new PVC.")
         ReplaceMember replaceMember,
-    @JsonPropertyDescription("Give back the space that members' files no longer use, one after the other.")
+    @JsonPropertyDescription("Releases unused disk space, one member at a time.")
         Defragment defragment,
-    @JsonPropertyDescription("Throw old revisions of keys away.")
+    @JsonPropertyDescription("Removes old revisions of keys.")
         Compact compact,
-    @JsonPropertyDescription("Issue new certificates.")
+    @JsonPropertyDescription("Issues new certificates.")
         RotateCertificates rotateCertificates,
-    @JsonPropertyDescription("Go on with one member after a majority was lost for good. Writes that it does not have are lost.")
+    @JsonPropertyDescription("Recovers from a permanent loss of quorum, starting from one surviving member. Writes that this member does not have are lost.")
         RecoverQuorum recoverQuorum,
-    @JsonPropertyDescription("Put the cluster back to a backup. Writes after the backup are lost.")
+    @JsonPropertyDescription("Replaces the cluster's data with a backup. Writes after the backup are lost.")
         RestoreInPlace restoreInPlace,
-    @JsonPropertyDescription("Restore a backup in a place of its own and compare it with what was taken.")
+    @JsonPropertyDescription("Restores a backup into a temporary directory and compares it with the data that was backed up.")
         VerifyBackup verifyBackup) {
   public KvorumOperationSpec {
     ttlSecondsAfterFinished = ttlSecondsAfterFinished == null ? 86400 : ttlSecondsAfterFinished;
@@ -51,14 +51,14 @@ public record KvorumOperationSpec(
 
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record TransferLeader(
-      @JsonPropertyDescription("Name of the member that shall lead. Without it: the operator chooses.")
+      @JsonPropertyDescription("Name of the member that should become the leader. Default: the operator chooses.")
           @Size(max = 63) String to) {}
 
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record Restart(
-      @JsonPropertyDescription("Names of the members. Without any: all.")
+      @JsonPropertyDescription("Names of the members. Default: all members.")
           @Size(max = 16) List<@Size(max = 63) String> members,
-      @JsonPropertyDescription("Why, for those who read the Events.")
+      @JsonPropertyDescription("The reason for the restart, which appears in the Events.")
           @Size(max = 256) String reason) {
     public Restart {
       members = members == null ? List.of() : List.copyOf(members);
@@ -68,9 +68,9 @@ public record KvorumOperationSpec(
 
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record ReplaceMember(
-      @JsonPropertyDescription("Name of the member that goes.")
+      @JsonPropertyDescription("Name of the member to replace.")
           @Required @Size(max = 63) String member,
-      @JsonPropertyDescription("Keep its volume, with the label kvorum.io/former-member-id. The cluster never uses it again.")
+      @JsonPropertyDescription("Whether the member's PVC is kept, with the label kvorum.io/former-member-id. The cluster never uses it again.")
           @Default("false") Boolean keepVolume) {
     public ReplaceMember {
       keepVolume = keepVolume != null && keepVolume;
@@ -79,7 +79,7 @@ public record KvorumOperationSpec(
 
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record Defragment(
-      @JsonPropertyDescription("Names of the members. Without any: all.")
+      @JsonPropertyDescription("Names of the members. Default: all members.")
           @Size(max = 16) List<@Size(max = 63) String> members) {
     public Defragment {
       members = members == null ? List.of() : List.copyOf(members);
@@ -88,13 +88,13 @@ public record KvorumOperationSpec(
 
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record Compact(
-      @JsonPropertyDescription("Revisions before this one are thrown away. Without it: before the newest.")
+      @JsonPropertyDescription("Revisions before this one are removed. Default: the newest revision.")
           @Min(1) Long revision) {}
 
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record RotateCertificates(
       @JsonPropertyDescription(
-          "What is replaced: Leaf (the members' certificates) or CertificateAuthority (the authority, and then all that it has issued).")
+          "What to rotate: Leaf (the members' certificates) or CertificateAuthority (the CA, and then all certificates that it has issued).")
           @Required Kind kind) {
     /** What is renewed. */
     public enum Kind {
@@ -109,11 +109,12 @@ public record KvorumOperationSpec(
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   @ValidationRule(value = "self.acknowledgeDataLoss", message = "set acknowledgeDataLoss: writes that the survivor does not have are lost")
   public record RecoverQuorum(
-      @JsonPropertyDescription("Name of the member to go on with; status.survivors of the cluster compares them. Without it: the one that has most.")
+      @JsonPropertyDescription(
+          "Name of the member to recover from. The cluster's status.survivors compares the candidates. Default: the member with the most data.")
           @Size(max = 63) String survivor,
-      @JsonPropertyDescription("Refuse when the survivor has less than this revision.")
+      @JsonPropertyDescription("The recovery is rejected if the survivor's revision is lower than this.")
           @Min(1) Long minRevision,
-      @JsonPropertyDescription("Must be true: you know that writes may be lost.")
+      @JsonPropertyDescription("Must be true, to confirm that writes may be lost.")
           @Required Boolean acknowledgeDataLoss) {
     public RecoverQuorum {
       survivor = Api.orEmpty(survivor);
@@ -126,9 +127,9 @@ public record KvorumOperationSpec(
   public record RestoreInPlace(
       @JsonPropertyDescription("Name of the KvorumBackup.")
           @Required @Size(max = 253) String backupRef,
-      @JsonPropertyDescription("The last revision to be restored. Without it: all of the backup.")
+      @JsonPropertyDescription("The last revision to restore. Default: the whole backup.")
           @Min(1) Long revision,
-      @JsonPropertyDescription("Must be true: you know that writes after the backup are lost.")
+      @JsonPropertyDescription("Must be true, to confirm that writes after the backup are lost.")
           @Required Boolean acknowledgeDataLoss) {}
 
   /** Restores a backup in a place of its own and compares. */

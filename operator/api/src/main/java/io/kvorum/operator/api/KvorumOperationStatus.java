@@ -10,21 +10,21 @@ import io.soabase.recordbuilder.core.RecordBuilder;
 @RecordBuilder
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record KvorumOperationStatus(
-    @JsonPropertyDescription("Generation of the specification that the last pass worked from.")
+    @JsonPropertyDescription("The generation of the spec that was last reconciled.")
         Long observedGeneration,
-    @JsonPropertyDescription("How far it has come. Succeeded, Failed and Rejected are final; after Rejected nothing was touched.")
+    @JsonPropertyDescription("The phase of the operation. Succeeded, Failed and Rejected are final. Rejected means that nothing was changed.")
         Phase phase,
-    @JsonPropertyDescription("Which operation it is, for example TransferLeader.")
+    @JsonPropertyDescription("The type of the operation, for example TransferLeader.")
         @Size(max = 64) String type,
-    @JsonPropertyDescription("What it is at.")
+    @JsonPropertyDescription("The current step.")
         @Size(max = 64) String step,
-    @JsonPropertyDescription("When it began.")
+    @JsonPropertyDescription("When the operation started.")
         @Size(max = 64) String startedAt,
-    @JsonPropertyDescription("When it ended.")
+    @JsonPropertyDescription("When the operation finished.")
         @Size(max = 64) String finishedAt,
-    @JsonPropertyDescription("What came of it, or what it waits for.")
+    @JsonPropertyDescription("The result of the operation, or what it is waiting for.")
         @Size(max = Api.MESSAGE) String message,
-    @JsonPropertyDescription("What a recovery or a restore has reached, while the cluster grows again after it.")
+    @JsonPropertyDescription("The result of a recovery or a restore, while the cluster scales up again.")
         @Size(max = Api.MESSAGE) String reached) {
   /** Of an operation that nobody has looked at. */
   public static final KvorumOperationStatus EMPTY = KvorumOperationStatusBuilder.builder().build();

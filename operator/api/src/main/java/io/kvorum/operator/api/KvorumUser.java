@@ -14,7 +14,8 @@ import io.fabric8.kubernetes.model.annotation.Version;
 
 /** A user of a cluster, its permissions, and the Secret with which an application connects. */
 @JsonClassDescription(
-    "A user of a cluster, its permissions, and the Secret with which an application connects.")
+    "A KvorumUser describes a user of a cluster and its permissions. The operator creates the user,"
+        + " and a Secret with which an application connects.")
 @Group(Api.GROUP)
 @Version(Api.VERSION)
 @Plural("kvorumusers")
@@ -22,7 +23,7 @@ import io.fabric8.kubernetes.model.annotation.Version;
 @Categories("kvorum")
 @ValidationRule(
     value = "size(self.metadata.name) <= 50",
-    message = "the name has at most 50 characters, so that usernames fit into a certificate")
+    message = "the name must have at most 50 characters, so that usernames fit into a certificate")
 @AdditionalPrinterColumn(name = "Cluster", jsonPath = ".spec.clusterRef", type = Type.STRING)
 @AdditionalPrinterColumn(name = "Username", jsonPath = ".status.username", type = Type.STRING)
 @AdditionalPrinterColumn(name = "Secret", jsonPath = ".status.secretName", type = Type.STRING)

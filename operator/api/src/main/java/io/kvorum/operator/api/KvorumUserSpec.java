@@ -32,7 +32,7 @@ import java.util.Map;
     message = "root cannot be a KvorumUser; choose another username")
 @ValidationRule(
     value = "!has(self.username) || self.authentication == 'Password'",
-    message = "username goes with authentication Password; a certificate carries its own name")
+    message = "username requires authentication Password, because a certificate has its own name")
 @ValidationRule(
     value = "!has(self.username) || !has(self.rotation) || !has(self.rotation.schedule)",
     message =
@@ -40,7 +40,7 @@ import java.util.Map;
             + " username or rotation.schedule")
 @ValidationRule(
     value = "self.permissions.all(a, self.permissions.exists_one(b, b.prefix == a.prefix))",
-    message = "a prefix is listed once")
+    message = "each prefix may be listed only once")
 public record KvorumUserSpec(
     @JsonPropertyDescription("Name of the KvorumCluster. It cannot be changed.")
         @Required
@@ -48,9 +48,9 @@ public record KvorumUserSpec(
         @Pattern(KvorumUserSpec.DNS_NAME)
         String clusterRef,
     @JsonPropertyDescription(
-            "Namespace of the cluster, if it is not that of this object. The cluster must list this"
-                + " object's namespace and prefixes in spec.injection.namespaces. It cannot be"
-                + " changed.")
+            "Namespace of the cluster, if it differs from that of this resource. The cluster must"
+                + " list this resource's namespace and prefixes in spec.injection.namespaces. It"
+                + " cannot be changed.")
         @Size(min = 1, max = 63)
         @Pattern("^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")
         String clusterNamespace,
@@ -59,25 +59,25 @@ public record KvorumUserSpec(
         @Size(min = 1, max = 64)
         List<PrefixPermission> permissions,
     @JsonPropertyDescription(
-            "Password, or Certificate for mTLS. Certificate needs a cluster whose tls.client has"
+            "Password, or Certificate for mTLS. Certificate requires a cluster whose tls.client has"
                 + " mode Managed and clientAuth Required. It cannot be changed.")
         @Default("Password")
         Authentication authentication,
     @JsonPropertyDescription(
-            "A fixed username, for applications that cannot read it from the Secret. Its old"
-                + " password stops working at once when it is rotated. Without it, each rotation"
-                + " creates a new username and the old one keeps working for a while. It cannot be"
-                + " changed.")
+            "A fixed username, for applications that cannot read it from the Secret. A rotation"
+                + " then invalidates the old password immediately. It cannot be changed. Default:"
+                + " each rotation creates a new username, and the old one keeps working for the"
+                + " grace period.")
         @Size(min = 1, max = 64)
         @Pattern("^[A-Za-z0-9][-A-Za-z0-9_.@]*$")
         String username,
     @JsonPropertyDescription(
-            "Name of the Secret that the operator creates. Without it: kvorum-user-NAME. It cannot"
-                + " be changed.")
+            "Name of the Secret that the operator creates. It cannot be changed. Default:"
+                + " kvorum-user-NAME.")
         @Size(min = 1, max = Api.NAME)
         @Pattern(KvorumUserSpec.DNS_NAME)
         String secretName,
-    @JsonPropertyDescription("Labels, annotations and further keys of the Secret.")
+    @JsonPropertyDescription("Labels, annotations and additional keys of the Secret.")
         SecretTemplate secretTemplate,
     @JsonPropertyDescription(
             "When the credentials are rotated, and how long the old ones keep working.")
@@ -98,7 +98,7 @@ public record KvorumUserSpec(
   /** Access to all keys that begin with a prefix. */
   public record PrefixPermission(
       @JsonPropertyDescription(
-              "The beginning of the keys, for example shop/web/. The empty string means all keys.")
+              "The key prefix, for example shop/web/. The empty string matches all keys.")
           @Required
           @Size(max = 256)
           @Pattern(Api.LINE)
@@ -131,8 +131,8 @@ public record KvorumUserSpec(
       @JsonPropertyDescription("Annotations of the Secret.") @Size(max = 32)
           Map<String, String> annotations,
       @JsonPropertyDescription(
-              "Further keys, each a copy of one of the Secret's own, for charts that expect a"
-                  + " certain name. For example {etcd-password: password}.")
+              "Additional keys, each a copy of one of the Secret's own keys, for charts that expect"
+                  + " a certain name. For example, {etcd-password: password}.")
           @Size(max = 16)
           Map<String, String> extraKeys) {
     public SecretTemplate {
@@ -146,9 +146,8 @@ public record KvorumUserSpec(
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record Rotation(
       @JsonPropertyDescription(
-              "A cron expression of five fields, for example 0 3 1 * * for once a month. Without"
-                  + " it, credentials are rotated only when the annotation kvorum.io/rotate"
-                  + " changes.")
+              "A cron expression with five fields, for example 0 3 1 * * for once a month. Default:"
+                  + " credentials are rotated only when the annotation kvorum.io/rotate changes.")
           @Size(min = 1, max = 128)
           String schedule,
       @JsonPropertyDescription("Time zone of the schedule, for example Europe/Berlin.")

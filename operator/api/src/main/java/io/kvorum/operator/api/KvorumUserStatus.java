@@ -9,25 +9,25 @@ import java.util.Optional;
 /** The state of a user. The operator can rebuild all of it from the Secret and the store. */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record KvorumUserStatus(
-    @JsonPropertyDescription("Generation of the specification that this status describes.")
+    @JsonPropertyDescription("The generation of the spec that this status describes.")
         Long observedGeneration,
     @JsonPropertyDescription("Name of the Secret with the credentials.") @Size(max = Api.NAME)
         String secretName,
-    @JsonPropertyDescription("The user in the store whose credentials the Secret holds.")
-        @Size(max = 64)
+    @JsonPropertyDescription("The user whose credentials are in the Secret.") @Size(max = 64)
         String username,
     @JsonPropertyDescription("When these credentials were issued.") @Size(max = 64)
         String issueTime,
-    @JsonPropertyDescription("When the schedule rotates them.") @Size(max = 64)
+    @JsonPropertyDescription("When the schedule rotates the credentials next.") @Size(max = 64)
         String nextRotationTime,
-    @JsonPropertyDescription("The last value of the annotation kvorum.io/rotate that was acted on.")
+    @JsonPropertyDescription(
+            "The last value of the annotation kvorum.io/rotate that the operator acted on.")
         @Size(max = Api.NAME)
         String rotationRequest,
     @JsonPropertyDescription("Users from before a rotation that still work, oldest first.")
         @Size(max = 8)
         List<String> previousUsernames,
     @JsonPropertyDescription(
-            "Ready says whether the credentials work. Rotated says whether old credentials are"
+            "Ready shows whether the credentials work. Rotated shows whether old credentials are"
                 + " still valid, and why.")
         @Size(max = 8)
         List<Condition> conditions) {

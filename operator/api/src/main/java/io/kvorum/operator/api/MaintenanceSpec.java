@@ -14,13 +14,13 @@ import io.fabric8.kubernetes.api.model.Quantity;
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record MaintenanceSpec(
     @JsonPropertyDescription(
-        "When the members' files give back the space that the database no longer uses, one member after the other. Without it: never by itself.")
+        "Scheduled defragmentation, which releases unused disk space on one member at a time. Default: never.")
         Defragmentation defragmentation,
-    @JsonPropertyDescription("When old revisions of keys are thrown away. Without it: only as autoCompaction says.")
+    @JsonPropertyDescription("Scheduled compaction, which removes old revisions of keys. Default: only autoCompaction applies.")
         Compaction compaction,
     @JsonPropertyDescription(
-        "What happens when the database reaches its quota: Alert (a condition says so) or CompactAndDefragment (the operator makes space and lets writes "
-            + "in again).")
+        "What happens when the database reaches its quota: Alert (a condition reports it) or CompactAndDefragment (the operator frees space "
+            + "and allows writes again).")
         @Default("Alert") OnQuotaExceeded onQuotaExceeded) {
   /** No schedule, a full database is only reported. */
   public static final MaintenanceSpec DEFAULTS = new MaintenanceSpec(null, null, null);
@@ -32,13 +32,14 @@ public record MaintenanceSpec(
   /** Scheduled reclaiming of space, one member after the other, begun in update.maintenanceWindows only. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record Defragmentation(
-      @JsonPropertyDescription("When: a cron expression of five fields, for example 30 4 * * 0. It begins within update.maintenanceWindows only.")
+      @JsonPropertyDescription(
+          "A cron expression with five fields, for example 30 4 * * 0. The defragmentation starts only within update.maintenanceWindows.")
           @Required @Size(max = 128) String schedule,
       @JsonPropertyDescription("Time zone of the schedule, for example Europe/Berlin.")
           @Default("UTC") @Size(max = 64) String timeZone,
-      @JsonPropertyDescription("Percent of a member's file that must be unused; one with less is left alone.")
+      @JsonPropertyDescription("A member is defragmented only if at least this percentage of its database is unused.")
           @Default("30") @Min(0) @Max(100) Integer fragmentationAbove,
-      @JsonPropertyDescription("A member that would give back less than this is left alone.")
+      @JsonPropertyDescription("A member is defragmented only if that releases at least this much space.")
           @Default("64Mi") Quantity minReclaim) {
     public Defragmentation {
       timeZone = timeZone == null ? "UTC" : timeZone;
@@ -50,11 +51,11 @@ public record MaintenanceSpec(
   /** Scheduled compaction. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record Compaction(
-      @JsonPropertyDescription("When: a cron expression of five fields, for example 0 4 * * *.")
+      @JsonPropertyDescription("A cron expression with five fields, for example 0 4 * * *.")
           @Required @Size(max = 128) String schedule,
       @JsonPropertyDescription("Time zone of the schedule, for example Europe/Berlin.")
           @Default("UTC") @Size(max = 64) String timeZone,
-      @JsonPropertyDescription("How many of the newest revisions stay readable.")
+      @JsonPropertyDescription("How many of the newest revisions to keep.")
           @Default("1000") @Min(0) Long keepRevisions) {
     public Compaction {
       timeZone = timeZone == null ? "UTC" : timeZone;

@@ -13,19 +13,19 @@ public record NetworkPolicySpec(
     @JsonPropertyDescription("Whether the operator creates the NetworkPolicies.") @Default("false")
         Boolean enabled,
     @JsonPropertyDescription(
-            "Who may connect to the client port, written like the from list of a NetworkPolicy."
-                + " Without it: all pods of the cluster's namespace.")
+            "Who may connect to the client port, in the format of a NetworkPolicy's from list."
+                + " Default: all pods in the cluster's namespace.")
         @Size(max = 32)
         List<NetworkPolicyPeer> clients,
     @JsonPropertyDescription(
-            "Who may connect to the metrics port, written like the from list of a NetworkPolicy."
-                + " Without it: all pods of all namespaces.")
+            "Who may connect to the metrics port, in the format of a NetworkPolicy's from list."
+                + " Default: all pods in all namespaces.")
         @Size(max = 32)
         List<NetworkPolicyPeer> metrics,
     @JsonPropertyDescription(
-            "Whether the policies also limit the outgoing connections of members and backup Jobs:"
-                + " to members, DNS and the ports of the cluster's buckets. Set it in a namespace"
-                + " that denies egress by default.")
+            "Whether the policies also limit the egress of members and backup Jobs to the members,"
+                + " DNS and the ports of the cluster's buckets. Set it in a namespace that denies"
+                + " egress by default.")
         @Default("false")
         Boolean egress) {
   public NetworkPolicySpec {

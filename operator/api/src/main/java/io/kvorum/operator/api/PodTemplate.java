@@ -16,26 +16,26 @@ import java.util.Map;
 /** What users may set of the members' pods. A whole pod template would make the definition too large to apply from a client. */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record PodTemplate(
-    @JsonPropertyDescription("More labels of the pods. They can be changed without a restart.")
+    @JsonPropertyDescription("Additional labels for the pods. A change needs no restart.")
         @Size(max = 64) Map<String, @Size(max = 63) @Pattern(Api.LABEL) String> labels,
-    @JsonPropertyDescription("More annotations of the pods. They can be changed without a restart.")
+    @JsonPropertyDescription("Additional annotations for the pods. A change needs no restart.")
         @Size(max = 64) Map<String, @Size(max = 4096) String> annotations,
-    @JsonPropertyDescription("Which nodes the pods should or must run on.")
+    @JsonPropertyDescription("The affinity and anti-affinity of the pods.")
         Affinity affinity,
     @JsonPropertyDescription("Labels that a node must have, for example {disk: fast}.")
         @Size(max = 64) Map<String, @Size(max = 63) @Pattern(Api.LABEL) String> nodeSelector,
-    @JsonPropertyDescription("Taints of nodes that the pods put up with. Backups' pods have them too.")
+    @JsonPropertyDescription("The tolerations of the pods. They also apply to the pods of backup Jobs.")
         @Size(max = 64) List<Toleration> tolerations,
-    @JsonPropertyDescription("How members are spread. Without any: over zones if possible, and over nodes.")
+    @JsonPropertyDescription("How the members are spread. Default: over nodes and, if possible, over zones.")
         @Size(max = 16) List<TopologySpreadConstraint> topologySpreadConstraints,
-    @JsonPropertyDescription("PriorityClass of the pods. A high one keeps members from being evicted for others.")
+    @JsonPropertyDescription("The PriorityClass of the pods. A high priority protects members from preemption.")
         @Size(max = 253) String priorityClassName,
     @JsonPropertyDescription(
-        "Users and groups of the pods. Without it: user, group and volumes' group 1001, or what the platform gives them where it does, as OpenShift.")
+        "The security context of the pods. Default: user, group and fsGroup 1001, or the IDs that the platform assigns, as on OpenShift.")
         PodSecurityContext securityContext,
-    @JsonPropertyDescription("Seconds that a member has to hand over its leadership and close its files. Without it: 60.")
+    @JsonPropertyDescription("How many seconds a member has to transfer its leadership and close its files. Default: 60.")
         @Min(1) Long terminationGracePeriodSeconds,
-    @JsonPropertyDescription("More environment variables of the members and of backups, for example [{name: TZ, value: UTC}].")
+    @JsonPropertyDescription("Additional environment variables for the members and backup Jobs, for example [{name: TZ, value: UTC}].")
         @Size(max = 64) List<EnvVar> extraEnv) {
   /** Nothing is set. */
   public static final PodTemplate NONE = new PodTemplate(null, null, null, null, null, null, null, null, null, null);

@@ -11,9 +11,9 @@ import java.util.Map;
 /** The Services of the cluster. */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record ServicesSpec(
-    @JsonPropertyDescription("The Service CLUSTER-client, which leads to all voters that serve.")
+    @JsonPropertyDescription("The Service CLUSTER-client, which selects all voters that are serving.")
         ServiceSpec client,
-    @JsonPropertyDescription("A second Service, CLUSTER-external, for clients outside of the Kubernetes cluster. Without it: none.")
+    @JsonPropertyDescription("A second Service, CLUSTER-external, for clients outside the Kubernetes cluster. Default: none is created.")
         ServiceSpec external) {
   /** One inside the Kubernetes cluster. */
   public static final ServicesSpec DEFAULTS = new ServicesSpec(null, null);
@@ -27,9 +27,9 @@ public record ServicesSpec(
   public record ServiceSpec(
       @JsonPropertyDescription("Type of the Service: ClusterIP, NodePort or LoadBalancer.")
           @Default("ClusterIP") Type type,
-      @JsonPropertyDescription("Annotations of the Service, for example those that a cloud's load balancer is configured by.")
+      @JsonPropertyDescription("Annotations of the Service, for example to configure a cloud load balancer.")
           @Size(max = 64) Map<String, @Size(max = 4096) String> annotations,
-      @JsonPropertyDescription("More labels of the Service.")
+      @JsonPropertyDescription("Additional labels for the Service.")
           @Size(max = 64) Map<String, @Size(max = 63) @Pattern(Api.LABEL) String> labels) {
     public ServiceSpec {
       type = type == null ? Type.CLUSTER_IP : type;

@@ -14,9 +14,9 @@ import java.util.List;
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 @ValidationRule(value = "!has(self.peer) || !has(self.peer.extraNames)", message = "extraNames is for tls.client only")
 public record TlsSpec(
-    @JsonPropertyDescription("Between clients and members.")
+    @JsonPropertyDescription("TLS between clients and members.")
         @Default("{\"mode\":\"Managed\"}") Plane client,
-    @JsonPropertyDescription("Among members. It cannot be switched on or off later.")
+    @JsonPropertyDescription("TLS between members. It cannot be enabled or disabled after the cluster is created.")
         @Default("{\"mode\":\"Managed\"}") Plane peer) {
   static final String DEFAULT = "{\"client\":{\"mode\":\"Managed\"},\"peer\":{\"mode\":\"Managed\"}}";
 
@@ -30,27 +30,28 @@ public record TlsSpec(
 
   /** One plane. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
-  @ValidationRule(value = "(self.mode == 'Secret') == has(self.secretRef)", message = "secretRef goes with mode Secret")
-  @ValidationRule(value = "(self.mode == 'CertManager') == has(self.issuerRef)", message = "issuerRef goes with mode CertManager")
+  @ValidationRule(value = "(self.mode == 'Secret') == has(self.secretRef)", message = "secretRef is required with mode Secret, and is not allowed with other modes")
+  @ValidationRule(value = "(self.mode == 'CertManager') == has(self.issuerRef)", message = "issuerRef is required with mode CertManager, and is not allowed with other modes")
   @ValidationRule(
-      value = "!has(self.extraNames) || self.mode in ['Managed', 'CertManager']", message = "extraNames goes with mode Managed or CertManager")
+      value = "!has(self.extraNames) || self.mode in ['Managed', 'CertManager']", message = "extraNames requires mode Managed or CertManager")
   public record Plane(
       @JsonPropertyDescription(
-          "Where certificates come from: Managed (the operator issues and renews them), CertManager (an issuer of cert-manager does), Secret (you do) or "
+          "Who issues the certificates: Managed (the operator, which also renews them), CertManager (a cert-manager issuer), Secret (you) or "
               + "Disabled (no encryption).")
           @Required @Default("Managed") Mode mode,
       @JsonPropertyDescription(
-          "With mode Secret: name of a Secret with ca.crt, tls.crt and tls.key for all members. The certificate must cover *.CLUSTER-peer.NAMESPACE.svc "
-              + "and CLUSTER-client.NAMESPACE.svc.")
+          "For mode Secret, the name of a Secret with ca.crt, tls.crt and tls.key for all members. The certificate's SANs must cover "
+              + "*.CLUSTER-peer.NAMESPACE.svc and CLUSTER-client.NAMESPACE.svc.")
           @Size(max = 253) String secretRef,
-      @JsonPropertyDescription("With mode CertManager: the issuer.")
+      @JsonPropertyDescription("For mode CertManager, the issuer to use.")
           IssuerRef issuerRef,
       @JsonPropertyDescription(
-          "Whether clients must show a certificate: Required demands one, Optional and None do not. Members always show each other theirs.")
+          "Whether clients must present a certificate (mTLS). Required enforces one, and Optional and None do not. Members always present "
+              + "certificates to each other.")
           @Default("Optional") ClientAuth clientAuth,
       @JsonPropertyDescription(
-          "For tls.client: more DNS names and IP addresses in the members' certificates, for example [etcd.example.com, 203.0.113.7]. The addresses "
-              + "of the cluster's load balancers are added automatically. A change restarts no member.")
+          "For tls.client, additional DNS names and IP addresses (SANs) for the members' certificates, for example [etcd.example.com, "
+              + "203.0.113.7]. The addresses of the cluster's load balancers are added automatically. A change restarts no member.")
           @Size(max = 32) List<@Size(min = 1, max = 253) @Pattern(Plane.HOST) String> extraNames) {
     /** A DNS name, optionally with a leading wildcard label, an IPv4 address or an IPv6 address. */
     static final String HOST = "^((\\*\\.)?[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*"
@@ -73,9 +74,9 @@ public record TlsSpec(
   public record IssuerRef(
       @JsonPropertyDescription("Name of the issuer.")
           @Required @Size(max = 253) String name,
-      @JsonPropertyDescription("Issuer (of this namespace) or ClusterIssuer.")
+      @JsonPropertyDescription("Issuer (in this namespace) or ClusterIssuer.")
           @Default("Issuer") @Size(max = 63) String kind,
-      @JsonPropertyDescription("API group of the issuer; another one for issuers of others than cert-manager.")
+      @JsonPropertyDescription("The API group of the issuer. Change it for an external issuer.")
           @Default("cert-manager.io") @Size(max = 253) String group) {
     public IssuerRef {
       kind = kind == null ? "Issuer" : kind;

@@ -14,20 +14,20 @@ import java.util.List;
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record UpdateSpec(
     @JsonPropertyDescription(
-        "Who restarts members after a change: Rolling (the operator, one after the other, the leader last) or Manual (you, by deleting pods or with a "
-            + "KvorumOperation).")
+        "Who restarts the members after a change: Rolling (the operator, one at a time and the leader last) or Manual (you, by deleting pods "
+            + "or with a KvorumOperation).")
         @Default("Rolling") Strategy strategy,
     @JsonPropertyDescription(
-        "What happens when the leader alone is left to be restarted: TransferThenRestart hands its leadership over first, WaitForUser leaves it to you.")
+        "What happens when only the leader is left to restart. TransferThenRestart transfers its leadership and restarts it. WaitForUser leaves that to you.")
         @Default("TransferThenRestart") Leader leader,
-    @JsonPropertyDescription("Seconds between two members, in which the first has to stay well.")
+    @JsonPropertyDescription("How many seconds a restarted member must stay healthy before the next one is restarted.")
         @Default("10") @Min(0) @Max(86400) Integer minReadySeconds,
-    @JsonPropertyDescription("How many entries of the log a member may be behind the leader and still count as caught up.")
+    @JsonPropertyDescription("How many Raft log entries a member may lag behind the leader and still count as caught up.")
         @Default("1000") @Min(0) Long maxLagEntries,
-    @JsonPropertyDescription("Seconds that one member may take before its update counts as failed.")
+    @JsonPropertyDescription("How many seconds the update of one member may take before it counts as failed.")
         @Default("1800") @Min(1) @Max(604800) Integer progressDeadlineSeconds,
     @JsonPropertyDescription(
-        "Times in which members may be restarted for a change, for example [{schedule: \"0 4 * * *\", durationMinutes: 120}]. Without any: at any time.")
+        "The time windows in which members may be restarted for a change, for example [{schedule: \"0 4 * * *\", durationMinutes: 120}]. Default: any time.")
         @Size(max = 16) List<Window> maintenanceWindows) {
   /** Rolling, with a transfer of the leader, at any time. */
   public static final UpdateSpec DEFAULTS = new UpdateSpec(null, null, null, null, null, null);
@@ -44,11 +44,12 @@ public record UpdateSpec(
   /** A time in which rollouts may start. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record Window(
-      @JsonPropertyDescription("When it opens: a cron expression of five fields (minute, hour, day of month, month, day of week), for example 0 4 * * 0.")
+      @JsonPropertyDescription(
+          "When the window opens, as a cron expression with five fields (minute, hour, day of month, month, day of week), for example 0 4 * * 0.")
           @Required @Size(max = 128) String schedule,
-      @JsonPropertyDescription("Minutes that it stays open. Without it: 60.")
+      @JsonPropertyDescription("How many minutes the window stays open. Default: 60.")
           @Min(1) @Max(10080) Integer durationMinutes,
-      @JsonPropertyDescription("Time zone of the schedule, for example Europe/Berlin. Without it: UTC.")
+      @JsonPropertyDescription("Time zone of the schedule, for example Europe/Berlin. Default: UTC.")
           @Size(max = 64) String timeZone) {
     public Window {
       durationMinutes = durationMinutes == null ? 60 : durationMinutes;

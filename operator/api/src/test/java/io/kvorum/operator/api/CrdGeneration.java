@@ -84,11 +84,11 @@ final class CrdGeneration {
         .forEach(column -> column.setPriority(null));
     JSONSchemaProps schema = version.getSchema().getOpenAPIV3Schema();
     schema.setDescription(kind.getAnnotation(JsonClassDescription.class).value());
-    schema.getProperties().get("spec").setDescription("What is asked for.");
+    schema.getProperties().get("spec").setDescription("The desired state.");
     schema
         .getProperties()
         .get("status")
-        .setDescription("What the operator found and did. It alone writes here.");
+        .setDescription("The observed state. Only the operator writes it.");
     if (kind == KvorumUser.class) {
       schema.setRequired(List.of("spec"));
     }

@@ -9,11 +9,11 @@ import java.util.stream.Collectors;
 final class ReferencePage {
   private static final String HEAD =
       """
-      # Reference
+      # API reference
 
-      Every field of the operator's objects. `kubectl explain kvorumcluster.spec` shows the same.
+      This page lists every field of the operator's custom resources. `kubectl explain` shows the same descriptions.
 
-      `[]` stands for each entry of a list. The page is made from the definitions in `crds/`.
+      `[]` stands for each item of a list. The page is generated from the CRDs in `crds/`.
       """;
 
   private final StringBuilder text = new StringBuilder(HEAD);
@@ -35,7 +35,9 @@ final class ReferencePage {
         .append(schema.getDescription())
         .append('\n');
     for (String part : List.of("spec", "status")) {
-      text.append("\n| ").append(part).append(" | type | what |\n|---|---|---|\n");
+      text.append("\n| Field of `")
+          .append(part)
+          .append("` | Type | Description |\n|---|---|---|\n");
       fields("", part, schema.getProperties().get(part));
     }
   }

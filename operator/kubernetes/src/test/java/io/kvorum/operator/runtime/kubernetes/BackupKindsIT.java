@@ -45,19 +45,19 @@ class BackupKindsIT extends ApiServerFixture {
   @Test
   void namesFitWhatIsMadeOfThem() {
     passes(BACKUP, "n".repeat(63), "clusterRef: c");
-    refused(BACKUP, "n".repeat(64), "clusterRef: c", "the name has at most 63 characters");
+    refused(BACKUP, "n".repeat(64), "clusterRef: c", "the name must have at most 63 characters");
     passes(SCHEDULE, "n".repeat(52), DAILY + "retention: {keepLast: 1}");
-    refused(SCHEDULE, "n".repeat(53), DAILY + "retention: {keepLast: 1}", "the name has at most 52 characters");
+    refused(SCHEDULE, "n".repeat(53), DAILY + "retention: {keepLast: 1}", "the name must have at most 52 characters");
   }
 
   @Test
   void aDestinationIsOneAndAKeyGoesWithIt() {
     passes(BACKUP, fresh(), "clusterRef: c, encryptionKeySecretRef: k, destination: {pvc: {claimName: v}}");
-    refused(BACKUP, fresh(), "clusterRef: c, encryptionKeySecretRef: k", "encryptionKeySecretRef goes with a destination");
+    refused(BACKUP, fresh(), "clusterRef: c, encryptionKeySecretRef: k", "encryptionKeySecretRef requires a destination");
     refused(BACKUP, fresh(), "clusterRef: c, destination: {s3: {bucket: safe}, gcs: {bucket: safe}}", "exactly one of s3, gcs and pvc");
     refused(BACKUP, fresh(), "clusterRef: c, destination: {}", "exactly one of s3, gcs and pvc");
     passes(SCHEDULE, fresh(), DAILY + "retention: {keepLast: 1}, template: {encryptionKeySecretRef: k, destination: {gcs: {bucket: safe}}}");
-    refused(SCHEDULE, fresh(), DAILY + "retention: {keepLast: 1}, template: {encryptionKeySecretRef: k}", "encryptionKeySecretRef goes with a destination");
+    refused(SCHEDULE, fresh(), DAILY + "retention: {keepLast: 1}, template: {encryptionKeySecretRef: k}", "encryptionKeySecretRef requires a destination");
   }
 
   @Test
@@ -65,7 +65,7 @@ class BackupKindsIT extends ApiServerFixture {
     passes(SCHEDULE, "s", DAILY + "retention: {keepLast: 1}");
     passes(SCHEDULE, "s", DAILY + "retention: {keepFor: 720h}, suspend: true, verify: {every: 3}");
     refused(SCHEDULE, "s", DAILY.replace("clusterRef: c", "clusterRef: d") + "retention: {keepLast: 1}", "clusterRef cannot be changed");
-    refused(SCHEDULE, fresh(), DAILY + "retention: {}", "retention needs keepLast or keepFor");
+    refused(SCHEDULE, fresh(), DAILY + "retention: {}", "retention requires keepLast or keepFor");
     refused(SCHEDULE, fresh(), DAILY + "retention: {keepLast: 0}", "keepLast");
     refused(SCHEDULE, fresh(), DAILY + "retention: {keepFor: soon}", "keepFor");
     refused(SCHEDULE, fresh(), DAILY + "suspend: true", "retention");
@@ -76,7 +76,7 @@ class BackupKindsIT extends ApiServerFixture {
     String cluster = "version: 0.1.0, storage: {size: 1Gi}, bootstrap: {recovery: {";
     passes("KvorumCluster", "r1", cluster + "location: 's3://b/p', source: {s3: {bucket: safe, endpoint: 'https://e'}}}}");
     passes("KvorumCluster", "r2", cluster + "location: 'pvc://claim', target: {time: '2026-01-02T03:04:05Z'}}}");
-    refused("KvorumCluster", "r3", cluster + "backupRef: b, source: {pvc: {claimName: c}}}}", "source goes with a location");
+    refused("KvorumCluster", "r3", cluster + "backupRef: b, source: {pvc: {claimName: c}}}}", "source requires location");
     refused("KvorumCluster", "r4", cluster + "location: 'ftp://b'}}", "location");
     refused("KvorumCluster", "r5", cluster + "backupRef: b, target: {time: yesterday}}}", "time");
   }

@@ -225,7 +225,7 @@ class WorkloadRuntimeIT extends ApiServerFixture {
     assertThat(events(far, EventReason.WORKLOAD_REFUSED)).singleElement().asString().endsWith("lists the namespace " + far + " in spec.injection");
 
     String twice = "{name: " + far + ", prefixes: [far/]}";
-    assertThatThrownBy(() -> apply("injection: {namespaces: [" + twice + ", " + twice + "]}")).hasMessageContaining("a namespace is listed once");
+    assertThatThrownBy(() -> apply("injection: {namespaces: [" + twice + ", " + twice + "]}")).hasMessageContaining("each namespace may be listed only once");
     apply("auth: {enabled: true}, injection: {namespaces: [{name: " + far + ", prefixes: [far/]}]}");
     assertThat(look().problems()).isEmpty();
     assertThat(users.users).containsKey("agent:" + far + ":web");
