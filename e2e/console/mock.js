@@ -65,7 +65,7 @@ export class Mock {
     if (this.away) {
       request.socket.destroy();
     } else if (this.token && request.headers.authorization !== `Bearer ${this.token}`) {
-      refuse(response, 401, request.headers.authorization ? 'this token is not valid, or not any more' : 'a token is needed');
+      refuse(response, 401, request.headers.authorization ? 'this token is invalid or has expired' : 'a token is required');
     } else if (request.method === 'POST') {
       let body = '';
       for await (const piece of request) {

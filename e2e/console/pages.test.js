@@ -15,7 +15,7 @@ test('all clusters are there, the worst first, each with a word for how it is', 
   const rows = await page.locator('.clusters li').allInnerTexts();
   assert.deepEqual(
     rows.map((row) => row.split('\n').filter((line) => line !== 'shop').slice(0, 2)),
-    [['carts', 'Majority lost'], ['sessions', 'Updating'], ['orders', 'Healthy'], ['search', 'Healthy'], ['staging', 'Hibernated']],
+    [['carts', 'Quorum lost'], ['sessions', 'Updating'], ['orders', 'Healthy'], ['search', 'Healthy'], ['staging', 'Hibernated']],
   );
 });
 
@@ -36,7 +36,7 @@ test('a broken cluster says what is wrong and what the operator waits for', asyn
   const member = page.getByRole('row', { name: /^carts-2/ });
   assert.match(await member.innerText(), /Alarm NOSPACE[\s\S]*1\.9 GiB of 2 GiB \(nearly full\)/);
   assert.match(await page.getByRole('row', { name: /^carts-members/ }).innerText(), /5 days/);
-  assert.equal(await page.title(), 'carts: Majority lost – Kvorum');
+  assert.equal(await page.title(), 'carts: Quorum lost – Kvorum');
 });
 
 test('a leader that changes is seen and said without a reload', async (t) => {
@@ -44,14 +44,14 @@ test('a leader that changes is seen and said without a reload', async (t) => {
   await page.getByRole('row', { name: /^orders-1.*Leader/ }).waitFor();
   const after = healthy();
   after.leader = 'orders-2';
-  after.memberList[1] = { ...after.memberList[1], role: 'down', message: 'Does not answer.' };
+  after.memberList[1] = { ...after.memberList[1], role: 'down', message: 'The member does not respond.' };
   after.memberList[2] = { ...after.memberList[2], role: 'leader' };
   mock.show(after);
   await page.getByRole('row', { name: /^orders-2.*Leader/ }).waitFor();
-  const seen = await page.getByRole('region', { name: 'While you look' }).innerText();
-  assert.match(seen, /orders-2 leads\./);
-  assert.match(seen, /orders-1 does not answer\./);
-  assert.match(await page.locator('#news').textContent(), /orders-2 leads\./);
+  const seen = await page.getByRole('region', { name: 'Live changes' }).innerText();
+  assert.match(seen, /orders-2 is the leader\./);
+  assert.match(seen, /orders-1 does not respond\./);
+  assert.match(await page.locator('#news').textContent(), /orders-2 is the leader\./);
 });
 
 test('a lost connection is said, tried again with pauses, and over by itself', async (t) => {
@@ -76,10 +76,10 @@ test('a cluster that is not there, or not for this caller, is no dead end', asyn
   await says(page, 'there is no cluster nobody in shop');
   mock.show(healthy('nobody'));
   await page.getByRole('button', { name: 'Try again' }).click();
-  await says(page, '3 of 3 members serve');
+  await says(page, '3 of 3 members are healthy');
   mock.hidden = true;
   await page.getByRole('link', { name: 'Keys' }).click();
-  await says(page, 'You may not see this');
+  await says(page, 'Permission denied');
 });
 
 test('keys and values are text, whatever they hold', async (t) => {
@@ -94,10 +94,10 @@ test('keys and values are text, whatever they hold', async (t) => {
 
 test('bytes that are no text are shown as bytes, and found by them', async (t) => {
   const { page } = await open(t, '#/shop/orders/keys');
-  await page.getByLabel('Keys that begin with').fill('\\x01/');
+  await page.getByLabel('Key prefix').fill('\\x01/');
   await page.getByRole('link', { name: '\\x01/\\xff' }).click();
   await says(page, 'a key that is no text');
-  await page.getByLabel('Keys that begin with').fill('/registry');
+  await page.getByLabel('Key prefix').fill('/registry');
   await page.getByRole('link', { name: 'cart-7d9f' }).click();
   await says(page, '000000  6b 38 73 00 0a 09 0a 02');
 });
@@ -113,7 +113,7 @@ test('keys come page by page, and the browser goes back', async (t) => {
   assert.equal(await page.getByRole('link', { name: 'Next 100' }).count(), 0);
   await page.goBack();
   await first('/sessions/0101');
-  await page.getByLabel('Keys that begin with').fill('/none');
+  await page.getByLabel('Key prefix').fill('/none');
   await says(page, 'No key begins with');
 });
 
@@ -127,9 +127,9 @@ test('a key is followed while it is open, and former values can be seen', async 
   await value.filter({ hasText: 'SEK' }).waitFor();
   await page.locator('.history li').filter({ hasText: 'EUR' }).getByRole('link').click();
   await value.filter({ hasText: 'EUR' }).waitFor();
-  await says(page, 'As it was at revision 2.');
+  await says(page, 'This is the value at revision 2.');
   mock.store.delete('/config/currency');
-  await page.getByRole('link', { name: 'See the newest' }).click();
+  await page.getByRole('link', { name: 'Show the latest revision' }).click();
   await says(page, 'This key does not exist');
   await page.locator('.history li').first().filter({ hasText: 'deleted' }).waitFor();
 });
@@ -162,7 +162,7 @@ test('the token of an address goes into the tab’s memory, and nowhere else', a
   assert.deepEqual(await page.evaluate(() => [localStorage.length, document.cookie, sessionStorage.length]), [0, '', 1]);
   mock.token = 'another'; // the old one is not valid any more
   mock.cut();
-  await says(page, 'This token is not valid, or not any more.');
+  await says(page, 'This token is invalid or has expired.');
   await page.getByLabel('Token').fill('another');
   await page.keyboard.press('Enter');
   await says(page, '1 of 5 clusters');
@@ -173,7 +173,7 @@ test('the token of an address goes into the tab’s memory, and nowhere else', a
 
 test('there are no buttons that change something unless they are allowed', async (t) => {
   const { page } = await open(t, '#/shop/orders');
-  await says(page, '3 of 3 members serve');
+  await says(page, '3 of 3 members are healthy');
   assert.deepEqual(await page.getByRole('button').allInnerTexts(), []);
 });
 
@@ -184,20 +184,20 @@ test('a task asks first, by keyboard alone, and says what came of it', async (t)
       one.show({ ...healthy(), may: { events: true, backups: true, keys: true, operate: true, backUp: true } });
     },
   });
-  const button = page.getByRole('button', { name: 'Move the leader…' });
+  const button = page.getByRole('button', { name: 'Transfer leadership…' });
   await button.focus();
   await page.keyboard.press('Enter');
-  await page.getByRole('dialog', { name: 'Move the leader: orders' }).waitFor();
+  await page.getByRole('dialog', { name: 'Transfer leadership: orders' }).waitFor();
   await page.keyboard.press('Escape');
   await page.getByRole('dialog').waitFor({ state: 'detached' });
   assert.ok(await button.evaluate((element) => element === document.activeElement), 'the focus is back');
   assert.deepEqual(mock.posted, []);
   await page.keyboard.press('Enter');
-  const member = page.getByLabel('Who shall lead');
+  const member = page.getByLabel('New leader');
   await member.waitFor();
   assert.deepEqual(await member.locator('option').allInnerTexts(), ['The operator chooses', 'orders-0', 'orders-2']);
   await member.selectOption('orders-2');
-  await page.getByRole('dialog').getByRole('button', { name: 'Move the leader' }).press('Enter');
+  await page.getByRole('dialog').getByRole('button', { name: 'Transfer leadership' }).press('Enter');
   await says(page, 'orders-1 was created.');
   assert.deepEqual(mock.posted, [{ path: 'clusters/shop/orders/operations', type: 'moveLeader', member: 'orders-2' }]);
 });
@@ -223,7 +223,7 @@ for (const [colorScheme, width] of [['light', 1120], ['dark', 360]]) {
 
 test('everything is reached by Tab, in sight, and nothing holds the focus', async (t) => {
   const { page } = await open(t, '#/shop/orders/keys?prefix=%2Fconfig&key=L2NvbmZpZy9mZWF0dXJlcw');
-  await says(page, 'That is all.');
+  await says(page, 'This is the whole history.');
   await page.locator('.skip').focus();
   const reached = [];
   for (let press = 0; press < 40 && reached.at(-1) !== 'body'; press++) {
@@ -237,8 +237,8 @@ test('everything is reached by Tab, in sight, and nothing holds the focus', asyn
     );
   }
   assert.deepEqual(reached, [
-    'Skip to the content', 'Kvorum', 'Clusters', 'Status', 'Keys', 'prefix', 'Watch', '/config/currency', '/config/features', '/config/greeting', 'Read again',
-    'Close', 'Value', 'Show as it is stored', '3', 'body',
+    'Skip to the content', 'Kvorum', 'Clusters', 'Status', 'Keys', 'prefix', 'Watch', '/config/currency', '/config/features', '/config/greeting', 'Refresh',
+    'Close', 'Value', 'Show the raw value', '3', 'body',
   ]);
 });
 
@@ -286,5 +286,5 @@ test('a rolling update tells how far it is', async (t) => {
   const next = rolling();
   next.memberList[0] = { ...next.memberList[1], name: 'sessions-0', role: 'follower', version: '0.2.0' };
   mock.show(next);
-  await says(page, 'sessions-0 answers again.');
+  await says(page, 'sessions-0 responds again.');
 });

@@ -1,4 +1,4 @@
-/** Clusters as the console's server tells of them: well, changing and broken. */
+/** Sample clusters in the format of the console's API: healthy, updating and broken. */
 const GIB = 1 << 30;
 const MIB = 1 << 20;
 
@@ -101,7 +101,7 @@ export const rolling = (name = 'sessions') =>
     leader: `${name}-1`,
     message: `restarting members: ${name}-0 is starting`,
     memberList: [
-      member(`${name}-0`, 'down', { ...away, version: '0.2.0', message: 'Is starting.' }),
+      member(`${name}-0`, 'down', { ...away, version: '0.2.0', message: 'The member is starting.' }),
       member(`${name}-1`, 'leader'),
       member(`${name}-2`, 'follower', { version: '0.2.0', lag: '12', raftIndex: '184191' }),
     ],
@@ -128,9 +128,9 @@ export const broken = (name = 'carts') =>
     leader: null,
     message: 'members are missing, but their volumes exist; bring their nodes and pods back',
     memberList: [
-      member(`${name}-0`, 'down', { ...away, message: 'Does not answer.' }),
-      member(`${name}-1`, 'down', { ...away, message: 'Does not answer.' }),
-      member(`${name}-2`, 'follower', { lag: null, dbSize: 1.9 * GIB, dbSizeInUse: 1.1 * GIB, alarms: ['NOSPACE'], message: 'Knows no leader.' }),
+      member(`${name}-0`, 'down', { ...away, message: 'The member does not respond.' }),
+      member(`${name}-1`, 'down', { ...away, message: 'The member does not respond.' }),
+      member(`${name}-2`, 'follower', { lag: null, dbSize: 1.9 * GIB, dbSizeInUse: 1.1 * GIB, alarms: ['NOSPACE'], message: 'The member has no leader.' }),
     ],
     quorum: { voters: 3, healthy: 1, required: 2, mayFail: 0 },
     action: { what: 'frozen', why: 'without a majority nothing is changed: bring back one of the two members that are missing', since: before(190) },
@@ -151,8 +151,8 @@ export const broken = (name = 'carts') =>
     ],
     events: [
       event('QuorumLost', '1 of 3 voters answers, 2 are needed', 190, { type: 'Warning' }),
-      event('MemberUnhealthy', `${name}-0 does not answer`, 190, { type: 'Warning', count: 4 }),
-      event('MemberUnhealthy', `${name}-1 does not answer`, 204, { type: 'Warning', count: 4 }),
+      event('MemberUnhealthy', `${name}-0 does not respond`, 190, { type: 'Warning', count: 4 }),
+      event('MemberUnhealthy', `${name}-1 does not respond`, 204, { type: 'Warning', count: 4 }),
       event('QuotaExceeded', 'writes are refused', 2400, { type: 'Warning' }),
       event('BackupFailed', 'nightly-20261224: the bucket refuses the credentials', 9 * 3600, { type: 'Warning' }),
     ],
@@ -163,7 +163,7 @@ export const asleep = (name = 'staging') =>
 
 const BYTES = Buffer.from([0x6b, 0x38, 0x73, 0x00, 0x0a, 0x09, 0x0a, 0x02, 0x76, 0x31, 0x12, 0x03, 0x50, 0x6f, 0x64, 0xff, 0x12, 0x80, 0x04]);
 
-/** Fills a store with what people keep, and with what would like to be more than text. */
+/** Fills a store with typical keys, and with binary data and HTML that the console must show as plain text. */
 export function fill(store) {
   store.put('/config/currency', 'EUR');
   store.put('/config/features', '{"checkout":{"express":true,"limit":12345678901234567890},"regions":["eu-1","us-2"],"notes":[]}');

@@ -65,11 +65,11 @@ export class Api {
       if (error.name === 'AbortError') {
         throw error;
       }
-      throw new Refused(0, 'The server does not answer.');
+      throw new Refused(0, 'The server does not respond.');
     }
     if (!response.ok) {
       const said = await response.json().catch(() => ({}));
-      throw new Refused(response.status, said?.message || `The server answered with status ${response.status}.`);
+      throw new Refused(response.status, said?.message || `The server responded with status ${response.status}.`);
     }
     return response;
   }

@@ -7,7 +7,7 @@ import { resource } from './route.js';
 import { Tasks } from './tasks.js';
 
 const REMEMBERED = 30;
-const ROLES = { leader: 'Leader', follower: 'Follower', learner: 'Learner', down: 'Away' };
+const ROLES = { leader: 'Leader', follower: 'Follower', learner: 'Learner', down: 'Down' };
 
 /** One cluster: its members, what the operator does, and all that belongs to it. */
 export class ClusterPage {
@@ -91,7 +91,7 @@ export class ClusterPage {
 
   #changes() {
     const line = ({ at, tone, text }) => html`<li>${sign(tone)}<time datetime=${at.toISOString()}>${at.toLocaleTimeString()}</time> ${text}</li>`;
-    return html`<section aria-labelledby="seen" class="seen"><h2 id="seen">While you look</h2>
+    return html`<section aria-labelledby="seen" class="seen"><h2 id="seen">Live changes</h2>
       <ol class="log" tabindex="0" aria-labelledby="seen">${this.#seen.map(line)}</ol>
     </section>`;
   }
@@ -99,12 +99,12 @@ export class ClusterPage {
 
 /** What the operator does, and why it waits. */
 function operator({ action, memberList }) {
-  return html`<section aria-labelledby="operator" class="operator"><h2 id="operator">The operator</h2>
+  return html`<section aria-labelledby="operator" class="operator"><h2 id="operator">Operator</h2>
     ${action
-      ? html`<p class="doing">${sign('busy')}<strong>${sentence(action.what)}</strong> <span class="muted">${action.since ? html`began ${when(action.since)}` : nothing}</span></p>
+      ? html`<p class="doing">${sign('busy')}<strong>${sentence(action.what)}</strong> <span class="muted">${action.since ? html`started ${when(action.since)}` : nothing}</span></p>
           ${action.why ? html`<p>${sentence(action.why)}</p>` : nothing}
           ${versions(memberList)}`
-      : html`<p class="muted">It has nothing to do: the cluster is as its specification asks.</p>`}
+      : html`<p class="muted">The operator has nothing to do, because the cluster matches its spec.</p>`}
   </section>`;
 }
 
@@ -121,9 +121,9 @@ function wrong(cluster) {
   const said = ['Ready', 'Progressing'];
   const found = cluster.conditions.filter(({ good, type, message }) => !good && message && message !== cluster.message && !said.includes(type));
   return found.length
-    ? html`<section aria-labelledby="wrong" class="wrong"><h2 id="wrong">Also not as it should be</h2>
+    ? html`<section aria-labelledby="wrong" class="wrong"><h2 id="wrong">Other problems</h2>
         <dl>${found.map(({ type, reason, message, since }) => html`<div>
-          <dt>${spaced(type)}: ${spaced(reason).toLowerCase()}</dt>
+          <dt>${spaced(reason)} <span class="muted">(condition ${type})</span></dt>
           <dd>${sentence(message)} <span class="muted">${when(since)}</span></dd>
         </div>`)}</dl>
       </section>`
@@ -132,7 +132,7 @@ function wrong(cluster) {
 
 function members(cluster) {
   if (!cluster.memberList.length) {
-    return notice('rest', 'No members', cluster.phase === 'Hibernated' ? 'They are stopped until the cluster is woken.' : 'The first one is yet to be made.');
+    return notice('rest', 'No members', cluster.phase === 'Hibernated' ? 'The members are stopped while the cluster is hibernated.' : 'The first member has not been created yet.');
   }
   const placed = cluster.memberList.some((member) => member.node || member.zone);
   return table(
@@ -156,7 +156,7 @@ function name(member) {
 }
 
 function lag({ role, lag: behind, raftIndex }) {
-  const index = raftIndex === null ? nothing : html`<span class="muted below">log at ${count(raftIndex)}</span>`;
+  const index = raftIndex === null ? nothing : html`<span class="muted below">Raft index ${count(raftIndex)}</span>`;
   if (role === 'leader') {
     return html`–${index}`;
   }

@@ -49,8 +49,8 @@ export class ClustersPage {
     if (!this.#clusters.length) {
       return notice(
         'rest',
-        'No clusters here',
-        'There is none yet, or you may see none. Whoever may get a KvorumCluster sees it here.',
+        'No clusters',
+        'No cluster exists yet, or you do not have permission to get any KvorumCluster.',
         html`<p>Create one with <code>kubectl apply -f demo.yaml</code>.</p>`,
       );
     }
@@ -58,7 +58,7 @@ export class ClustersPage {
     const groups = grouped(this.#clusters.filter((cluster) => full(cluster).toLowerCase().includes(wanted)));
     const look = grouped(this.#clusters).find((group) => group.id === 'look')?.items.length ?? 0;
     return html`
-      <p class="sum">${look ? html`<strong>${look} of ${plural(this.#clusters.length, 'cluster')}</strong> ${look === 1 ? 'needs' : 'need'} a look.` : this.#well()}</p>
+      <p class="sum">${look ? html`<strong>${look} of ${plural(this.#clusters.length, 'cluster')}</strong> ${look === 1 ? 'needs' : 'need'} attention.` : this.#well()}</p>
       ${this.#clusters.length > 5 ? this.#search() : nothing}
       ${groups.length ? nothing : notice('rest', 'No cluster has this name', `Nothing matches “${this.#filter}”.`)}
       ${groups.map((group) => html`<section aria-labelledby=${group.id}>
@@ -68,7 +68,7 @@ export class ClustersPage {
   }
 
   #well() {
-    return this.#clusters.length === 1 ? 'It needs no look.' : 'None needs a look.';
+    return this.#clusters.length === 1 ? 'The cluster needs no attention.' : 'No cluster needs attention.';
   }
 
   #search() {
@@ -88,7 +88,7 @@ function row({ cluster, verdict }) {
     <div class="state"><strong>${verdict.word}</strong><span>${summary(cluster)}</span></div>
     <div class="facts">
       <span>${ready} of ${plural(members, 'member')}</span>
-      <span>${leader ? `led by ${leader}` : 'no leader'}</span>
+      <span>${leader ? `leader: ${leader}` : 'no leader'}</span>
       <span>${version ?? ''}</span>
     </div>
   </li>`;

@@ -1,7 +1,7 @@
 import { html, nothing } from './lit-html/lit-html.js';
 import { foreign, notice, trouble, waiting } from './parts.js';
 import { bytesOf, content, dump, indented, line, textOf } from './bytes.js';
-import { bytes, count, plural } from './words.js';
+import { bytes, count } from './words.js';
 import { address } from './route.js';
 
 const HISTORY = 50;
@@ -61,18 +61,18 @@ export class Entry {
 
   #found({ error, value, size, truncated, version, createRevision, modRevision, lease }) {
     const { revision } = this.#route;
-    const newest = html`<a href=${address({ ...this.#route, revision: '' })}>See the newest</a>`;
+    const newest = html`<a href=${address({ ...this.#route, revision: '' })}>Show the latest revision</a>`;
     if (error) {
       return error.status === 404
-        ? notice('rest', 'This key does not exist', revision ? html`Not at revision ${count(revision)}. ${newest}` : 'It was deleted, or never there.')
+        ? notice('rest', 'This key does not exist', revision ? html`It did not exist at revision ${count(revision)}. ${newest}` : 'It was deleted, or it never existed.')
         : trouble(error, () => this.#read());
     }
-    return html`${revision ? html`<p class="former">As it was at revision ${count(revision)}. ${newest}</p>` : nothing}
+    return html`${revision ? html`<p class="former">This is the value at revision ${count(revision)}. ${newest}</p>` : nothing}
       <dl class="about">
         <div><dt>Size</dt><dd>${bytes(size)}</dd></div>
-        <div><dt>Changed at</dt><dd>${count(modRevision)}</dd></div>
-        <div><dt>Created at</dt><dd>${count(createRevision)}</dd></div>
-        <div><dt>Written</dt><dd>${plural(version, 'time')}</dd></div>
+        <div><dt>Mod revision</dt><dd>${count(modRevision)}</dd></div>
+        <div><dt>Create revision</dt><dd>${count(createRevision)}</dd></div>
+        <div><dt>Version</dt><dd>${count(version)}</dd></div>
         ${lease ? html`<div><dt>Lease</dt><dd>${lease}</dd></div>` : nothing}
       </dl>
       ${this.#value(value, truncated, size)}`;
@@ -91,7 +91,7 @@ export class Entry {
     const shown = text === null ? dump(bytesOf(value)) : pretty && !this.#raw ? pretty : text;
     return html`<pre class="value ${text === null ? 'dump' : ''}" tabindex="0" role="region" aria-label="Value">${foreign(shown, true)}</pre>
       <p class="under">
-        ${pretty ? html`<button type="button" class="plain" @click=${turn}>${this.#raw ? 'Indent the JSON' : 'Show as it is stored'}</button>` : nothing}
+        ${pretty ? html`<button type="button" class="plain" @click=${turn}>${this.#raw ? 'Indent the JSON' : 'Show the raw value'}</button>` : nothing}
         ${truncated ? html`<span class="muted">Only the beginning of ${bytes(size)} is shown.</span>` : nothing}
       </p>`;
   }
@@ -109,6 +109,6 @@ export class Entry {
     </li>`;
     return html`<h3>History</h3>
       <ol class="history">${items.map(change)}</ol>
-      <p class="muted">${more ? 'There is more before.' : compacted ? 'What was before is compacted.' : 'That is all.'}</p>`;
+      <p class="muted">${more ? 'Earlier revisions are not shown.' : compacted ? 'Earlier revisions have been compacted.' : 'This is the whole history.'}</p>`;
   }
 }

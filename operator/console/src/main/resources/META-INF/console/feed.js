@@ -131,12 +131,12 @@ export class Feed {
   /** Until it ends; gives the reason. */
   async #read() {
     const abort = (this.#abort = new AbortController());
-    let end = 'The connection broke off.';
+    let end = 'The connection was closed.';
     let timer;
     const heard = () => {
       clearTimeout(timer);
       timer = setTimeout(() => {
-        end = 'The server has been silent for 15 seconds.';
+        end = 'The server has sent nothing for 15 seconds.';
         abort.abort();
       }, SILENCE);
     };

@@ -5,17 +5,17 @@ import { plural, sentence } from './words.js';
  * `bad` (look at once) or `rest` (stopped on purpose).
  */
 const PHASES = {
-  Pending: ['busy', 'Waiting to begin'],
+  Pending: ['busy', 'Pending'],
   Bootstrapping: ['busy', 'Starting'],
   Restoring: ['busy', 'Restoring'],
   Running: ['good', 'Healthy'],
   Updating: ['busy', 'Updating'],
   Scaling: ['busy', 'Scaling'],
   Degraded: ['warn', 'Degraded'],
-  QuorumLost: ['bad', 'Majority lost'],
+  QuorumLost: ['bad', 'Quorum lost'],
   Hibernated: ['rest', 'Hibernated'],
   Paused: ['rest', 'Paused'],
-  Deleting: ['busy', 'Being deleted'],
+  Deleting: ['busy', 'Deleting'],
   Failed: ['bad', 'Failed'],
 };
 
@@ -25,7 +25,7 @@ export function verdict(cluster) {
   if (!stopped && cluster.members > 0 && cluster.leader === null && !['Pending', 'Bootstrapping', 'Restoring', 'Deleting'].includes(cluster.phase)) {
     return { tone: 'bad', word: 'No leader' };
   }
-  return tone === 'good' && !cluster.healthy ? { tone: 'warn', word: 'Needs a look' } : { tone, word };
+  return tone === 'good' && !cluster.healthy ? { tone: 'warn', word: 'Needs attention' } : { tone, word };
 }
 
 /** What to know first about a cluster, in a sentence. */
@@ -38,17 +38,17 @@ export function summary(cluster) {
     return '';
   }
   if (quorum.voters === 1 && quorum.healthy === 1) {
-    return 'Its only member serves. No other takes over if it fails.';
+    return 'The only member is serving. The cluster cannot tolerate a failure.';
   }
-  const fail = quorum.mayFail === 0 ? 'None may fail' : `${plural(quorum.mayFail, 'member')} may fail`;
-  return `${quorum.healthy} of ${plural(quorum.voters, 'member')} serve. ${fail} without a stop.`;
+  const fail = quorum.mayFail === 0 ? 'cannot tolerate a failure' : `can tolerate ${plural(quorum.mayFail, 'failure')}`;
+  return `${quorum.healthy} of ${plural(quorum.voters, 'member')} are healthy. The cluster ${fail}.`;
 }
 
 const GROUPS = [
-  ['look', 'Needs a look', ['bad', 'warn']],
-  ['busy', 'Changing', ['busy']],
+  ['look', 'Needs attention', ['bad', 'warn']],
+  ['busy', 'In progress', ['busy']],
   ['good', 'Healthy', ['good']],
-  ['rest', 'Stopped on purpose', ['rest']],
+  ['rest', 'Paused or hibernated', ['rest']],
 ];
 
 /** Clusters by what they ask of whoever looks, the worst first; only groups that have some. */
@@ -78,7 +78,7 @@ export function ringOf(cluster) {
 export function differences(before, after) {
   const said = [];
   if (before.leader !== after.leader) {
-    said.push(after.leader ? { tone: 'good', text: `${after.leader} leads.` } : { tone: 'bad', text: 'No member leads.' });
+    said.push(after.leader ? { tone: 'good', text: `${after.leader} is the leader.` } : { tone: 'bad', text: 'The cluster has no leader.' });
   }
   const former = new Map(before.memberList.map((member) => [member.name, member]));
   for (const member of after.memberList) {
@@ -87,11 +87,11 @@ export function differences(before, after) {
     if (!was) {
       said.push({ tone: 'busy', text: `${member.name} was added.` });
     } else if (was.role !== 'down' && member.role === 'down') {
-      said.push({ tone: 'warn', text: `${member.name} does not answer.` });
+      said.push({ tone: 'warn', text: `${member.name} does not respond.` });
     } else if (was.role === 'down' && member.role !== 'down') {
-      said.push({ tone: 'good', text: `${member.name} answers again.` });
+      said.push({ tone: 'good', text: `${member.name} responds again.` });
     } else if (was.role === 'learner' && member.role !== 'learner') {
-      said.push({ tone: 'good', text: `${member.name} votes.` });
+      said.push({ tone: 'good', text: `${member.name} was promoted to a voter.` });
     }
     if (was && member.version && was.version && was.version !== member.version) {
       said.push({ tone: 'busy', text: `${member.name} runs ${member.version}.` });

@@ -94,7 +94,7 @@ export class KeysPage {
     return html`${connection(this.#beside?.feed)}${head(this.#route)}
       <div class="browser ${this.#beside ? 'open' : ''}">
         <section class="list" aria-label="Keys">${this.#search()}${error ? trouble(error, () => this.#read(this.#route)) : this.#keys()}</section>
-        <section class="beside" aria-label="Beside the keys">${this.#beside?.view() ?? this.#hint()}</section>
+        <section class="beside" aria-label="Details">${this.#beside?.view() ?? this.#hint()}</section>
       </div>`;
   }
 
@@ -118,7 +118,7 @@ export class KeysPage {
       search(new FormData(event.target).get('prefix'), false);
     };
     return html`<form role="search" @submit=${submit}>
-      <label for="prefix">Keys that begin with</label>
+      <label for="prefix">Key prefix</label>
       <input id="prefix" name="prefix" type="search" autocomplete="off" autocapitalize="none" spellcheck="false" placeholder="all"
         .value=${this.#route.prefix} @input=${type}>
       <button type="button" @click=${() => this.#watch()}>Watch</button>
@@ -135,7 +135,7 @@ export class KeysPage {
     if (!items.length && !after) {
       return prefix
         ? notice('rest', 'No such key', html`No key begins with ${foreign(prefix)}.`)
-        : notice('rest', 'The store is empty', html`Put something: <code>etcdctl put hello world</code>.`);
+        : notice('rest', 'The store is empty', html`Write a key with <code>etcdctl put hello world</code>.`);
     }
     const link = (item) => {
       const id = base64url(bytesOf(item.key));
@@ -146,13 +146,13 @@ export class KeysPage {
         [
           { title: 'Key', cell: link },
           { title: 'Size', number: true, cell: ({ size }) => (size === null ? '–' : bytes(size)) },
-          { title: 'Changed at', number: true, cell: ({ modRevision }) => count(modRevision) },
+          { title: 'Mod revision', number: true, cell: ({ modRevision }) => count(modRevision) },
         ],
         items,
       )}
       <nav class="turn" aria-label="More keys">
         <span class="muted">At revision ${count(revision)}</span>
-        <button type="button" class="plain" @click=${() => this.#read(this.#route)}>Read again</button>
+        <button type="button" class="plain" @click=${() => this.#read(this.#route)}>Refresh</button>
         ${after ? html`<a href=${there({ after: '' })}>First keys</a>` : nothing}
         ${more ? html`<a href=${there({ after: base64url(bytesOf(items.at(-1).key)) })}>Next ${PAGE}</a>` : nothing}
       </nav>`;

@@ -89,7 +89,7 @@ class Console {
       case 'keys':
         return new KeysPage(this, route);
       default:
-        return plain('Nothing here', notice('rest', 'This address leads nowhere', html`Go to <a href="#/">all clusters</a>.`));
+        return plain('Page not found', notice('rest', 'This page does not exist', html`Go to <a href="#/">all clusters</a>.`));
     }
   }
 

@@ -80,12 +80,12 @@ export function trouble(error, retry) {
   const again = html`<p><button type="button" @click=${retry}>Try again</button></p>`;
   switch (error.status) {
     case 403:
-      return notice('rest', 'You may not see this', error.message, again);
+      return notice('rest', 'Permission denied', error.message, again);
     case 404:
     case 410:
       return notice('rest', 'Not found', error.message, again);
     default:
-      return notice('bad', 'This could not be read', error.message, again);
+      return notice('bad', 'The request failed', error.message, again);
   }
 }
 
@@ -97,7 +97,7 @@ export function connection(feed) {
   const left = Math.max(feed.retryAt - Date.now(), 0);
   return html`<div class="lost">
     ${sign('warn')}
-    <p><strong>Connection lost, trying again.</strong> ${feed.error.message} What you see may be old.</p>
+    <p><strong>Connection lost, trying again.</strong> ${feed.error.message} The data on this page may be stale.</p>
     <span class="left" aria-hidden="true">${left ? `in ${span(Math.max(left, 1000))}` : 'now'}</span>
     <button type="button" @click=${() => feed.retry()}>Try now</button>
   </div>`;
@@ -108,7 +108,7 @@ export function head(route, tone = '', beside = nothing, below = nothing) {
   const { namespace, name, page } = route;
   const tab = (target, text) =>
     html`<a href=${address({ page: target, namespace, name })} aria-current=${page === target ? 'page' : nothing}>${text}</a>`;
-  return html`<nav class="trail" aria-label="Way back"><a href="#/">Clusters</a> <span aria-hidden="true">/</span> ${namespace}</nav>
+  return html`<nav class="trail" aria-label="Breadcrumb"><a href="#/">Clusters</a> <span aria-hidden="true">/</span> ${namespace}</nav>
     <div class="head ${tone}">${beside}<div><h1 tabindex="-1">${name}</h1>${below}</div></div>
     <nav class="tabs" aria-label="Pages of ${name}">${tab('cluster', 'Status')}${tab('keys', 'Keys')}</nav>`;
 }

@@ -9,10 +9,10 @@ const FEW = 8;
 
 export function backups({ backups: taken, schedules, may }, mode) {
   if (mode === 'local') {
-    return html`<p class="muted">On one machine backups are taken by command: <code>kvorum backup</code>.</p>`;
+    return html`<p class="muted">To back up a local cluster, run <code>kvorum backup</code>.</p>`;
   }
   if (!may.backups) {
-    return notice('rest', 'You may not see backups', 'It takes the right to list KvorumBackups in this namespace.');
+    return notice('rest', 'No permission to see backups', 'You need the RBAC permission to list KvorumBackups in this namespace.');
   }
   const proven = taken.find((backup) => backup.verified);
   const shown = taken.slice(0, FEW);
@@ -20,7 +20,7 @@ export function backups({ backups: taken, schedules, may }, mode) {
     ${taken.length
       ? html`<p>${proven
           ? html`Newest verified backup: <strong>${when(proven.finished)}</strong>`
-          : html`<strong>None has been verified.</strong> Only a verified backup is known to be restorable.`}</p>
+          : html`<strong>No backup has been verified.</strong> Only a verified backup is known to be restorable.`}</p>
         ${table(
           'Backups',
           [
@@ -32,7 +32,7 @@ export function backups({ backups: taken, schedules, may }, mode) {
           shown,
         )}
         ${taken.length > FEW ? html`<p class="muted">${plural(taken.length - FEW, 'older backup')}: <code>kubectl get kvb</code></p>` : nothing}`
-      : notice('warn', 'No backup yet', 'Set a destination in the cluster, and take backups on a schedule.')}
+      : notice('warn', 'No backup yet', 'Set spec.backup.destination, and create a KvorumBackupSchedule.')}
     ${schedules.map(
       ({ name, schedule, suspended, next, message }) => html`<p class="schedule">
         ${sign(message ? 'warn' : suspended ? 'rest' : 'good')}
@@ -43,7 +43,7 @@ export function backups({ backups: taken, schedules, may }, mode) {
 
 export function certificates({ certificates: known }) {
   if (!known.length) {
-    return html`<p class="muted">None is known: connections are not encrypted, or the certificates are your own.</p>`;
+    return html`<p class="muted">No certificates are known. Either TLS is disabled, or you provide the certificates yourself.</p>`;
   }
   const tone = (days) => (days < 0 ? 'bad' : days <= 7 ? 'warn' : 'good');
   return table(
@@ -51,10 +51,10 @@ export function certificates({ certificates: known }) {
     [
       { title: 'Certificate', cell: ({ name }) => name },
       {
-        title: 'Left',
+        title: 'Time left',
         cell: ({ daysLeft }) => html`<span class="flag">${sign(tone(daysLeft))}${daysLeft < 0 ? 'Expired' : plural(daysLeft, 'day')}</span>`,
       },
-      { title: 'Ends', cell: ({ expires }) => html`<time datetime=${expires}>${new Date(expires).toLocaleDateString(undefined, { dateStyle: 'medium' })}</time>` },
+      { title: 'Expires', cell: ({ expires }) => html`<time datetime=${expires}>${new Date(expires).toLocaleDateString(undefined, { dateStyle: 'medium' })}</time>` },
     ],
     [...known].sort((one, other) => one.daysLeft - other.daysLeft),
   );
@@ -62,10 +62,10 @@ export function certificates({ certificates: known }) {
 
 export function events({ events: told, may }, every, turn) {
   if (!may.events) {
-    return notice('rest', 'You may not see Events', 'It takes the right to list Events in this namespace.');
+    return notice('rest', 'No permission to see Events', 'You need the RBAC permission to list Events in this namespace.');
   }
   if (!told.length) {
-    return html`<p class="muted">None. Kubernetes forgets Events after an hour.</p>`;
+    return html`<p class="muted">There are no Events. Kubernetes deletes Events after an hour.</p>`;
   }
   const line = ({ type, reason, message, object, count: times, last }) => html`<li>
     <span class="kind">${type === 'Warning' ? sign('warn') : nothing}</span>
@@ -79,7 +79,7 @@ export function events({ events: told, may }, every, turn) {
 
 export function conditions({ conditions: facts }) {
   const well = facts.filter((fact) => fact.good).length;
-  return html`<details><summary>${well} of ${facts.length} are as they should be</summary>
+  return html`<details><summary>${well} of ${facts.length} are healthy</summary>
     ${table(
       'Conditions',
       [

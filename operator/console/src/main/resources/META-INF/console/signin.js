@@ -29,14 +29,14 @@ export class SignInPage {
       ${this.#message ? html`<p class="error" role="alert">${sign('bad')}${this.#message}</p>` : nothing}
       <label>Token <input name="token" type="password" required autocomplete="off" spellcheck="false"></label>
       <button class="main">Sign in</button>
-      <h2>Where to get one</h2>
+      <h2>How to get a token</h2>
       <dl>
         <dt>On Kubernetes</dt>
-        <dd><code>kubectl create token SERVICEACCOUNT</code><br>You see here what this account may see.</dd>
+        <dd><code>kubectl create token SERVICEACCOUNT</code><br>The console shows what this ServiceAccount may read.</dd>
         <dt>With <code>kvorum up</code></dt>
-        <dd>Open the address that it prints.</dd>
+        <dd>Open the URL that it prints.</dd>
       </dl>
-      <p class="muted">It is kept until you close this tab.</p>
+      <p class="muted">The browser keeps the token until you close this tab.</p>
     </form>`;
   }
 }

@@ -4,15 +4,15 @@ import { sign } from './parts.js';
 /** What a caller may have done from here, each with what it means. `member` asks for one. */
 const TASKS = {
   moveLeader: {
-    button: 'Move the leader',
-    text: 'Another member takes over. Writes wait for a moment.',
-    member: 'Who shall lead',
+    button: 'Transfer leadership',
+    text: 'Another member becomes the leader. Writes pause for a moment.',
+    member: 'New leader',
     any: 'The operator chooses',
     able: ({ role }) => role === 'follower',
   },
-  restart: { button: 'Restart', text: 'Members restart one after the other, the leader last.', member: 'Which member', any: 'All' },
-  defragment: { button: 'Defragment', text: 'Members give unused space back, one after the other.', member: 'Which member', any: 'All' },
-  compact: { button: 'Compact', text: 'All old revisions go. The history of keys cannot be read afterwards.' },
+  restart: { button: 'Restart', text: 'Members restart one at a time, with the leader last.', member: 'Member', any: 'All' },
+  defragment: { button: 'Defragment', text: 'Members release unused disk space, one at a time.', member: 'Member', any: 'All' },
+  compact: { button: 'Compact', text: 'All old revisions are removed. The history of keys cannot be read afterwards.' },
   backUp: { button: 'Back up', text: 'A backup is taken from a follower to the cluster’s destination.' },
 };
 
@@ -35,7 +35,7 @@ export class Tasks {
     if (!this.#app.me.actions || !allowed.length) {
       return nothing;
     }
-    return html`<div class="tasks" role="group" aria-label="Have something done">
+    return html`<div class="tasks" role="group" aria-label="Actions">
         ${allowed.map((task) => html`<button type="button" @click=${() => this.#ask(task)}>${TASKS[task].button}…</button>`)}
       </div>
       ${this.#made ? html`<p class="made">${sign('good')}${this.#made}</p>` : nothing}
@@ -65,8 +65,8 @@ export class Tasks {
             </label>`
           : nothing}
         ${this.#asked === 'backUp'
-          ? html`<label>What <select name="type"><option value="Full">Everything</option><option value="Delta">What was written since the last one</option></select></label>
-              <label class="check"><input type="checkbox" name="verify" checked> Restore it afterwards to prove it</label>`
+          ? html`<label>Type <select name="type"><option value="Full">Full</option><option value="Delta">Incremental (delta)</option></select></label>
+              <label class="check"><input type="checkbox" name="verify" checked> Verify the backup by restoring it</label>`
           : nothing}
         ${this.#error ? html`<p class="error" role="alert">${sign('bad')}${this.#error}</p>` : nothing}
         <div class="answers">
@@ -90,7 +90,7 @@ export class Tasks {
         task === 'backUp'
           ? await this.#app.api.post(`${this.#path}/backups`, { type: given.get('type'), verify: given.has('verify') })
           : await this.#app.api.post(`${this.#path}/operations`, { type: task, ...(given.get('member') ? { member: given.get('member') } : {}) });
-      this.#made = `${name} was created. The operator begins as soon as nothing else is under way.`;
+      this.#made = `${name} was created. The operator starts it when no other change is in progress.`;
       this.#app.say(this.#made);
       form.closest('dialog').close();
     } catch (error) {

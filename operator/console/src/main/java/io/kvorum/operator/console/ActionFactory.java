@@ -19,7 +19,7 @@ import java.util.function.Supplier;
  * data.
  */
 final class ActionFactory {
-  private static final String REASON = "asked for in the console";
+  private static final String REASON = "requested in the console";
 
   /** Supplies the suffixes that make object names unique. */
   private final Supplier<String> suffixes;
@@ -89,7 +89,7 @@ final class ActionFactory {
     if (cluster.getSpec().backup() == null || cluster.getSpec().backup().destination() == null) {
       throw new ConsoleException(
           HttpURLConnection.HTTP_CONFLICT,
-          "this cluster has no destination for backups; set spec.backup.destination");
+          "this cluster has no backup destination; set spec.backup.destination");
     }
     KvorumBackupSpec.Type type =
         switch (body.path("type").asText("Full")) {

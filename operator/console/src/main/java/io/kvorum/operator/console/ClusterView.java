@@ -119,7 +119,7 @@ final class ClusterView {
   /** Returns the most important problem, or the empty string for a healthy cluster. */
   private static String mainProblem(KvorumClusterStatus status) {
     if (status.conditions().isEmpty()) {
-      return "The operator has not looked at this cluster yet.";
+      return "The operator has not reconciled this cluster yet.";
     }
     Stream<Condition> wanted =
         status.condition("OperatorAttention").filter(ClusterView::isTrue).stream();
@@ -146,14 +146,14 @@ final class ClusterView {
             .collect(Collectors.joining(", "));
     String message = stored.message();
     if (message.isEmpty() && leader.isEmpty()) {
-      message = "No member leads: nothing can be written.";
+      message = "The cluster has no leader and cannot accept writes.";
     } else if (message.isEmpty() && !inputs.store().alarms().isEmpty()) {
       message =
           "Writes are refused: the "
               + inputs.store().alarms().getFirst().kind()
               + " alarm is raised.";
     } else if (message.isEmpty() && !unreachable.isEmpty()) {
-      message = "No answer from " + unreachable + ".";
+      message = "No response from " + unreachable + ".";
     }
     return new Responses.Summary(
         stored.namespace(),
@@ -238,7 +238,7 @@ final class ClusterView {
       return String.join("; ", answer.errors());
     }
     if (!answer.ready()) {
-      return "Knows no leader.";
+      return "The member has no leader.";
     }
     return switch (phase) {
       case PENDING, REGISTERED, STARTING, VOTING -> null;
@@ -249,17 +249,17 @@ final class ClusterView {
 
   private static String phaseMessage(KvorumMemberStatus.Phase phase) {
     return switch (phase) {
-      case PENDING -> "Is about to be made.";
-      case REGISTERED -> "Is about to start.";
-      case STARTING -> "Is starting.";
-      case CATCHING_UP -> "Copies the data before it votes.";
-      case DRAINING -> "Gives up leadership before it stops.";
-      case REMOVING -> "Is being removed.";
-      case RECREATING -> "Is being started again on its volume.";
-      case REPLACING -> "Is being replaced by a new member.";
-      case FAILED -> "Has failed.";
-      case VOTING -> "Does not answer.";
-      case null -> "Does not answer.";
+      case PENDING -> "The member is about to be created.";
+      case REGISTERED -> "The member is about to start.";
+      case STARTING -> "The member is starting.";
+      case CATCHING_UP -> "The member is catching up as a learner.";
+      case DRAINING -> "The member is transferring its leadership before it stops.";
+      case REMOVING -> "The member is being removed.";
+      case RECREATING -> "The member is restarting on its volume.";
+      case REPLACING -> "The member is being replaced.";
+      case FAILED -> "The member has failed.";
+      case VOTING -> "The member does not respond.";
+      case null -> "The member does not respond.";
     };
   }
 

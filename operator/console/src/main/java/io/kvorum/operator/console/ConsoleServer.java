@@ -62,10 +62,11 @@ public final class ConsoleServer implements AutoCloseable {
   private static final Map<Integer, String> ERROR_MESSAGES =
       Map.of(
           HttpURLConnection.HTTP_BAD_REQUEST, "the request cannot be read",
-          HttpURLConnection.HTTP_NOT_FOUND, "there is nothing at this address",
-          HttpURLConnection.HTTP_BAD_METHOD, "this address does not take this method",
+          HttpURLConnection.HTTP_NOT_FOUND, "there is nothing at this URL",
+          HttpURLConnection.HTTP_BAD_METHOD, "this URL does not support this method",
           HttpURLConnection.HTTP_ENTITY_TOO_LARGE, "the request is too large",
-          HttpURLConnection.HTTP_INTERNAL_ERROR, "the operator failed to answer; see its log");
+          HttpURLConnection.HTTP_INTERNAL_ERROR,
+              "the operator failed to handle the request; see its log");
 
   private static final int MISDIRECTED = 421;
   private static final int BODY_BYTES = 16 << 10;
@@ -184,7 +185,7 @@ public final class ConsoleServer implements AutoCloseable {
     HostAndPort authority = context.request().authority();
     if (settings.loopback() && (authority == null || !LOOPBACK.contains(authority.host()))) {
       RequestDispatcher.refuse(
-          context, MISDIRECTED, "open the console by the address that was printed");
+          context, MISDIRECTED, "open the console at the URL that was printed");
       return;
     }
     context.next();
@@ -314,8 +315,7 @@ public final class ConsoleServer implements AutoCloseable {
   private KvorumCluster changeable(
       Caller caller, ConsolePermission permission, ClusterRef cluster) {
     if (!settings.actions()) {
-      throw new ConsoleException(
-          HttpURLConnection.HTTP_FORBIDDEN, "this console only shows; nothing can be changed here");
+      throw new ConsoleException(HttpURLConnection.HTTP_FORBIDDEN, "this console is read-only");
     }
     queries.find(caller, ConsolePermission.VIEW, cluster);
     return queries.find(caller, permission, cluster);
@@ -340,7 +340,7 @@ public final class ConsoleServer implements AutoCloseable {
     } catch (ExecutionException e) {
       throw new IllegalStateException(e.getCause().getMessage(), e.getCause());
     } catch (TimeoutException e) {
-      throw new IllegalStateException("the console's server does not answer", e);
+      throw new IllegalStateException("the console's server does not respond", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException(e);

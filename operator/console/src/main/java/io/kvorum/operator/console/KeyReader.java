@@ -171,10 +171,10 @@ final class KeyReader {
     if (Calls.isRefusal(status)) {
       return new ConsoleException(
           HttpURLConnection.HTTP_UNAVAILABLE,
-          "cluster " + cluster + " does not let the operator in: " + reason);
+          "cluster " + cluster + " rejects the operator's credentials: " + reason);
     }
     return new ConsoleException(
         HttpURLConnection.HTTP_UNAVAILABLE,
-        "no member of cluster " + cluster + " answers: " + reason);
+        "no member of cluster " + cluster + " responds: " + reason);
   }
 }

@@ -57,15 +57,14 @@ final class RequestDispatcher implements AutoCloseable {
    */
   Caller caller(ApiRequest request) {
     if (request.token().isEmpty()) {
-      throw new ConsoleException(HttpURLConnection.HTTP_UNAUTHORIZED, "a token is needed");
+      throw new ConsoleException(HttpURLConnection.HTTP_UNAUTHORIZED, "a token is required");
     }
     return authorizer
         .authenticate(request.token())
         .orElseThrow(
             () ->
                 new ConsoleException(
-                    HttpURLConnection.HTTP_UNAUTHORIZED,
-                    "this token is not valid, or not any more"));
+                    HttpURLConnection.HTTP_UNAUTHORIZED, "this token is invalid or has expired"));
   }
 
   void respond(RoutingContext context, int status, Handler handler) {
@@ -106,7 +105,7 @@ final class RequestDispatcher implements AutoCloseable {
       // EventStream.stop has recorded the reason.
     } catch (RuntimeException e) {
       LOG.log(Level.WARNING, "a stream of the console failed", e);
-      reason = "the operator failed to go on; see its log";
+      reason = "the operator failed to continue the stream; see its log";
     } finally {
       streams.remove(out);
       out.end(reason);
@@ -120,8 +119,7 @@ final class RequestDispatcher implements AutoCloseable {
 
   private void dispatch(RoutingContext context, Preparation preparation) {
     if (closing || !requestPermits.tryAcquire()) {
-      refuse(
-          context, HttpURLConnection.HTTP_UNAVAILABLE, "the console has too much to do; try again");
+      refuse(context, HttpURLConnection.HTTP_UNAVAILABLE, "the console is overloaded; try again");
       return;
     }
     ApiRequest request = ApiRequest.of(context);
@@ -132,7 +130,7 @@ final class RequestDispatcher implements AutoCloseable {
           } catch (ConsoleException e) {
             refuse(context, e.status(), e.getMessage());
           } catch (RuntimeException e) {
-            LOG.log(Level.WARNING, "the console failed to answer a request", e);
+            LOG.log(Level.WARNING, "the console failed to handle a request", e);
             context.fail(HttpURLConnection.HTTP_INTERNAL_ERROR);
           }
         });
@@ -165,7 +163,7 @@ final class RequestDispatcher implements AutoCloseable {
   @Override
   public void close() {
     closing = true;
-    streams.forEach(stream -> stream.stop("the operator is ending"));
+    streams.forEach(stream -> stream.stop("the operator is shutting down"));
     threads.shutdown();
     try {
       if (!threads.awaitTermination(SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {

@@ -31,7 +31,7 @@ final class StreamLimiter {
     if (open == TOTAL_MAX) {
       throw new ConsoleException(
           HttpURLConnection.HTTP_UNAVAILABLE,
-          "too many pages watch at the moment, " + TOTAL_MAX + " at most; try again");
+          "too many streams are open, " + TOTAL_MAX + " at most; try again");
     }
     if (openByCaller.getOrDefault(caller.name(), 0) == PER_CALLER_MAX) {
       throw new ConsoleException(

@@ -141,9 +141,9 @@ class ClusterViewTest {
 
     assertThat(seen.summary().healthy()).isFalse();
     assertThat(seen.summary().leader()).isNull();
-    assertThat(seen.summary().message()).contains("No member leads");
+    assertThat(seen.summary().message()).contains("The cluster has no leader");
     assertThat(roles(seen)).containsExactly("down", "follower", "follower");
-    assertThat(seen.memberList().getFirst().message()).isEqualTo("Does not answer.");
+    assertThat(seen.memberList().getFirst().message()).isEqualTo("The member does not respond.");
   }
 
   @Test
@@ -151,7 +151,7 @@ class ClusterViewTest {
     Responses.Cluster seen = portrait(STATUS, answer(1, 0, 3, 100), answer(2, 2, 4, 100));
 
     assertThat(roles(seen)).containsExactly("down", "follower", "leader");
-    assertThat(seen.summary().message()).isEqualTo("No answer from kv-0.");
+    assertThat(seen.summary().message()).isEqualTo("No response from kv-0.");
   }
 
   @Test
@@ -176,7 +176,7 @@ class ClusterViewTest {
     Responses.Cluster seen = portrait("{}");
 
     assertThat(seen.summary().phase()).isEqualTo("Pending");
-    assertThat(seen.summary().message()).contains("has not looked");
+    assertThat(seen.summary().message()).contains("has not reconciled");
     assertThat(seen.quorum()).isNull();
   }
 }

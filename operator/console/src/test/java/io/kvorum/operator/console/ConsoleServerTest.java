@@ -254,8 +254,10 @@ class ConsoleServerTest {
 
       server.close();
 
-      assertThat(again.next("end").path("message").asText()).isEqualTo("the operator is ending");
-      assertThat(other.next("end").path("message").asText()).isEqualTo("the operator is ending");
+      assertThat(again.next("end").path("message").asText())
+          .isEqualTo("the operator is shutting down");
+      assertThat(other.next("end").path("message").asText())
+          .isEqualTo("the operator is shutting down");
     } finally {
       for (Reader reader : readers) {
         reader.close();
