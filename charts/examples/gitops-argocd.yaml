@@ -50,7 +50,7 @@ metadata:
     app.kubernetes.io/part-of: argocd
 data:
   resource.customizations.health.kvorum.io_KvorumCluster: |
-    local health = {status = "Progressing", message = "the operator has not looked at it yet"}
+    local health = {status = "Progressing", message = "the operator has not reconciled it yet"}
     local status = obj.status
     if status == nil or status.conditions == nil or status.observedGeneration ~= obj.metadata.generation then
       return health

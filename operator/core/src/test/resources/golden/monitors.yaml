@@ -39,7 +39,7 @@
       rules:
       - alert: "KvorumMembersDown"
         annotations:
-          summary: "A member of kv does not answer."
+          summary: "A member of kv does not respond."
         expr: "(count(etcd_server_is_learner{namespace=\"shop\",service=\"kv-metrics\"\
           } == 0) or vector(0)) < 3"
         for: "5m"
@@ -47,7 +47,7 @@
           severity: "warning"
       - alert: "KvorumInsufficientMembers"
         annotations:
-          summary: "kv has no majority of its members: nothing can be written."
+          summary: "kv has lost its quorum and cannot accept writes."
         expr: "(count(etcd_server_is_learner{namespace=\"shop\",service=\"kv-metrics\"\
           } == 0) or vector(0)) < 2"
         for: "1m"
@@ -63,7 +63,7 @@
           severity: "critical"
       - alert: "KvorumManyLeaderChanges"
         annotations:
-          summary: "Leadership of kv changes often."
+          summary: "The leader of kv changes often."
         expr: "increase(etcd_server_leader_changes_seen_total{namespace=\"shop\",service=\"\
           kv-metrics\"}[15m]) >= 4"
         for: "5m"
@@ -71,7 +71,7 @@
           severity: "warning"
       - alert: "KvorumDatabaseNearlyFull"
         annotations:
-          summary: "The database of kv is nearly as large as its quota."
+          summary: "The database of kv has nearly reached its quota."
         expr: "etcd_mvcc_db_total_size_in_bytes{namespace=\"shop\",service=\"kv-metrics\"\
           } / etcd_server_quota_backend_bytes{namespace=\"shop\",service=\"kv-metrics\"\
           } > 0.9"
@@ -80,7 +80,7 @@
           severity: "critical"
       - alert: "KvorumSlowLog"
         annotations:
-          summary: "Writing the log of kv to disk (fsync) takes more than half a second."
+          summary: "An fsync of the Raft log (WAL) of kv takes more than half a second."
         expr: "histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{namespace=\"\
           shop\",service=\"kv-metrics\"}[5m])) > 0.5"
         for: "10m"

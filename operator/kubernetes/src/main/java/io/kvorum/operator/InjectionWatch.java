@@ -79,8 +79,8 @@ public final class InjectionWatch implements Reconciler<Pod> {
     return switch (outcome) {
       case Outcome.Refused(List<String> reasons) -> "no kvorum-agent: " + String.join("; ", reasons);
       case Outcome.Patched patched ->
-          "no kvorum-agent, although nothing forbids it: the webhook was not called or did not answer when the pod was created, or the label was added later; create the"
-              + " pod again to give it an agent";
+          "no kvorum-agent, although nothing forbids it: the webhook was not called or did not respond when the pod was created, or the label"
+              + " was added later; create the pod again to give it an agent";
       case Outcome.Present() -> throw new IllegalStateException("the pod has an agent already");
     };
   }

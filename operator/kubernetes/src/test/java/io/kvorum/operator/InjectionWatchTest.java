@@ -42,7 +42,7 @@ class InjectionWatchTest {
 
     assertThat(events)
         .containsExactly(
-            new PlannedEvent(EventReason.INJECTION_MISSING, "", "no kvorum-agent: there is no KvorumCluster shop/none that this operator looks after"));
+            new PlannedEvent(EventReason.INJECTION_MISSING, "", "no kvorum-agent: there is no KvorumCluster shop/none that this operator watches"));
     assertThat(EventReason.INJECTION_MISSING.text()).isEqualTo("InjectionMissing");
   }
 
@@ -50,7 +50,7 @@ class InjectionWatchTest {
   void aPodThatTheWebhookMissedIsToldSo() {
     watch(Duration.ofSeconds(10)).look(pod("kv", ""));
 
-    assertThat(events).singleElement().satisfies(event -> assertThat(event.message()).contains("the webhook was not called or did not answer"));
+    assertThat(events).singleElement().satisfies(event -> assertThat(event.message()).contains("the webhook was not called or did not respond"));
   }
 
   @Test

@@ -80,7 +80,7 @@ public final class Places {
     Optional<Destination> how = Optional.ofNullable(recovery.source()).or(() -> own.map(BackupSpec::destination));
     Optional<Destination> place = place(location.group(1), location.group(2), trim(manifest.matches() ? manifest.group(1) : path), how);
     if (place.isEmpty()) {
-      return Found.problem("recovery.source does not match " + recovery.location() + "; set it to the same kind of storage (without it, backup.destination is used)");
+      return Found.problem("recovery.source does not match " + recovery.location() + "; set it to the same kind of storage (the default is backup.destination)");
     }
     String key = recovery.encryptionKeySecretRef().isEmpty() ? own.map(BackupSpec::encryptionKeySecretRef).orElse("") : recovery.encryptionKeySecretRef();
     return new Found(Optional.of(

@@ -38,21 +38,21 @@ public final class Monitoring {
     String answering = "(count(etcd_server_is_learner" + jobs + " == 0) or vector(0))";
     List<Map<String, Object>> rules =
         List.of(
-            alert("KvorumMembersDown", answering + " < " + voters, "5m", "warning", "A member of " + name + " does not answer."),
+            alert("KvorumMembersDown", answering + " < " + voters, "5m", "warning", "A member of " + name + " does not respond."),
             alert(
                 "KvorumInsufficientMembers", answering + " < " + (voters == 0 ? 0 : voters / 2 + 1), "1m", "critical",
-                name + " has no majority of its members: nothing can be written."),
+                name + " has lost its quorum and cannot accept writes."),
             alert("KvorumNoLeader", "etcd_server_has_leader" + jobs + " == 0", "1m", "critical", "A member of " + name + " has no leader."),
             alert(
                 "KvorumManyLeaderChanges", "increase(etcd_server_leader_changes_seen_total" + jobs + "[15m]) >= 4", "5m", "warning",
-                "Leadership of " + name + " changes often."),
+                "The leader of " + name + " changes often."),
             alert(
                 "KvorumDatabaseNearlyFull",
                 "etcd_mvcc_db_total_size_in_bytes" + jobs + " / etcd_server_quota_backend_bytes" + jobs + " > 0.9", "10m", "critical",
-                "The database of " + name + " is nearly as large as its quota."),
+                "The database of " + name + " has nearly reached its quota."),
             alert(
                 "KvorumSlowLog", "histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket" + jobs + "[5m])) > 0.5", "10m", "warning",
-                "Writing the log of " + name + " to disk (fsync) takes more than half a second."));
+                "An fsync of the Raft log (WAL) of " + name + " takes more than half a second."));
     return resource(cluster, RULE, Map.of("groups", List.of(ordered("name", "kvorum-" + name, "rules", rules))));
   }
 

@@ -86,7 +86,7 @@ public final class BackupFacts {
     }
     if (usable.isEmpty()) {
       return new Health(
-          wanted ? Condition.Status.FALSE : Condition.Status.UNKNOWN, "NeverBackedUp", wanted ? "no backup is completed yet" : "backup.destination is not set");
+          wanted ? Condition.Status.FALSE : Condition.Status.UNKNOWN, "NeverBackedUp", wanted ? "no backup has completed yet" : "no backup yet: spec.backup.destination is not set");
     }
     Optional<String> old = tooOld(situation, usable.getLast());
     if (old.isPresent()) {

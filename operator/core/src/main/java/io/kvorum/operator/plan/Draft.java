@@ -39,7 +39,7 @@ public final class Draft {
   private final List<PlannedEvent> events = new ArrayList<>();
   private Optional<Action> action = Optional.empty();
   private Optional<CurrentAction> current;
-  private Progress progress = new Progress(Reason.STABLE, "", "");
+  private Progress progress = new Progress(Reason.STABLE, Optional.empty(), "");
   private String guard = "";
   private long clusterId;
   private int nextOrdinal;
@@ -58,7 +58,7 @@ public final class Draft {
   /** The one action of this pass. A second one is a bug. */
   public void act(Action next) {
     if (action.isPresent()) {
-      throw new IllegalStateException("two actions in one pass: " + action.get() + " and " + next);
+      throw new IllegalStateException("two actions in one reconciliation: " + action.get() + " and " + next);
     }
     action = Optional.of(next);
     requeue(PROMPT);
@@ -70,7 +70,7 @@ public final class Draft {
 
   /** What the pass is about; shown as Progressing. */
   public void progress(Reason reason, String message) {
-    progress = new Progress(reason, "", message);
+    progress = new Progress(reason, Optional.empty(), message);
   }
 
   public Reason progress() {
@@ -79,15 +79,15 @@ public final class Draft {
 
   /** The pass wants something that a guard forbids. The first guard counts; whatever decides later overrides it. */
   public void blocked(Guard.Blocked by, String what) {
-    guard = by.guard();
-    progress = new Progress(Reason.BLOCKED, by.guard(), what + ": " + by.reason());
+    guard = by.guard().code();
+    progress = new Progress(Reason.BLOCKED, Optional.of(by.guard()), what + ": " + by.reason());
     requeue(PROMPT);
   }
 
   /** It goes on as it is until other clusters have done theirs. */
   public void waits(Guard.Blocked behind, String forWhat) {
-    guard = behind.guard();
-    progress = new Progress(Reason.BLOCKED, behind.guard(), forWhat + ": " + behind.reason());
+    guard = behind.guard().code();
+    progress = new Progress(Reason.BLOCKED, Optional.of(behind.guard()), forWhat + ": " + behind.reason());
   }
 
   /** A pass no later than this. */

@@ -50,28 +50,7 @@ public interface Guard {
   }
 
   /** A guard that does not hold: an expected state, not an error. */
-  record Blocked(String guard, String reason) {}
-
-  /**
-   * Returns a guard as messages show it, such as "G6 (QuorumRemains)". Metrics and the operator's
-   * memory use the number alone.
-   */
-  static String label(String guard) {
-    String name =
-        switch (guard) {
-          case "G1" -> "HoldsLease";
-          case "G2" -> "AllVotersAnswer";
-          case "G3" -> "LeaderAgreed";
-          case "G4" -> "SameCluster";
-          case "G5" -> "NoOtherChange";
-          case "G6" -> "QuorumRemains";
-          case "G7" -> "VotersCaughtUp";
-          case "G8" -> "NoBackupRunning";
-          case "G9" -> "MinReadySeconds";
-          default -> "";
-        };
-    return name.isEmpty() ? guard : guard + " (" + name + ")";
-  }
+  record Blocked(GuardId guard, String reason) {}
 
   /** Empty when it holds. */
   Optional<Blocked> check(Situation situation, Disruption disruption);

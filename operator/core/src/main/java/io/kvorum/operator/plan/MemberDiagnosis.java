@@ -104,10 +104,10 @@ public final class MemberDiagnosis {
               .observation()
               .store()
               .failures()
-              .getOrDefault(name, "does not answer the operator");
+              .getOrDefault(name, "does not respond to the operator");
     }
     if (situation.clusterId() != 0 && member.answer().get().clusterId() != situation.clusterId()) {
-      return name + " answers for another cluster";
+      return name + " reports another cluster ID";
     }
     return name
         + (member.answer().get().leaderId() == 0

@@ -43,13 +43,13 @@ public record Plan(
   /**
    * What the cluster is doing.
    *
-   * @param guard the guard that holds it back, e.g. "G6", empty when nothing does
+   * @param guard the guard that blocks it, if any
    * @param message for people
    */
-  public record Progress(Reason reason, String guard, String message) {
+  public record Progress(Reason reason, Optional<GuardId> guard, String message) {
     /** The message, behind the guard's number and name if there is one. */
     public String text() {
-      return guard.isEmpty() ? message : Guard.label(guard) + " " + message;
+      return guard.map(id -> id.label() + " " + message).orElse(message);
     }
   }
 

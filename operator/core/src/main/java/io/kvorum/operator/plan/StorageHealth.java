@@ -123,8 +123,8 @@ public record StorageHealth(State state, String message) {
                 + " room again")
         : new StorageHealth(
             State.NO_SPACE_ALARM,
-            "writes are refused, because the NOSPACE alarm is still raised; the members that answer"
-                + " have room, so run etcdctl alarm disarm");
+            "writes are refused, because the NOSPACE alarm is still raised; the members that"
+                + " respond have free space, so run etcdctl alarm disarm");
   }
 
   private static StorageHealth writable(Situation situation) {

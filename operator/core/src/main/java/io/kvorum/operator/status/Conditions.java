@@ -150,7 +150,7 @@ final class Conditions {
       return;
     }
     switch (QuorumLoss.kind(situation)) {
-      case ELECTING -> set("QuorumAvailable", Status.FALSE, "LeaderElecting", "the members answer but agree on no leader; if this lasts, check that they reach each other's peer port");
+      case ELECTING -> set("QuorumAvailable", Status.FALSE, "LeaderElecting", "the members respond but do not agree on a leader; if this lasts, check that they reach each other's peer port");
       case TRANSIENT -> set("QuorumAvailable", Status.FALSE, "TransientLoss", joined("too few members serve", withoutQuorum()));
       case PERMANENT -> set(
           "QuorumAvailable", Status.FALSE, "PermanentLoss", "a majority has lost its data, see status.survivors; " + BackupFacts.newestVerified(situation));

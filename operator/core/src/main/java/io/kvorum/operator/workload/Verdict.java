@@ -39,7 +39,7 @@ public sealed interface Verdict {
   /** Why somebody gets nothing of a cluster that is not there, or not there for its namespace: which of the two, not every namespace is to know. */
   static String none(Declaration asked) {
     String listed = asked.cluster().namespace().equals(asked.namespace()) ? "" : " and that lists the namespace " + asked.namespace() + " in spec.injection";
-    return "there is no KvorumCluster " + asked.cluster() + " that this operator looks after" + listed;
+    return "there is no KvorumCluster " + asked.cluster() + " that this operator watches" + listed;
   }
 
   /** By what the cluster that it asks allows. */

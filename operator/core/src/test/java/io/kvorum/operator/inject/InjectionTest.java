@@ -104,9 +104,9 @@ class InjectionTest {
     assertThat(Pods.reasons(Pods.decide(pod, "elsewhere", cluster)))
         .as("as if there were none")
         .isEqualTo(Pods.reasons(Injection.decide(pod, "elsewhere", asked -> Optional.empty(), Examples.DEFAULTS)))
-        .containsExactly("there is no KvorumCluster shop/kv that this operator looks after and that lists the namespace elsewhere in spec.injection");
+        .containsExactly("there is no KvorumCluster shop/kv that this operator watches and that lists the namespace elsewhere in spec.injection");
     assertThat(Pods.reasons(Pods.decide(Pods.web("", Pods.PLAIN), "web", cluster)))
-        .containsExactly("there is no KvorumCluster web/kv that this operator looks after");
+        .containsExactly("there is no KvorumCluster web/kv that this operator watches");
   }
 
   /** A quota that counts limits of processors refuses a pod with one container that has none. */

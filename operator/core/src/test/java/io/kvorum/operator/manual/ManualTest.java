@@ -17,6 +17,7 @@ import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.inject.Annotations;
 import io.kvorum.operator.inject.Wishes;
 import io.kvorum.operator.manual.Manual.Example;
+import io.kvorum.operator.plan.GuardId;
 import io.kvorum.operator.plan.Plan;
 import io.kvorum.operator.plan.SpecCheck;
 import io.kvorum.operator.plan.rung.Identity;
@@ -140,6 +141,12 @@ class ManualTest {
             reason -> page.contains("`" + reason + "`") || page.contains("### " + reason + "\n"));
     assertThat(Manual.code(Manual.page("backups.md")))
         .containsAll(constants(JobResult.class).toList());
+  }
+
+  @Test
+  void everyGuardIsExplainedUnderTheLabelThatMessagesShow() throws IOException {
+    assertThat(Manual.code(Manual.page("operations.md")))
+        .containsAll(Arrays.stream(GuardId.values()).map(GuardId::label).toList());
   }
 
   @Test

@@ -24,7 +24,7 @@ class GuardsTest {
 
   private static Optional<String> guard(Scene scene, Kind kind, int target) {
     Situation situation = scene.situation();
-    return Guards.all(situation, kind, situation.member("c-" + target).orElseThrow()).map(Blocked::guard);
+    return Guards.all(situation, kind, situation.member("c-" + target).orElseThrow()).map(Blocked::guard).map(GuardId::code);
   }
 
   @Test
@@ -136,9 +136,9 @@ class GuardsTest {
 
   @Test
   void aMemberIsAddedOnlyWhenAllVotersAreHealthy() {
-    assertThat(Guards.add(Scene.of(3).dead(2, "").situation()).map(Blocked::guard)).contains("G2");
+    assertThat(Guards.add(Scene.of(3).dead(2, "").situation()).map(Blocked::guard).map(GuardId::code)).contains("G2");
     Scene starting = Scene.of(3).pod(2, pod -> Change.waiting(pod, ""));
-    assertThat(Guards.add(starting.situation()).map(Blocked::guard)).contains("G6");
+    assertThat(Guards.add(starting.situation()).map(Blocked::guard).map(GuardId::code)).contains("G6");
   }
 
   private static Memory rested(int seconds) {

@@ -133,7 +133,7 @@ class LadderTest {
     scene.turn = "shop/a is the first";
     Plan plan = scene.plan();
     assertThat(plan.action()).isEmpty();
-    assertThat(plan.progress().guard()).isEqualTo("Fleet");
+    assertThat(plan.progress().guard()).contains(GuardId.FLEET);
     assertThat(scene.written().condition("Progressing").orElseThrow().message()).contains("shop/a is the first");
     assertThat(scene.written().condition("Ready").orElseThrow().status()).isEqualTo(Condition.Status.TRUE);
   }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /** The status and the Events name why a member does not serve. */
 class MemberDiagnosisTest {
-  private static final String TIMEOUT = "does not answer the operator at port 2379: timeout";
+  private static final String TIMEOUT = "does not respond to the operator at port 2379: timeout";
   private static final Termination KILLED =
       new Termination("OOMKilled", 137, "", Scene.NOW.minusSeconds(5));
 
@@ -164,8 +164,5 @@ class MemberDiagnosisTest {
         .singleElement()
         .asString()
         .startsWith("G7 (VotersCaughtUp) ");
-    for (int number = 1; number <= 9; number++) {
-      assertThat(Guard.label("G" + number)).matches("G" + number + " \\([A-Za-z]+\\)");
-    }
   }
 }

@@ -57,7 +57,7 @@ class StorageClassChangeTest {
     former(0, 1, 2);
     scene.dead(2, Scene.NOW.toString());
     assertThat(scene.plan().currentAction()).isEmpty();
-    assertThat(scene.plan().progress().guard()).isEqualTo("G2");
+    assertThat(scene.plan().progress().guard()).contains(GuardId.ALL_VOTERS_ANSWER);
   }
 
   @Test

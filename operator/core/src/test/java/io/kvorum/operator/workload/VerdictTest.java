@@ -36,7 +36,7 @@ class VerdictTest {
         "web; web/,we; ''; spec.injection of db/kv does not allow the prefix we to the namespace web",
         "web; ''; cart; spec.injection of db/kv does not allow the prefix services/cart/ to the namespace web",
         "look; a; ''; spec.injection of db/kv does not allow the prefix a to the namespace look",
-        "far; ''; ''; there is no KvorumCluster db/kv that this operator looks after and that lists the namespace far in spec.injection",
+        "far; ''; ''; there is no KvorumCluster db/kv that this operator watches and that lists the namespace far in spec.injection",
         "db; ''; A_b; the service \"A_b\" is not a DNS label of lower-case letters, digits and hyphens",
         "db; ''; a/b; the service \"a/b\" is not a DNS label of lower-case letters, digits and hyphens"
       })

@@ -35,7 +35,7 @@ final class CallFailure {
           + "); check the Secret with root's password";
     }
     URI url = URI.create(member.clientUrl());
-    return "does not answer the operator at port " + url.getPort() + ": " + cause(status, url);
+    return "does not respond to the operator at port " + url.getPort() + ": " + cause(status, url);
   }
 
   private static String cause(Status status, URI url) {

@@ -78,7 +78,7 @@ public final class History {
       ClusterEngine.Outcome outcome = engine.pass();
       last = outcome.plan();
       String line = last.rung() + " " + last.action().map(Object::toString).orElse("-") + " " + last.progress().reason() + " "
-          + last.progress().guard() + " " + last.progress().message() + (outcome.failure().isEmpty() ? "" : " FAILED " + outcome.failure());
+          + last.progress().text() + (outcome.failure().isEmpty() ? "" : " FAILED " + outcome.failure());
       if (log.isEmpty() || !log.getLast().endsWith(line)) {
         log.add(world.now + " " + line);
       }

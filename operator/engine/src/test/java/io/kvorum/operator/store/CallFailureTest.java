@@ -33,7 +33,7 @@ class CallFailureTest {
     try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       assertThat(observed(silent.getLocalPort()))
           .isEqualTo(
-              "does not answer the operator at port "
+              "does not respond to the operator at port "
                   + silent.getLocalPort()
                   + ": timeout; check that no NetworkPolicy or firewall blocks the operator");
     }

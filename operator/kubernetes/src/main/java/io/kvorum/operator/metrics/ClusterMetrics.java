@@ -49,8 +49,8 @@ public final class ClusterMetrics {
     one.shows(outcome.status());
     one.pass(outcome.failure().isEmpty() ? "done" : "no_effect", took);
     outcome.plan().action().ifPresent(action -> one.count("actions", "Actions that the operator has carried out.", "action", action.getClass().getSimpleName()));
-    if (!outcome.plan().progress().guard().isEmpty()) {
-      one.count("blocked", "Reconcile passes in which a safety check blocked a change.", "guard", outcome.plan().progress().guard());
+    if (outcome.plan().progress().guard().isPresent()) {
+      one.count("blocked", "Reconciliations in which a safety check blocked a change.", "guard", outcome.plan().progress().guard().get().code());
     }
   }
 
@@ -122,10 +122,10 @@ public final class ClusterMetrics {
     }
 
     private void pass(String result, Duration took) {
-      count("passes", "Reconcile passes over the cluster by result.", "result", result);
+      count("passes", "Reconciliations of the cluster, by result.", "result", result);
       Meter timer =
           meters.computeIfAbsent(
-              "pass", missing -> Timer.builder(PREFIX + "pass").description("Duration of reconcile passes.").tags(tags).register(registry));
+              "pass", missing -> Timer.builder(PREFIX + "pass").description("Duration of reconciliations.").tags(tags).register(registry));
       ((Timer) timer).record(took);
     }
 

@@ -154,7 +154,7 @@ public final class WebhookServer implements AutoCloseable {
       } else if (done.cause() instanceof IllegalArgumentException refused) {
         answer(BAD_REQUEST, Buffer.buffer(String.valueOf(refused.getMessage())));
       } else {
-        LOG.log(Level.WARNING, "the webhook failed to answer a request", done.cause());
+        LOG.log(Level.WARNING, "the webhook failed to handle a request", done.cause());
         answer(ERROR, Buffer.buffer());
       }
     }
@@ -193,7 +193,7 @@ public final class WebhookServer implements AutoCloseable {
     } catch (ExecutionException e) {
       throw new IllegalStateException(e.getCause());
     } catch (TimeoutException e) {
-      throw new IllegalStateException("the webhook's server does not answer", e);
+      throw new IllegalStateException("the webhook's server does not respond", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException(e);

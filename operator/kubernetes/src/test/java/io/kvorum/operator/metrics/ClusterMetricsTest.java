@@ -10,6 +10,7 @@ import io.kvorum.operator.api.KvorumClusterStatus.Quorum;
 import io.kvorum.operator.api.KvorumClusterStatusBuilder;
 import io.kvorum.operator.engine.ClusterEngine.Outcome;
 import io.kvorum.operator.plan.Action;
+import io.kvorum.operator.plan.GuardId;
 import io.kvorum.operator.plan.Plan;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
@@ -24,10 +25,10 @@ class ClusterMetricsTest {
   private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
   private final ClusterMetrics metrics = new ClusterMetrics(registry);
 
-  private static Outcome outcome(Phase phase, int healthy, Action action, String guard, String failure) {
+  private static Outcome outcome(Phase phase, int healthy, Action action, GuardId guard, String failure) {
     Plan plan =
         new Plan(
-            "Rung", Optional.ofNullable(action), Optional.empty(), new Plan.Progress(Plan.Reason.BLOCKED, guard, ""), 1, 1, Memory.EMPTY, Map.of(), Map.of(),
+            "Rung", Optional.ofNullable(action), Optional.empty(), new Plan.Progress(Plan.Reason.BLOCKED, Optional.ofNullable(guard), ""), 1, 1, Memory.EMPTY, Map.of(), Map.of(),
             List.of(), Duration.ofSeconds(1));
     KvorumClusterStatus status =
         KvorumClusterStatusBuilder.builder()
@@ -46,9 +47,9 @@ class ClusterMetricsTest {
 
   @Test
   void aPassShowsTheClusterAndIsCounted() {
-    metrics.passed("shop", "kv", outcome(Phase.UPDATING, 2, new Action.DeletePod("kv-0", "uid", "why"), "", ""), TOOK);
-    metrics.passed("shop", "kv", outcome(Phase.DEGRADED, 2, null, "G6", ""), TOOK);
-    metrics.passed("shop", "kv", outcome(Phase.RUNNING, 3, new Action.DeletePod("kv-1", "uid", "why"), "", "no answer"), TOOK);
+    metrics.passed("shop", "kv", outcome(Phase.UPDATING, 2, new Action.DeletePod("kv-0", "uid", "why"), null, ""), TOOK);
+    metrics.passed("shop", "kv", outcome(Phase.DEGRADED, 2, null, GuardId.QUORUM_REMAINS, ""), TOOK);
+    metrics.passed("shop", "kv", outcome(Phase.RUNNING, 3, new Action.DeletePod("kv-1", "uid", "why"), null, "no answer"), TOOK);
     metrics.failed("shop", "kv", TOOK);
     assertThat(gauge("cluster.phase", "phase", "Running")).isEqualTo(1);
     assertThat(gauge("cluster.phase", "phase", "Updating")).isZero();
@@ -67,7 +68,7 @@ class ClusterMetricsTest {
   @Test
   void aClustersSeriesGoWithIt() {
     int without = registry.getMeters().size();
-    metrics.passed("shop", "kv", outcome(Phase.RUNNING, 3, null, "G1", ""), TOOK);
+    metrics.passed("shop", "kv", outcome(Phase.RUNNING, 3, null, GuardId.HOLDS_LEASE, ""), TOOK);
     assertThat(registry.getMeters().size()).isGreaterThan(without + 15);
     metrics.forget("shop", "kv");
     assertThat(registry.getMeters()).hasSize(without);

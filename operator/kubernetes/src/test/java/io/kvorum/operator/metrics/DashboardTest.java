@@ -8,6 +8,7 @@ import io.kvorum.operator.api.KvorumClusterStatus.Phase;
 import io.kvorum.operator.api.KvorumClusterStatusBuilder;
 import io.kvorum.operator.engine.ClusterEngine.Outcome;
 import io.kvorum.operator.plan.Action;
+import io.kvorum.operator.plan.GuardId;
 import io.kvorum.operator.plan.Plan;
 import io.micrometer.prometheus.PrometheusConfig;
 import io.micrometer.prometheus.PrometheusMeterRegistry;
@@ -36,7 +37,7 @@ class DashboardTest {
             "Rung",
             Optional.of(new Action.DeletePod("kv-0", "uid", "why")),
             Optional.empty(),
-            new Plan.Progress(Plan.Reason.BLOCKED, "G6", ""),
+            new Plan.Progress(Plan.Reason.BLOCKED, Optional.of(GuardId.QUORUM_REMAINS), ""),
             1,
             1,
             Memory.EMPTY,

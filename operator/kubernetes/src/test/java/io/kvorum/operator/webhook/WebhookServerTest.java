@@ -105,7 +105,7 @@ class WebhookServerTest {
     try (WebhookServer server = server()) {
       server.show(ISSUER.leaf(authority.signer(), LEAF, Instant.now(), Authority.LEAF_VALIDITY));
 
-      assertThat(refused(ask(server, authority.bundle(), review("other", "")))).isEqualTo("no kvorum-agent: there is no KvorumCluster shop/other that this operator looks after");
+      assertThat(refused(ask(server, authority.bundle(), review("other", "")))).isEqualTo("no kvorum-agent: there is no KvorumCluster shop/other that this operator watches");
       assertThat(refused(ask(server, authority.bundle(), review("kv", "\"kvorum.io/agent-port\": \"0\""))))
           .isEqualTo("no kvorum-agent: kvorum.io/agent-port must be a number from 1024 to 65535, not \"0\"");
       assertThat(refused(ask(server, authority.bundle(), review("broken", "")))).isEqualTo("no kvorum-agent: its KvorumCluster could not be read");

@@ -80,7 +80,7 @@ record HttpKubernetesApi(KubernetesClient client, String namespace) implements K
     } catch (TimeoutException e) {
       response.cancel(true);
       throw new IOException(
-          "the API server did not answer within " + HEADERS_TIMEOUT.toSeconds() + " s", e);
+          "the API server did not respond within " + HEADERS_TIMEOUT.toSeconds() + " s", e);
     } catch (ExecutionException e) {
       throw new IOException("cannot reach the API server: " + e.getCause().getMessage(), e);
     }
@@ -90,7 +90,7 @@ record HttpKubernetesApi(KubernetesClient client, String namespace) implements K
     String fallback =
         code == HttpURLConnection.HTTP_NOT_FOUND
             ? "the API server does not have this resource"
-            : "the API server answered with status " + code;
+            : "the API server responded with status " + code;
     try (body) {
       return JSON.readTree(body.readNBytes(ERROR_BYTES)).path("message").asText(fallback);
     } catch (IOException notJson) {

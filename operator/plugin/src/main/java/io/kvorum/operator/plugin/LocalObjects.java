@@ -21,7 +21,7 @@ final class LocalObjects implements Objects {
     try {
       this.folder = LocalFolder.open(data);
     } catch (IOException e) {
-      throw new PluginException(data + " is not a data folder of kvorum up");
+      throw new PluginException(data + " is not a data directory of kvorum up");
     }
   }
 

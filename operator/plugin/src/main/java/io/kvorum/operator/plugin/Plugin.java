@@ -50,10 +50,10 @@ public final class Plugin {
   @Option(names = "--kubeconfig", scope = ScopeType.INHERIT, description = "Kubeconfig file (default: as kubectl finds it).")
   private Path kubeconfig;
 
-  @Option(names = "--local", scope = ScopeType.INHERIT, paramLabel = "DIR", description = "Work on the data folder of kvorum up instead of Kubernetes.")
+  @Option(names = "--local", scope = ScopeType.INHERIT, paramLabel = "DIR", description = "Work on the data directory of kvorum up instead of Kubernetes.")
   private Path local;
 
-  @Option(names = "--no-wait", scope = ScopeType.INHERIT, description = "Return at once instead of waiting until the operation has finished.")
+  @Option(names = "--no-wait", scope = ScopeType.INHERIT, description = "Return immediately instead of waiting until the operation has finished.")
   private boolean noWait;
 
   private final Supplier<Objects> given;
@@ -94,10 +94,10 @@ public final class Plugin {
             });
   }
 
-  @Command(description = "Shows a cluster, or all clusters of the namespace.", mixinStandardHelpOptions = true)
+  @Command(description = "Shows the status of a cluster, or of all clusters in the namespace.", mixinStandardHelpOptions = true)
   int status(
       @Parameters(arity = "0..1", paramLabel = "CLUSTER") String cluster,
-      @Option(names = {"-w", "--watch"}, description = "Show it again when it changes.") boolean watch)
+      @Option(names = {"-w", "--watch"}, description = "Print the status again whenever it changes.") boolean watch)
       throws InterruptedException {
     try (Objects objects = objects()) {
       String shown = null;
@@ -143,22 +143,22 @@ public final class Plugin {
     }
   }
 
-  @Command(name = "transfer-leader", description = "Moves leadership to another member.", mixinStandardHelpOptions = true)
+  @Command(name = "transfer-leader", description = "Transfers the leadership to another member.", mixinStandardHelpOptions = true)
   int transferLeader(
-      @Parameters(paramLabel = "CLUSTER") String cluster, @Option(names = "--to", description = "Member that should lead (default: the operator chooses).") String to)
+      @Parameters(paramLabel = "CLUSTER") String cluster, @Option(names = "--to", description = "Member that should become the leader (default: the operator chooses).") String to)
       throws InterruptedException {
     return ask(cluster, "transfer-leader", operation().transferLeader(new KvorumOperationSpec.TransferLeader(to)));
   }
 
-  @Command(description = "Restarts members one after the other; the leader comes last, after another member has taken over.", mixinStandardHelpOptions = true)
+  @Command(description = "Restarts members one at a time. The leader comes last, after a leadership transfer.", mixinStandardHelpOptions = true)
   int restart(
       @Parameters(paramLabel = "CLUSTER") String cluster, @Parameters(arity = "0..*", paramLabel = "MEMBER") List<String> members,
-      @Option(names = "--reason", description = "Shown in the Events.") String reason)
+      @Option(names = "--reason", description = "Reason for the restart, which appears in the Events.") String reason)
       throws InterruptedException {
     return ask(cluster, "restart", operation().restart(new KvorumOperationSpec.Restart(members, reason)));
   }
 
-  @Command(description = "Replaces a member by a new one with an empty volume.", mixinStandardHelpOptions = true)
+  @Command(description = "Replaces a member with a new one that has an empty volume.", mixinStandardHelpOptions = true)
   int replace(
       @Parameters(paramLabel = "CLUSTER") String cluster, @Parameters(paramLabel = "MEMBER") String member,
       @Option(names = "--keep-volume", description = "Keep the old volume; the cluster never uses it again.") boolean keepVolume)
@@ -166,7 +166,7 @@ public final class Plugin {
     return ask(cluster, "replace", operation().replaceMember(new KvorumOperationSpec.ReplaceMember(member, keepVolume)));
   }
 
-  @Command(description = "Releases unused disk space, one member after the other.", mixinStandardHelpOptions = true)
+  @Command(description = "Releases unused disk space, one member at a time.", mixinStandardHelpOptions = true)
   int defragment(@Parameters(paramLabel = "CLUSTER") String cluster, @Parameters(arity = "0..*", paramLabel = "MEMBER") List<String> members)
       throws InterruptedException {
     return ask(cluster, "defragment", operation().defragment(new KvorumOperationSpec.Defragment(members)));
@@ -179,18 +179,18 @@ public final class Plugin {
     return ask(cluster, "compact", operation().compact(new KvorumOperationSpec.Compact(revision)));
   }
 
-  @Command(name = "rotate-certificates", description = "Issues new certificates; with --authority also a new certificate authority.", mixinStandardHelpOptions = true)
-  int rotateCertificates(@Parameters(paramLabel = "CLUSTER") String cluster, @Option(names = "--authority", description = "Replace the certificate authority too.") boolean authority)
+  @Command(name = "rotate-certificates", description = "Issues new certificates. With --authority, it also rotates the CA.", mixinStandardHelpOptions = true)
+  int rotateCertificates(@Parameters(paramLabel = "CLUSTER") String cluster, @Option(names = "--authority", description = "Also rotate the certificate authority (CA).") boolean authority)
       throws InterruptedException {
     KvorumOperationSpec.RotateCertificates.Kind kind =
         authority ? KvorumOperationSpec.RotateCertificates.Kind.CERTIFICATE_AUTHORITY : KvorumOperationSpec.RotateCertificates.Kind.LEAF;
     return ask(cluster, "rotate-certificates", operation().rotateCertificates(new KvorumOperationSpec.RotateCertificates(kind)));
   }
 
-  @Command(description = "Continues with one surviving member after a majority was lost for good.", mixinStandardHelpOptions = true)
+  @Command(description = "Recovers from a permanent loss of quorum, starting from one surviving member.", mixinStandardHelpOptions = true)
   int recover(
-      @Parameters(paramLabel = "CLUSTER") String cluster, @Option(names = "--survivor", description = "Member to continue with (default: the one with the most recent data).") String survivor,
-      @Option(names = "--min-revision", description = "Refuse if the survivor's newest revision is lower.") Long minRevision,
+      @Parameters(paramLabel = "CLUSTER") String cluster, @Option(names = "--survivor", description = "Member to recover from (default: the one with the most recent data).") String survivor,
+      @Option(names = "--min-revision", description = "Reject the recovery if the survivor's newest revision is lower than this.") Long minRevision,
       @Option(names = "--acknowledge-data-loss", required = true, description = "Confirm that writes which the survivor does not have are lost.") boolean acknowledged)
       throws InterruptedException {
     return ask(cluster, "recover", operation().recoverQuorum(new KvorumOperationSpec.RecoverQuorum(survivor, minRevision, acknowledged)));
@@ -199,8 +199,8 @@ public final class Plugin {
   @Command(description = "Takes a backup of a cluster.", mixinStandardHelpOptions = true)
   int backup(
       @Parameters(paramLabel = "CLUSTER") String cluster,
-      @Option(names = "--type", defaultValue = "full", description = "full, or delta for only what was written since the previous backup (default: full).") KvorumBackupSpec.Type type,
-      @Option(names = "--verify", description = "Afterwards restore the backup separately and compare it with the member's data.") boolean verify,
+      @Option(names = "--type", defaultValue = "full", description = "full, or delta for an incremental backup of the writes since the previous one (default: full).") KvorumBackupSpec.Type type,
+      @Option(names = "--verify", description = "Verify the backup by restoring it and comparing it with the member's data.") boolean verify,
       @Option(names = "--delete-artefact", description = "Delete the stored data when the KvorumBackup object is deleted (default: keep it).") boolean delete,
       @Option(names = "--wait", description = "Wait until the backup has finished; this is the default without --no-wait.") boolean wait)
       throws InterruptedException {
@@ -211,7 +211,7 @@ public final class Plugin {
     }
   }
 
-  @Command(name = "verify", description = "Restores a backup separately and compares it with the data that was backed up.", mixinStandardHelpOptions = true)
+  @Command(name = "verify", description = "Verifies a backup by restoring it and comparing it with the data that was backed up.", mixinStandardHelpOptions = true)
   int verify(@Parameters(paramLabel = "CLUSTER") String cluster, @Parameters(paramLabel = "BACKUP") String backup) throws InterruptedException {
     try (Objects objects = objects()) {
       new BackupCommands(objects, out()).restorable(cluster(objects, cluster).getMetadata().getName(), backup);
@@ -228,9 +228,9 @@ public final class Plugin {
   int restore(
       @Parameters(paramLabel = "CLUSTER") String cluster, @Parameters(paramLabel = "BACKUP") String backup,
       @Option(names = "--revision", description = "Restore up to this revision (default: the whole backup).") Long revision,
-      @Option(names = "--time", description = "Restore up to this time, e.g. 2026-01-02T03:04:05Z; only with --into.") String time,
-      @Option(names = "--into", paramLabel = "NEW", description = "Print a KvorumCluster with this name that starts from the backup; changes nothing itself.") String into,
-      @Option(names = "--acknowledge-data-loss", description = "Required in place: confirm that writes after the backup are lost.") boolean acknowledged)
+      @Option(names = "--time", description = "Restore to this point in time, such as 2026-01-02T03:04:05Z. It requires --into.") String time,
+      @Option(names = "--into", paramLabel = "NEW", description = "Print the manifest of a new KvorumCluster with this name that starts from the backup. This changes nothing.") String into,
+      @Option(names = "--acknowledge-data-loss", description = "Required for an in-place restore: confirm that writes after the backup are lost.") boolean acknowledged)
       throws InterruptedException {
     if (revision != null && time != null) {
       throw new CommandLine.ParameterException(spec.subcommands().get("restore"), "--revision and --time cannot be combined");

@@ -61,7 +61,8 @@ final class ReportCommand {
     }
     out.println("wrote " + file);
     out.println(
-        "It has no Secrets, but names, addresses and logs: look through it before you share it.");
+        "It contains no Secrets, but it does contain names, addresses and logs. Review it before"
+            + " you share it.");
     out.flush();
   }
 

@@ -36,7 +36,7 @@ final class StatusText {
       line(
           text, "Quorum",
           quorum.healthyVoters() + " of " + quorum.voters() + " voters healthy, " + quorum.required() + " needed, " + quorum.faultTolerance()
-              + " more may fail");
+              + " more can fail");
     }
     if (status.storage() != null && status.storage().databaseSize() != null) {
       line(text, "Database", status.storage().databaseSize() + ", " + status.storage().inUse() + " in use, quota used " + status.storage().quotaUsedPercent() + " %");

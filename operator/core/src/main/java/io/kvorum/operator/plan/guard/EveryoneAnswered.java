@@ -1,6 +1,7 @@
 package io.kvorum.operator.plan.guard;
 
 import io.kvorum.operator.plan.Guard;
+import io.kvorum.operator.plan.GuardId;
 import io.kvorum.operator.plan.Situation;
 import java.util.Optional;
 
@@ -11,6 +12,6 @@ public final class EveryoneAnswered implements Guard {
     return disruption.reliedOn(situation).stream()
         .filter(voter -> voter.answer().isEmpty())
         .findFirst()
-        .map(voter -> new Blocked("G2", voter.name() + " did not answer"));
+        .map(voter -> new Blocked(GuardId.ALL_VOTERS_ANSWER, voter.name() + " did not respond"));
   }
 }

@@ -4,6 +4,7 @@ import io.kvorum.operator.plan.Guard;
 import io.kvorum.operator.plan.Guard.Blocked;
 import io.kvorum.operator.plan.Guard.Disruption;
 import io.kvorum.operator.plan.Guard.Kind;
+import io.kvorum.operator.plan.GuardId;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Situation;
 import java.util.List;
@@ -38,7 +39,7 @@ public final class Guards {
       return state;
     }
     return situation.voters().stream().filter(voter -> !situation.healthy(voter)).findFirst()
-        .map(voter -> new Blocked("G6", voter.name() + " is not healthy"));
+        .map(voter -> new Blocked(GuardId.QUORUM_REMAINS, voter.name() + " is not healthy"));
   }
 
   /** Before a learner is removed: it takes nothing from anybody, so that G1, G3 and G4 are enough. */

@@ -1,6 +1,7 @@
 package io.kvorum.operator.plan.guard;
 
 import io.kvorum.operator.plan.Guard;
+import io.kvorum.operator.plan.GuardId;
 import io.kvorum.operator.plan.Situation;
 import java.util.Optional;
 
@@ -8,6 +9,6 @@ import java.util.Optional;
 public final class HoldsLease implements Guard {
   @Override
   public Optional<Blocked> check(Situation situation, Disruption disruption) {
-    return situation.facts().holdsLease() ? Optional.empty() : Optional.of(new Blocked("G1", "this operator does not hold its lease"));
+    return situation.facts().holdsLease() ? Optional.empty() : Optional.of(new Blocked(GuardId.HOLDS_LEASE, "this operator does not hold its Lease"));
   }
 }

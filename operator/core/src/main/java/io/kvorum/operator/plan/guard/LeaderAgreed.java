@@ -1,6 +1,7 @@
 package io.kvorum.operator.plan.guard;
 
 import io.kvorum.operator.plan.Guard;
+import io.kvorum.operator.plan.GuardId;
 import io.kvorum.operator.plan.Situation;
 import java.util.Optional;
 
@@ -9,8 +10,8 @@ public final class LeaderAgreed implements Guard {
   @Override
   public Optional<Blocked> check(Situation situation, Disruption disruption) {
     if (!situation.listed()) {
-      return Optional.of(new Blocked("G3", "the member list could not be read"));
+      return Optional.of(new Blocked(GuardId.LEADER_AGREED, "the member list could not be read"));
     }
-    return situation.leader().isPresent() ? Optional.empty() : Optional.of(new Blocked("G3", "the members do not agree on a leader"));
+    return situation.leader().isPresent() ? Optional.empty() : Optional.of(new Blocked(GuardId.LEADER_AGREED, "the members do not agree on a leader"));
   }
 }

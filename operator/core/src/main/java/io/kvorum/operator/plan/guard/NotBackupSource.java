@@ -1,6 +1,7 @@
 package io.kvorum.operator.plan.guard;
 
 import io.kvorum.operator.plan.Guard;
+import io.kvorum.operator.plan.GuardId;
 import io.kvorum.operator.plan.Situation;
 import java.util.Optional;
 
@@ -8,6 +9,6 @@ import java.util.Optional;
 public final class NotBackupSource implements Guard {
   @Override
   public Optional<Blocked> check(Situation situation, Disruption disruption) {
-    return disruption.target().filter(situation::backupSource).map(target -> new Blocked("G8", target.name() + " is the source of a running backup"));
+    return disruption.target().filter(situation::backupSource).map(target -> new Blocked(GuardId.NO_BACKUP_RUNNING, target.name() + " is the source of a running backup"));
   }
 }

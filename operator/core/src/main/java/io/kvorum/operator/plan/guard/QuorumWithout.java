@@ -1,6 +1,7 @@
 package io.kvorum.operator.plan.guard;
 
 import io.kvorum.operator.plan.Guard;
+import io.kvorum.operator.plan.GuardId;
 import io.kvorum.operator.plan.Situation;
 import java.util.Optional;
 
@@ -18,6 +19,6 @@ public final class QuorumWithout implements Guard {
     if (then >= 1 && healthy >= Situation.quorum(then)) {
       return Optional.empty();
     }
-    return Optional.of(new Blocked("G6", "only " + healthy + " healthy of " + then + " voters would remain"));
+    return Optional.of(new Blocked(GuardId.QUORUM_REMAINS, "only " + healthy + " healthy of " + then + " voters would remain"));
   }
 }

@@ -1,6 +1,7 @@
 package io.kvorum.operator.plan.guard;
 
 import io.kvorum.operator.plan.Guard;
+import io.kvorum.operator.plan.GuardId;
 import io.kvorum.operator.plan.Situation;
 import java.time.Duration;
 import java.util.Optional;
@@ -12,6 +13,6 @@ public final class Rested implements Guard {
     String last = situation.status().memory().lastDisruption();
     Duration pause = Duration.ofSeconds(situation.spec().update().minReadySeconds());
     return last.isEmpty() || situation.since(last).compareTo(pause) >= 0
-        ? Optional.empty() : Optional.of(new Blocked("G9", "the last change ended less than " + pause.toSeconds() + " s ago"));
+        ? Optional.empty() : Optional.of(new Blocked(GuardId.MIN_READY_SECONDS, "the last change ended less than " + pause.toSeconds() + " s ago"));
   }
 }

@@ -1,6 +1,7 @@
 package io.kvorum.operator.plan.guard;
 
 import io.kvorum.operator.plan.Guard;
+import io.kvorum.operator.plan.GuardId;
 import io.kvorum.operator.plan.Situation;
 import java.util.Optional;
 
@@ -11,6 +12,6 @@ public final class SameCluster implements Guard {
     return situation.members().stream()
         .filter(member -> member.answer().isPresent() && member.answer().get().clusterId() != situation.clusterId())
         .findFirst()
-        .map(member -> new Blocked("G4", member.name() + " answers for another cluster"));
+        .map(member -> new Blocked(GuardId.SAME_CLUSTER, member.name() + " reports another cluster ID"));
   }
 }

@@ -1,6 +1,7 @@
 package io.kvorum.operator.plan.guard;
 
 import io.kvorum.operator.plan.Guard;
+import io.kvorum.operator.plan.GuardId;
 import io.kvorum.operator.plan.Situation;
 import java.util.Optional;
 
@@ -11,6 +12,6 @@ public final class SmallLag implements Guard {
     return disruption.reliedOn(situation).stream()
         .filter(voter -> !situation.caughtUp(voter))
         .findFirst()
-        .map(voter -> new Blocked("G7", voter.name() + " lags too far behind the leader"));
+        .map(voter -> new Blocked(GuardId.VOTERS_CAUGHT_UP, voter.name() + " lags too far behind the leader"));
   }
 }

@@ -29,7 +29,7 @@ public final class Once implements Procedure {
       switch (action.type()) {
         case COMPACT -> draft.event(EventReason.COMPACTED, "", "old revisions were removed");
         case ENABLE_AUTH -> draft.event(EventReason.AUTH_ENABLED, "", "authentication is enabled");
-        case DISABLE_AUTH -> draft.event(EventReason.AUTH_DISABLED, "", "authentication is switched off; users and roles are kept");
+        case DISABLE_AUTH -> draft.event(EventReason.AUTH_DISABLED, "", "authentication is disabled; users and roles are kept");
         default -> { }
       }
       draft.ended();

@@ -128,7 +128,7 @@ public final class RestartMember implements Procedure {
       }
       draft.event(EventReason.RESTARTED, member.name(), member.name() + " has restarted and serves again");
       if (action.cause().rolling() && Rollout.left(situation).isEmpty()) {
-        draft.event(EventReason.ROLLOUT_COMPLETED, "", member.name() + " was the last member to restart; the rollout is complete");
+        draft.event(EventReason.ROLLOUT_COMPLETED, "", member.name() + " was the last member to restart; the rolling update is complete");
       }
       draft.succeeded();
       return;

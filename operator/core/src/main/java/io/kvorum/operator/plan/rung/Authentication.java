@@ -45,7 +45,7 @@ public final class Authentication implements Rung {
     CurrentAction action =
         wanted
             ? Steps.begin(Type.ENABLE_AUTH, "", Once.DO, situation.at(), Duration.ofHours(1), "", "enabling authentication")
-            : Steps.begin(Type.DISABLE_AUTH, "", Once.DO, situation.at(), Duration.ofHours(1), "", "switching authentication off");
+            : Steps.begin(Type.DISABLE_AUTH, "", Once.DO, situation.at(), Duration.ofHours(1), "", "disabling authentication");
     draft.current(action);
     new Once().advance(situation, action, draft);
     return true;

@@ -60,7 +60,7 @@ public final class Bootstrap implements Rung {
     }
     Optional<String> left = left(situation);
     if (left.isPresent() && situation.members().isEmpty() && situation.observation().claims().stream().noneMatch(claim -> claim.name().equals(left.get()))) {
-      draft.progress(Reason.WAITING_FOR_USER, "bootstrap.volumeClaim: there is no PersistentVolumeClaim " + left.get() + " of a former cluster of this name");
+      draft.progress(Reason.WAITING_FOR_USER, "bootstrap.volumeClaim: there is no PVC " + left.get() + " of a former cluster of this name");
       return true;
     }
     CurrentAction action = situation.currentAction().filter(current -> current.type() == Type.BOOTSTRAP).orElseGet(() -> begin(situation, draft));

@@ -67,7 +67,7 @@ public final class Planner {
     reportSpecCheck(situation, draft);
     DataComparison.found(situation, draft);
     if (!situation.facts().holdsLease()) {
-      draft.progress(Reason.FROZEN, "this operator does not hold its lease");
+      draft.progress(Reason.FROZEN, "this operator does not hold its Lease");
       return draft.finish("Lease");
     }
     for (Rung rung : LADDER) {
@@ -98,7 +98,7 @@ public final class Planner {
         draft.event(EventReason.SPEC_REJECTED, "", refusal.get().message());
       }
     } else if (refusedBefore.isPresent()) {
-      draft.event(EventReason.SPEC_ACCEPTED, "", "the specification is accepted now");
+      draft.event(EventReason.SPEC_ACCEPTED, "", "the spec is accepted");
     }
   }
 }

@@ -7,6 +7,7 @@ import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Guard;
 import io.kvorum.operator.plan.Guard.Blocked;
+import io.kvorum.operator.plan.GuardId;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.RestartOrder;
@@ -36,7 +37,7 @@ public final class RollingUpdate implements Rung {
   public boolean decide(Situation situation, Draft draft) {
     List<MemberView> left = Rollout.left(situation);
     if (left.isEmpty() && !situation.facts().turn().isEmpty()) {
-      draft.waits(new Blocked("Fleet", situation.facts().turn()), "changing the image repository");
+      draft.waits(new Blocked(GuardId.FLEET, situation.facts().turn()), "changing the image repository");
     }
     if (left.isEmpty() || SpecCheck.check(situation).isPresent()) {
       return false;
@@ -54,7 +55,7 @@ public final class RollingUpdate implements Rung {
     }
     if (!serves) {
       if (next.pod().map(PodState::terminating).orElse(true) || next.unreachable()) {
-        draft.progress(Reason.ROLLING_UPDATE, next.name() + (next.unreachable() ? " is on a node that does not report" : " is stopping"));
+        draft.progress(Reason.ROLLING_UPDATE, next.name() + (next.unreachable() ? " is on an unreachable node" : " is stopping"));
         draft.requeue(Draft.PROMPT);
         return true;
       }
@@ -68,7 +69,7 @@ public final class RollingUpdate implements Rung {
       return true;
     }
     if (!situation.mayBegin()) {
-      draft.blocked(new Blocked("Backoff", "the last change failed; the next attempt starts at " + situation.status().memory().retryAfter()), "restarting members");
+      draft.blocked(new Blocked(GuardId.BACKOFF, "the last change failed; the next attempt starts at " + situation.status().memory().retryAfter()), "restarting members");
       return true;
     }
     if (situation.leads(next) && situation.voterCount() > 1 && situation.spec().update().leader() == UpdateSpec.Leader.WAIT_FOR_USER) {
@@ -79,7 +80,7 @@ public final class RollingUpdate implements Rung {
     if (blocked.isPresent()) {
       draft.blocked(blocked.get(), "restarting " + next.name());
       // Two voters on the way to one: neither can be spared, so the other change goes first.
-      return !(blocked.get().guard().equals("G6") && situation.voterCount() > situation.wantedVoters());
+      return !(blocked.get().guard() == GuardId.QUORUM_REMAINS && situation.voterCount() > situation.wantedVoters());
     }
     if (!begun) {
       draft.event(EventReason.ROLLOUT_STARTED, "", "restarting the members " + names(left));
@@ -96,7 +97,7 @@ public final class RollingUpdate implements Rung {
       return true;
     }
     if (situation.facts().fleetRollouts() >= Rollout.CLUSTERS_AT_ONCE) {
-      draft.blocked(new Blocked("Fleet", situation.facts().fleetRollouts() + " other clusters are being updated"), "restarting members");
+      draft.blocked(new Blocked(GuardId.FLEET, situation.facts().fleetRollouts() + " other clusters are being updated"), "restarting members");
       return true;
     }
     return false;
@@ -106,8 +107,8 @@ public final class RollingUpdate implements Rung {
     boolean late = situation.status().condition("Progressing").map(condition -> condition.reason().equals(Api.word(Reason.DEADLINE_EXCEEDED))).orElse(false)
         || !situation.mayBegin() || !failed.status().unhealthySince().isEmpty();
     String why = failed.pod().map(PodState::waitingReason).filter(reason -> !reason.isEmpty()).map(reason -> ": " + reason).orElse("");
-    draft.progress(late ? Reason.DEADLINE_EXCEEDED : Reason.ROLLING_UPDATE, failed.name() + " does not serve after its restart with the new specification" + why
-        + "; no other member is restarted until you correct the specification or set it back");
+    draft.progress(late ? Reason.DEADLINE_EXCEEDED : Reason.ROLLING_UPDATE, failed.name() + " does not serve after its restart with the new spec" + why
+        + "; no other member is restarted until you correct or revert the spec");
     draft.requeue(Draft.PROMPT);
   }
 

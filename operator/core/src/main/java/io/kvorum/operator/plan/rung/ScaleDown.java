@@ -4,6 +4,7 @@ import io.kvorum.operator.api.CurrentAction.Cause;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Guard;
 import io.kvorum.operator.plan.Guard.Blocked;
+import io.kvorum.operator.plan.GuardId;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.VictimChoice;
@@ -23,7 +24,7 @@ public final class ScaleDown implements Rung {
       return false;
     }
     if (!situation.mayBegin()) {
-      draft.blocked(new Blocked("Backoff", "the last change failed; the next attempt starts at " + situation.status().memory().retryAfter()), "removing a member");
+      draft.blocked(new Blocked(GuardId.BACKOFF, "the last change failed; the next attempt starts at " + situation.status().memory().retryAfter()), "removing a member");
       return true;
     }
     Optional<Blocked> blocked = Guards.all(situation, Guard.Kind.REMOVE, victim);

@@ -4,6 +4,7 @@ import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Guard.Blocked;
+import io.kvorum.operator.plan.GuardId;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.guard.Guards;
 import io.kvorum.operator.plan.procedure.AddMember;
@@ -23,7 +24,7 @@ public final class ScaleUp implements Rung {
     }
     Optional<Instant> next = nextAttempt(situation).filter(situation.at()::isBefore);
     if (next.isPresent()) {
-      draft.blocked(new Blocked("Backoff", "the last change failed; the next attempt starts at " + Api.time(next.get())), "adding a member");
+      draft.blocked(new Blocked(GuardId.BACKOFF, "the last change failed; the next attempt starts at " + Api.time(next.get())), "adding a member");
       return false;
     }
     Optional<Blocked> blocked = Guards.add(situation);

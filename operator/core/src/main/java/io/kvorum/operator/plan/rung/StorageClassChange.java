@@ -4,6 +4,7 @@ import io.kvorum.operator.api.UpdateSpec;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Guard;
 import io.kvorum.operator.plan.Guard.Blocked;
+import io.kvorum.operator.plan.GuardId;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Schedules;
@@ -103,7 +104,7 @@ public final class StorageClassChange implements Rung {
     if (!situation.mayBegin()) {
       return Optional.of(
           new Blocked(
-              "Backoff",
+              GuardId.BACKOFF,
               "the last change failed; the next attempt starts at "
                   + situation.status().memory().retryAfter()));
     }

@@ -141,7 +141,7 @@ public final class KubernetesAuthorizer implements Authorizer {
           e.getMessage());
       throw new ConsoleException(
           HttpURLConnection.HTTP_UNAVAILABLE,
-          "the API server did not tell the operator who you are and what you may; try again");
+          "the operator could not check your token and permissions with the API server; try again");
     }
   }
 }

@@ -123,9 +123,9 @@ public final class KubernetesClusterSource implements ClusterSource {
     try {
       installation.client().resource(object).create();
     } catch (KubernetesClientException e) {
-      String why = e.getStatus() == null ? "no answer" : e.getStatus().getMessage();
+      String why = e.getStatus() == null ? "no response" : e.getStatus().getMessage();
       throw new ConsoleException(
-          HttpURLConnection.HTTP_BAD_GATEWAY, "the API server did not take the request: " + why);
+          HttpURLConnection.HTTP_BAD_GATEWAY, "the API server rejected the request: " + why);
     }
   }
 }

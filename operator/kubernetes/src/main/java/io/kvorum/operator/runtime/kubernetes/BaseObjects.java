@@ -204,7 +204,7 @@ final class BaseObjects {
       }
     } else if (wanted) {
       refusals.note(
-          new Refusal(RefusalTracker.name(object), false, EventReason.OBJECT_REFUSED, "this Kubernetes cluster does not have this kind; install the Prometheus operator"));
+          new Refusal(RefusalTracker.name(object), false, EventReason.OBJECT_REFUSED, "its CRD is not installed; install the Prometheus Operator"));
     }
   }
 

@@ -73,8 +73,8 @@ public final class CrdInstaller {
       }
       LOG.log(
           Level.WARNING,
-          "cannot update the CustomResourceDefinitions of the operator: {0}. Update them by"
-              + " hand: kubectl apply --server-side --force-conflicts -f crds/",
+          "cannot update the operator's CRDs: {0}. Update them by hand: kubectl apply --server-side"
+              + " --force-conflicts -f crds/",
           e.getMessage());
     }
   }
@@ -99,7 +99,7 @@ public final class CrdInstaller {
     LOG.log(
         Level.INFO,
         "{0}: {1}",
-        new Object[] {name, installed == null ? "definition created" : "definition updated"});
+        new Object[] {name, installed == null ? "CRD created" : "CRD updated"});
   }
 
   private static boolean established(CustomResourceDefinition definition) {

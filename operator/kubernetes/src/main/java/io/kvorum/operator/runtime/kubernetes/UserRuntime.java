@@ -276,7 +276,7 @@ final class UserRuntime {
     /** After a timeout the rest of the reconcile skips the store, to avoid further timeouts. */
     private StoreException lost(StoreException e) {
       if (e.reason() == StoreException.Reason.UNAVAILABLE) {
-        cluster = cluster.withoutStore("the store does not answer: " + e.getMessage());
+        cluster = cluster.withoutStore("the store does not respond: " + e.getMessage());
       }
       return e;
     }

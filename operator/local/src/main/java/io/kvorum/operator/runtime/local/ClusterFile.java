@@ -133,7 +133,7 @@ final class ClusterFile {
       faults.add("spec.auth needs TLS for clients; set spec.tls.client.mode to Managed");
     }
     if (spec.auth() != null && spec.auth().rootCredentialsSecretRef() != null) {
-      faults.add("spec.auth.rootCredentialsSecretRef works only on Kubernetes; here the password is in the file root-password of the data folder");
+      faults.add("spec.auth.rootCredentialsSecretRef works only on Kubernetes; here the password is in the file root-password of the data directory");
     }
     if (spec.backup() != null || spec.bootstrap() != null || spec.wantsFinalBackup()) {
       faults.add(
@@ -167,7 +167,7 @@ final class ClusterFile {
       faults.add("spec.storage.size cannot be reduced");
     }
     if (spec.tls().client().on() != before.tls().client().on() || spec.tls().peer().on() != before.tls().peer().on()) {
-      faults.add("spec.tls: TLS cannot be switched on or off later on this machine");
+      faults.add("spec.tls: with kvorum up, TLS cannot be enabled or disabled after the cluster is created");
     }
   }
 

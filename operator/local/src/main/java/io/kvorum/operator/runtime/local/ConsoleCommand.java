@@ -25,8 +25,8 @@ import picocli.CommandLine.Option;
     sortOptions = false,
     abbreviateSynopsis = true,
     description = {
-      "Serves the web console for a running Kvorum cluster on 127.0.0.1, until Ctrl-C. It changes"
-          + " nothing. With authentication on, it needs the role root.",
+      "Serves the web console for a running Kvorum cluster on 127.0.0.1, until Ctrl-C. The console"
+          + " is read-only. If authentication is enabled, the user needs the role root.",
     },
     footer = "%nThe connection flags can also be set as variables, such as ETCDCTL_ENDPOINTS.")
 public final class ConsoleCommand implements Callable<Integer> {
@@ -47,7 +47,10 @@ public final class ConsoleCommand implements Callable<Integer> {
   @Option(names = "--cert", paramLabel = "FILE", description = "client certificate")
   private Path certificate;
 
-  @Option(names = "--key", paramLabel = "FILE", description = "its private key")
+  @Option(
+      names = "--key",
+      paramLabel = "FILE",
+      description = "private key of the client certificate")
   private Path key;
 
   @Option(

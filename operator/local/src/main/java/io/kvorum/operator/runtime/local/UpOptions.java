@@ -35,13 +35,13 @@ record UpOptions(Optional<Path> file, int members, Path data, int basePort, Cons
   static final String USAGE =
       """
       usage: kvorum up [CLUSTER.yaml] [--members N] [--data DIR] [--base-port PORT] [--console PORT|off] [--console-actions]
-        Runs a cluster on this machine until Ctrl-C: starts its members one after the other, restarts those that fail, and replaces those that stay broken.
-        CLUSTER.yaml      a KvorumCluster; edit it while the cluster runs, and the cluster follows
-        --members N       number of members without a file: 1, 3, 5 or 7 (default 3)
-        --data DIR        folder for data and logs, kept for the next start (default ./kvorum-data)
-        --base-port PORT  client port of the first member (default 2379); the others are 20000, 30000, ... above
-        --console PORT    port of the console for browsers, or off (default: the first member's client port + 3)
-        --console-actions the console can move the leader, restart members, defragment and compact, too
+        Runs a cluster on this machine until you press Ctrl-C. It restarts members that fail, and replaces those that stay unhealthy.
+        CLUSTER.yaml      a KvorumCluster manifest; changes to the file are applied while the cluster runs
+        --members N       number of members, if there is no manifest: 1, 3, 5 or 7 (default 3)
+        --data DIR        directory for data and logs, kept for the next start (default ./kvorum-data)
+        --base-port PORT  client port of the first member (default 2379); the other members' ports are 20000, 30000, ... higher
+        --console PORT    port of the web console, or off (default: the first member's client port + 3)
+        --console-actions let the console transfer the leadership, restart members, defragment and compact
       """;
 
   private static final List<Integer> SIZES = List.of(1, 3, 5, 7);

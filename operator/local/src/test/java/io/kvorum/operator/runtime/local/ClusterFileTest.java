@@ -80,9 +80,9 @@ class ClusterFileTest {
   @Test
   void tlsStaysAsItBegan() throws Exception {
     KvorumClusterSpec plain = read(PLAIN, null);
-    assertThatThrownBy(() -> read("replicas: 3", plain)).hasMessageContaining("TLS cannot be switched on or off later");
+    assertThatThrownBy(() -> read("replicas: 3", plain)).hasMessageContaining("TLS cannot be enabled or disabled after the cluster is created");
     KvorumClusterSpec secured = read("replicas: 3", null);
-    assertThatThrownBy(() -> read(PLAIN, secured)).hasMessageContaining("TLS cannot be switched on or off later");
+    assertThatThrownBy(() -> read(PLAIN, secured)).hasMessageContaining("TLS cannot be enabled or disabled after the cluster is created");
     assertThat(read("tls: {client: {clientAuth: Required}}", secured).tls().client().clientAuth()).isEqualTo(TlsSpec.ClientAuth.REQUIRED);
     assertThat(ClusterFile.changes(plain, secured)).hasSize(1);
   }
