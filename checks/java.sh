@@ -1,5 +1,5 @@
 #!/bin/bash
-# Looks at the Java sources that are not in older-java.txt: google-java-format, the compiler's warnings and Error Prone. Any finding fails it.
+# Checks the Java sources that are not in older-java.txt with google-java-format, the compiler's warnings and Error Prone. Any finding fails the check.
 #   checks/java.sh            needs a built tree: ./mvnw -DskipTests package
 #   checks/java.sh format     formats them
 set -euo pipefail
@@ -40,7 +40,7 @@ unformatted=$(format --dry-run) || failed=1
 	printf 'not formatted, mend it with checks/java.sh format:\n%s\n' "$unformatted"
 }
 
-# Matters of taste, and what Netty, picocli and tests do on purpose.
+# These checks are disabled, because they are a matter of taste or flag what Netty, picocli and tests do on purpose.
 off=
 for check in AddressSelection BadImport FutureReturnValueIgnored ImmutableEnumChecker InlineFormatString JdkObsolete LongDoubleConversion MissingSummary MutablePublicArray NonApiType \
 	OperatorPrecedence StringConcatToTextBlock StringSplitter UnusedVariable; do

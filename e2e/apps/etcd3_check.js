@@ -1,4 +1,4 @@
-// What users of npm's etcd3 do with it, against a running cluster.
+// Tests typical uses of npm's etcd3 client against a running cluster.
 //   NODE_PATH=… node etcd3_check.js HOST:PORT,...
 // The last line is "N passed, N failed".
 'use strict';
@@ -59,7 +59,7 @@ const cases = {
   async 'a lease: kept alive, then revoked with its key'(kv) {
     const lease = kv.lease(2);
     await lease.put('leased').value('x');
-    await sleep(3000); // longer than its time: the client keeps it
+    await sleep(3000); // This exceeds the lease's TTL, so the client has to keep it alive.
     assert.equal(await kv.get('leased').string(), 'x');
     await lease.revoke();
     assert.equal(await kv.get('leased').string(), null);

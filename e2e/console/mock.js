@@ -1,5 +1,5 @@
 /**
- * A server with the console's interface and the pages of this tree, to try them without a cluster.
+ * A mock of the console's API that serves the pages from the sources, so that they can be tested without a cluster.
  *   node mock.js [PORT]     prints the address
  */
 import { createServer } from 'node:http';
@@ -12,7 +12,7 @@ import { asleep, broken, fill, healthy, rolling } from './scenes.js';
 
 const operator = fileURLToPath(new URL('../../operator/console/', import.meta.url));
 const PAGES = `${operator}src/main/resources/META-INF/console`;
-const BUILT = `${operator}target/classes/META-INF/console`; // the library is laid out there
+const BUILT = `${operator}target/classes/META-INF/console`; // The build unpacks lit-html there.
 const TYPES = { '.html': 'text/html; charset=utf-8', '.js': 'text/javascript; charset=utf-8', '.css': 'text/css; charset=utf-8', '.svg': 'image/svg+xml' };
 const POLICY = "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 const NAMES = ['namespace', 'name', 'what'];
@@ -22,9 +22,9 @@ export class Mock {
   token = null;
   store = new Store();
   posted = [];
-  asked = []; // paths
-  away = false; // refuses every request to its interface
-  hidden = false; // keys are for others
+  asked = []; // The paths of the requests so far.
+  away = false; // If true, every API request fails.
+  hidden = false; // If true, reading keys is forbidden.
   #clusters = new Map();
   #streams = new Set();
   #server = createServer((request, response) => this.#answer(request, response));
@@ -42,13 +42,13 @@ export class Mock {
     this.#server.close();
   }
 
-  /** Tells all who look. */
+  /** Adds or updates clusters, and notifies all open streams. */
   show(...clusters) {
     clusters.forEach((cluster) => this.#clusters.set(`${cluster.namespace}/${cluster.name}`, cluster));
     this.#streams.forEach((stream) => stream.tell());
   }
 
-  /** Breaks all connections. */
+  /** Closes all connections. */
   cut() {
     this.#server.closeAllConnections();
   }

@@ -16,7 +16,7 @@ const PICTURES = [
   ['keys', '#/shop/orders/keys?prefix=%2Fhtml&key=L2h0bWwvdHVybmVk4oGm', 'dark', 700],
 ];
 
-/** As WebP, which the browser can write. */
+/** Converts a PNG to WebP, with the browser's encoder. */
 async function small(page, png) {
   const text = await page.evaluate(async (base64) => {
     const bytes = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));

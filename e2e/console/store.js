@@ -1,4 +1,4 @@
-/** Keys with their history, in as little as the console's pages need to see. */
+/** A minimal key-value store with history, for the mock. */
 export class Store {
   #writes = [];
   #watchers = new Set();
@@ -49,7 +49,7 @@ export class Store {
     return { items: writes.slice(0, limit).map(change), more: writes.length > limit, compacted: false };
   }
 
-  /** Tells of each change under a prefix and behind a revision; gives what ends that. */
+  /** Reports each change under a prefix after a revision. Returns a function that cancels the watch. */
   watch(prefix, after, tell) {
     const watcher = (write) => write.key.subarray(0, prefix.length).equals(prefix) && tell({ ...change(write), key: shown(write.key) });
     this.#writes.filter((write) => write.revision > after).forEach(watcher);

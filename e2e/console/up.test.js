@@ -1,4 +1,4 @@
-/** The console of `kvorum up`, while its leader is killed. */
+/** Tests the console of `kvorum up` while the leader is killed. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { mkdtemp, readFile, readdir, rm } from 'node:fs/promises';
@@ -14,7 +14,7 @@ const root = fileURLToPath(new URL('../../', import.meta.url));
 const UP = process.env.KVORUM_UP ?? `${root}operator/target/kvorum-operator/bin/kvorum-up`;
 const STORE = process.env.KVORUM_STORE ?? `${root}store/server/target/kvorum/bin/kvorum`;
 
-/** The process that runs a member: the one that was started with its options. */
+/** Finds a member's process by its command line. */
 async function processOf(options) {
   const numbers = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
   for (const number of numbers) {

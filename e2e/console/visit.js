@@ -1,11 +1,11 @@
-/** A browser's page on a mock of the console's server, for one test. */
+/** Opens a browser page on a mock of the console's server, for one test. */
 import assert from 'node:assert/strict';
 import { Mock } from './mock.js';
 import { asleep, broken, fill, healthy, rolling } from './scenes.js';
 
 /**
- * @param t the test, at whose end everything is closed; fails when the browser had something to complain of
- * @param options of the browser's context, and `before`, which gets the mock
+ * @param t the test, which closes everything when it ends, and fails if the browser reported an error
+ * @param options the options of the browser context, and `before`, a function that prepares the mock
  */
 export async function visit(t, browser, address = '', { before = () => {}, ...options } = {}) {
   const mock = new Mock();
@@ -32,12 +32,12 @@ export async function visit(t, browser, address = '', { before = () => {}, ...op
   return { mock, page, url };
 }
 
-/** Waits until a page says this. */
+/** Waits until the page shows this text. */
 export function says(page, text) {
   return page.getByText(text).first().waitFor();
 }
 
-/** Waits until something holds. */
+/** Waits until the condition is true. */
 export async function holds(condition, what, limit = 10_000) {
   const end = Date.now() + limit;
   while (!(await condition())) {

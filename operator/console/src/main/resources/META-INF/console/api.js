@@ -1,4 +1,4 @@
-/** An answer that is no success. */
+/** A request that failed, with its HTTP status. The status is 0 if there was no response. */
 export class Refused extends Error {
   constructor(status, message) {
     super(message);
@@ -9,7 +9,7 @@ export class Refused extends Error {
 const TOKEN = 'kvorum.token';
 const PATIENCE = 20_000;
 
-/** The server, as one caller sees it. The token is kept as long as the tab is open. */
+/** The client of the console's HTTP API. It keeps the user's token until the tab is closed. */
 export class Api {
   #base;
   #storage;
@@ -47,7 +47,7 @@ export class Api {
     return response.json();
   }
 
-  /** An answer whose body is still to be read, perhaps for hours. */
+  /** Opens a stream. The caller reads the body of the response, which can take hours. */
   open(path, query, signal) {
     const known = Object.entries(query).filter(([, value]) => value !== null && value !== undefined && value !== '');
     return this.#ask(known.length ? `${path}?${new URLSearchParams(known)}` : path, { signal });

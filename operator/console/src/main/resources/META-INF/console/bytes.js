@@ -1,4 +1,4 @@
-/** Keys and values: bytes that come as `{text}` or `{base64}` and may hold anything. */
+/** Converts keys and values. They are arbitrary bytes, which the server sends as `{text}` or `{base64}`. */
 const ENCODER = new TextEncoder();
 const DECODER = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
@@ -14,7 +14,7 @@ export function base64url(bytes) {
   return btoa(binary).replaceAll('+', '-').replaceAll('/', '_').replace(/=+$/, '');
 }
 
-/** The content that a base64url text stands for; null for none. */
+/** Converts base64url to `{base64}`. Returns null if the text is not valid base64url. */
 export function content(encoded) {
   const base64 = encoded.replaceAll('-', '+').replaceAll('_', '/');
   try {
@@ -25,14 +25,14 @@ export function content(encoded) {
   }
 }
 
-/** What somebody types for a key: text, and `\x00` for a byte that has no letter. */
+/** Converts a typed key to bytes. An escape such as `\x00` stands for one byte. */
 export function typed(text) {
   return Uint8Array.from(
     text.split(/(\\x[0-9a-fA-F]{2})/).flatMap((part, index) => (index % 2 ? [parseInt(part.slice(2), 16)] : [...ENCODER.encode(part)])),
   );
 }
 
-/** Text, also where some of it cannot be seen; null for what is none. */
+/** Returns the data as text, which can contain invisible characters. Returns null for binary data. */
 export function textOf(data) {
   if (typeof data.text === 'string') {
     return data.text;
@@ -45,7 +45,7 @@ export function textOf(data) {
   }
 }
 
-/** As text, or as `typed` reads it. */
+/** Returns text unchanged, and binary data with the escapes that `typed` accepts. */
 export function line(data) {
   const text = textOf(data);
   if (text !== null) {
@@ -58,7 +58,7 @@ function hex(number, digits) {
   return number.toString(16).padStart(digits, '0');
 }
 
-/** Eight bytes a line: where, what, and the letters among them. */
+/** Returns a hex dump with eight bytes on each line: the offset, the bytes, and their printable characters. */
 export function dump(bytes) {
   const lines = [];
   for (let at = 0; at < bytes.length; at += 8) {
@@ -73,9 +73,9 @@ const SILENT = /([\p{Cc}\p{Cf}\p{Zl}\p{Zp}])/u;
 const NAMES = { '\n': '↵', '\t': '⇥', '\r': '␍' };
 
 /**
- * Text in parts: every second one is a character that cannot be seen or that moves others, by a name for it.
+ * Splits text at control and formatting characters. Every second part is a visible name for such a character.
  *
- * @param broken whether line breaks and tabs stay as they are
+ * @param broken whether line breaks and tabs are kept instead of named
  */
 export function parts(text, broken = false) {
   return text
@@ -83,7 +83,7 @@ export function parts(text, broken = false) {
     .map((part, index) => (index % 2 ? (NAMES[part] ?? `U+${hex(part.codePointAt(0), 4).toUpperCase()}`) : part));
 }
 
-/** JSON with line breaks, all its numbers and names as they were; null for what is none or has such breaks already. */
+/** Indents JSON without changing its numbers or names. Returns null if the text is not JSON or is already indented. */
 export function indented(text) {
   if (!/^\s*[[{]/.test(text) || /\n\s+["{[]/.test(text)) {
     return null;

@@ -9,14 +9,14 @@ import { Tasks } from './tasks.js';
 const REMEMBERED = 30;
 const ROLES = { leader: 'Leader', follower: 'Follower', learner: 'Learner', down: 'Down' };
 
-/** One cluster: its members, what the operator does, and all that belongs to it. */
+/** The page of one cluster: its members, the operator's current action, and its backups, certificates and Events. */
 export class ClusterPage {
   #app;
   #route;
   #feed;
   #tasks;
   #cluster = null;
-  #seen = []; // what has changed since the page was opened, newest first
+  #seen = []; // The changes since the page was opened, newest first.
   #every = false;
 
   constructor(app, route) {
@@ -97,7 +97,7 @@ export class ClusterPage {
   }
 }
 
-/** What the operator does, and why it waits. */
+/** Shows the operator's current action, or why it is waiting. */
 function operator({ action, memberList }) {
   return html`<section aria-labelledby="operator" class="operator"><h2 id="operator">Operator</h2>
     ${action
@@ -108,7 +108,7 @@ function operator({ action, memberList }) {
   </section>`;
 }
 
-/** How far a new version has come. */
+/** Shows the progress of a rolling update to a new version. */
 function versions(members) {
   const known = Map.groupBy(members.filter(({ version }) => version), ({ version }) => version);
   return known.size > 1
@@ -116,7 +116,7 @@ function versions(members) {
     : nothing;
 }
 
-/** What is not as it should be, beside what the head of the page and the operator say. */
+/** Lists the unhealthy conditions that the page's header and the operator's section do not already show. */
 function wrong(cluster) {
   const said = ['Ready', 'Progressing'];
   const found = cluster.conditions.filter(({ good, type, message }) => !good && message && message !== cluster.message && !said.includes(type));

@@ -5,7 +5,7 @@ import { full, grouped, ringOf, summary } from './health.js';
 import { address } from './route.js';
 import { plural } from './words.js';
 
-/** All clusters, those that need a look first. */
+/** The list of all clusters. Those that need attention come first. */
 export class ClustersPage {
   title = 'Clusters';
   #app;

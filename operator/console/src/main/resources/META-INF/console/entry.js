@@ -6,7 +6,7 @@ import { address } from './route.js';
 
 const HISTORY = 50;
 
-/** One key: its value, at any revision that is left, and its history. Follows the key while it is open. */
+/** Shows a key's value at any uncompacted revision, and its history. It watches the key while it is open. */
 export class Entry {
   feed;
   #app;
@@ -21,7 +21,7 @@ export class Entry {
     this.#app = app;
     this.#path = path;
     this.#route = route;
-    // What is read after the watch has begun misses no change. Without a watch the key is read all the same.
+    // The key is read after the watch has started, so that no change is missed. It is also read if the watch fails.
     this.feed = app.feed(`${path}/watch`, () => ({ key: route.key }), {
       opened: () => this.#read(),
       event: (_, { type }) => {

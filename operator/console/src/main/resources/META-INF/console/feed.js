@@ -1,11 +1,11 @@
 import { Refused } from './api.js';
 
-/** Splits what a server sends as text/event-stream into events. */
+/** Parses a text/event-stream response into events. */
 export class Events {
   static LIMIT = 16 << 20;
   #rest = '';
 
-  /** All events that end in this piece of text. */
+  /** Returns the events that this chunk of text completes. */
   read(text) {
     const blocks = (this.#rest + text).split('\n\n');
     this.#rest = blocks.pop();
@@ -29,17 +29,17 @@ function event(block) {
   return { event: fields.event, data: fields.data.join('\n') };
 }
 
-const SILENCE = 15_000; // the server says something each 5 s
+const SILENCE = 15_000; // The server sends a heartbeat every 5 s.
 const STEADY = 10_000;
 const WAITS = [1, 2, 4, 8, 15, 30].map((seconds) => seconds * 1000);
 const FINAL = [400, 401, 403, 404, 410];
 
-/** How long to wait after so many losses: up to 30 s, and not at the moment that all others choose. */
+/** Returns the backoff after this many lost connections: about 30 s at most, with jitter. */
 export function pause(losses, random = Math.random()) {
   return WAITS[Math.min(losses, WAITS.length - 1)] * (0.8 + 0.4 * random);
 }
 
-/** A stream of events that begins again after each loss, until it is closed or the server says why it should not. */
+/** An event stream that reconnects until it is closed or the server rejects the request. */
 export class Feed {
   /** `opening`, `live`, `lost` (and `retryAt`, `error`) or `refused` (and `error`). */
   state = 'opening';
@@ -55,8 +55,8 @@ export class Feed {
   #go = null;
 
   /**
-   * @param open takes an AbortSignal, gives the answer
-   * @param on `event(name, data)`, `opened()` each time that it begins, `changed(feed)` when its state is another
+   * @param open takes an AbortSignal and returns the response
+   * @param on `event(name, data)`, `opened()` after each connect, and `changed(feed)` when the state changes
    */
   constructor(open, on) {
     this.#open = open;
@@ -64,12 +64,12 @@ export class Feed {
     this.#run();
   }
 
-  /** Tries again at once. */
+  /** Reconnects immediately. */
   retry() {
     this.#go?.();
   }
 
-  /** Reads nothing while nobody looks. */
+  /** Disconnects the stream while the tab is hidden. */
   rest() {
     this.#resting = true;
     this.#abort?.abort();
@@ -80,7 +80,7 @@ export class Feed {
     this.#go?.();
   }
 
-  /** Whether what is shown is up to date; null while nobody can tell. */
+  /** Whether the page is up to date, or null if that is not known yet. */
   get live() {
     return { live: true, lost: false }[this.state] ?? null;
   }
@@ -128,7 +128,7 @@ export class Feed {
     });
   }
 
-  /** Until it ends; gives the reason. */
+  /** Reads the stream until it ends, and returns the reason. */
   async #read() {
     const abort = (this.#abort = new AbortController());
     let end = 'The connection was closed.';

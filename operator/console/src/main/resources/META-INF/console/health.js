@@ -1,8 +1,8 @@
 import { plural, sentence } from './words.js';
 
 /**
- * How a cluster is, in a word and a tone: `good`, `busy` (the operator changes it), `warn` (look when you can),
- * `bad` (look at once) or `rest` (stopped on purpose).
+ * A cluster's health is a label and a severity, called tone: `good`, `busy` (the operator is changing it), `warn` (needs attention),
+ * `bad` (needs attention immediately) or `rest` (paused or hibernated).
  */
 const PHASES = {
   Pending: ['busy', 'Pending'],
@@ -28,7 +28,7 @@ export function verdict(cluster) {
   return tone === 'good' && !cluster.healthy ? { tone: 'warn', word: 'Needs attention' } : { tone, word };
 }
 
-/** What to know first about a cluster, in a sentence. */
+/** Returns a one-line summary of a cluster's health. */
 export function summary(cluster) {
   if (cluster.message) {
     return sentence(cluster.message);
@@ -51,7 +51,7 @@ const GROUPS = [
   ['rest', 'Paused or hibernated', ['rest']],
 ];
 
-/** Clusters by what they ask of whoever looks, the worst first; only groups that have some. */
+/** Groups clusters by severity, worst first, and omits empty groups. */
 export function grouped(clusters) {
   const order = ['bad', 'warn', 'busy', 'good', 'rest'];
   const judged = clusters
@@ -66,7 +66,7 @@ export function full({ namespace, name }) {
   return `${namespace}/${name}`;
 }
 
-/** What each part of a cluster's ring stands for: members by their roles, or as many as are ready. */
+/** Returns the role for each segment of a cluster's ring. Without a member list, it uses the number of ready members. */
 export function ringOf(cluster) {
   if (cluster.memberList?.length) {
     return cluster.memberList.map((member) => member.role);
@@ -74,7 +74,7 @@ export function ringOf(cluster) {
   return Array.from({ length: Math.max(cluster.members, cluster.ready) }, (_, index) => (index < cluster.ready ? 'follower' : 'down'));
 }
 
-/** What is different between two looks at a cluster, for somebody who watches it. */
+/** Describes the changes between two states of a cluster, for the section "Live changes". */
 export function differences(before, after) {
   const said = [];
   if (before.leader !== after.leader) {

@@ -9,7 +9,7 @@ import { address, resource } from './route.js';
 const PAGE = 100;
 const TYPING = 250;
 
-/** The keys of a cluster by their beginning, and beside them one key or what changes. */
+/** The key browser. It lists keys by prefix, and a side panel shows one key or a watch. */
 export class KeysPage {
   #app;
   #route;
@@ -41,7 +41,7 @@ export class KeysPage {
     this.#beside?.close();
   }
 
-  /** Elsewhere among the same keys. */
+  /** Navigates within the key browser of the same cluster. */
   go(route) {
     const before = this.#route;
     this.#route = route;

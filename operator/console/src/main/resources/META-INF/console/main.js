@@ -11,10 +11,10 @@ import { parse } from './route.js';
 const UNSEEN = 30_000;
 const [bar, page, news] = ['bar', 'page', 'news'].map((id) => document.getElementById(id));
 
-/** A page that only says something. */
+/** Returns a page with static content. */
 const plain = (title, content) => ({ title, live: null, close() {}, view: () => html`<h1 tabindex="-1">${title}</h1>${content}` });
 
-/** Draws the page that the address names, and gives it what it needs. */
+/** The application. It renders the page that the URL selects, and provides the API client and streams to it. */
 class Console {
   api = new Api('api/v1/', sessionStorage);
   me = null;
@@ -40,7 +40,7 @@ class Console {
     }
   }
 
-  /** The address of `kvorum up` brings a token along, which must not stay in the address bar. */
+  /** Takes the token from the URL that `kvorum up` prints, and removes it from the address bar. */
   #takeToken() {
     const found = /^#token=([^&]*)/.exec(location.hash);
     if (found) {
@@ -61,7 +61,7 @@ class Console {
     );
   }
 
-  /** Goes where the address says. */
+  /** Opens the page that the URL selects. */
   arrive() {
     if (this.#takeToken()) {
       this.start();
@@ -101,9 +101,9 @@ class Console {
   }
 
   /**
-   * A stream that begins again when it is lost.
+   * Opens an event stream that reconnects automatically.
    *
-   * @param query gives what to ask for, each time that it begins
+   * @param query returns the query parameters for each connection attempt
    */
   feed(path, query, on) {
     let lost = false;
@@ -127,14 +127,14 @@ class Console {
     return feed;
   }
 
-  /** Tells those who do not see the page. */
+  /** Announces a text to screen readers. */
   say(text) {
     if (news.textContent !== text) {
       news.textContent = text;
     }
   }
 
-  /** Draws again, once for all that changes at a time. */
+  /** Schedules one render for all changes that happen together. */
   changed() {
     this.#frame ||= requestAnimationFrame(() => {
       this.#frame = 0;
@@ -154,7 +154,7 @@ class Console {
       scrollTo(0, 0);
       page.querySelector('h1')?.focus({ preventScroll: true });
     } else if (held && !(page.contains(document.activeElement) && document.activeElement.checkVisibility())) {
-      (page.querySelector('.open .beside h2') ?? page.querySelector('h1'))?.focus(); // what had the focus is gone
+      (page.querySelector('.open .beside h2') ?? page.querySelector('h1'))?.focus(); // The focused element was removed.
     }
   }
 
@@ -168,7 +168,7 @@ class Console {
         : nothing}`;
   }
 
-  /** Streams rest while nobody has looked for a while: a browser has few connections for a server. */
+  /** Disconnects the streams of a tab that has been hidden for a while, because browsers limit the connections to a server. */
   rest(hidden) {
     this.#feeds.forEach((feed) => (hidden ? feed.rest() : feed.wake()));
   }
@@ -189,5 +189,5 @@ document.querySelector('.skip').addEventListener('click', (event) => {
   event.preventDefault();
   page.focus();
 });
-setInterval(() => document.hidden || app.changed(), 1000); // times that pass
+setInterval(() => document.hidden || app.changed(), 1000); // Updates the relative times.
 app.start();

@@ -3,7 +3,7 @@ import { parts } from './bytes.js';
 import { ago, span } from './words.js';
 import { address } from './route.js';
 
-/** Pieces that several pages are made of. */
+/** Components that several pages use. */
 
 const SHAPES = {
   good: svg`<path d="M7 12.5l3.5 3.5L17 8.5"/>`,
@@ -13,12 +13,12 @@ const SHAPES = {
   rest: svg`<path d="M9.5 7.5v9M14.5 7.5v9"/>`,
 };
 
-/** The sign of a tone, for those who cannot tell colours. */
+/** Shows the icon of a severity, so that colour is not the only signal. */
 export function sign(tone) {
   return html`<svg class="sign ${tone}" viewBox="4 4 16 16" aria-hidden="true">${SHAPES[tone]}</svg>`;
 }
 
-/** The members of a cluster as parts of a ring, around its sign: who leads is thick, who is missing a thin line. */
+/** Shows the members as segments of a ring around the cluster's icon. The leader's segment is thick, and that of a missing member is thin. */
 export function ring(tone, roles) {
   const number = Math.max(roles.length, 1);
   const gap = number > 1 ? (number * 100) / 22 : 0;
@@ -30,7 +30,7 @@ export function ring(tone, roles) {
   </svg>`;
 }
 
-/** How much of a whole is used, and how much of that is in use. */
+/** Shows a gauge of `used` out of `whole`, and highlights the part `within`. */
 export function bar(whole, used, within) {
   const share = (part) => `${Math.min(100, (100 * part) / whole)}%`;
   return html`<svg class="gauge ${used >= 0.9 * whole ? 'full' : ''}" aria-hidden="true">
@@ -40,20 +40,20 @@ export function bar(whole, used, within) {
   </svg>`;
 }
 
-/** How long ago something was, and when exactly to those who ask. */
+/** Shows a relative time, with the exact time as a tooltip. */
 export function when(time, now = Date.now()) {
   return time ? html`<time datetime=${time} title=${new Date(time).toLocaleString()}>${ago(time, now)}</time>` : nothing;
 }
 
-/** Text of others: whatever is in it, it can be seen and moves nothing beside it. */
+/** Shows untrusted text. Control characters are made visible, and cannot reorder the text around it. */
 export function foreign(text, broken = false) {
   return html`<bdi>${parts(text, broken).map((part, index) => (index % 2 ? html`<span class="mark">${part}</span>` : part))}</bdi>`;
 }
 
 /**
- * A table that becomes a list of cards where there is no room. The first column names the row.
+ * Shows a table that becomes a list of cards on narrow screens. The first column is the row's header.
  *
- * @param columns `{title, cell, number}`; `cell` makes a row's content
+ * @param columns `{title, cell, number}`; `cell` renders the column for one row
  */
 export function table(label, columns, rows) {
   const cell = (row, { title, cell: content, number }, index) =>
@@ -68,14 +68,14 @@ export function table(label, columns, rows) {
   </table>`;
 }
 
-/** A page or a part of one that has nothing to show: why, and what to do. */
+/** Explains why a page or section is empty, and what to do. */
 export function notice(tone, title, text, more = nothing) {
   return html`<div class="notice">${sign(tone)}<div><p class="title">${title}</p><p>${text}</p>${more}</div></div>`;
 }
 
 export const waiting = html`<p class="waiting">Loading…</p>`;
 
-/** Why something could not be read. */
+/** Shows the error of a failed request. */
 export function trouble(error, retry) {
   const again = html`<p><button type="button" @click=${retry}>Try again</button></p>`;
   switch (error.status) {
@@ -89,7 +89,7 @@ export function trouble(error, retry) {
   }
 }
 
-/** Says that what is shown is old, while the connection is lost. */
+/** Warns that the page is stale while the connection is lost. */
 export function connection(feed) {
   if (feed?.state !== 'lost') {
     return nothing;
@@ -103,7 +103,7 @@ export function connection(feed) {
   </div>`;
 }
 
-/** The head of a cluster's pages: where one is, and the way to its other page. */
+/** Shows the header of a cluster's pages, with the breadcrumb and the tabs. */
 export function head(route, tone = '', beside = nothing, below = nothing) {
   const { namespace, name, page } = route;
   const tab = (target, text) =>

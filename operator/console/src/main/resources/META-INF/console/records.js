@@ -2,7 +2,7 @@ import { html, nothing } from './lit-html/lit-html.js';
 import { notice, sign, table, when } from './parts.js';
 import { bytes, count, plural, sentence, spaced } from './words.js';
 
-/** What is written down about a cluster: backups, certificates, Events, conditions. */
+/** The sections of a cluster's page for backups, certificates, Events and conditions. */
 
 const STATES = { Completed: 'good', Verified: 'good', Failed: 'bad' };
 const FEW = 8;

@@ -1,7 +1,7 @@
 /**
- * Where somebody is, from and to the part of the address behind `#`:
+ * Converts between routes and the fragment of the URL:
  * `#/`, `#/NAMESPACE/CLUSTER`, `#/NAMESPACE/CLUSTER/keys?prefix=&after=&key=&revision=`.
- * A prefix is as it was typed; keys are base64url, as the server takes them.
+ * A prefix is kept as it was typed. Keys are in base64url, as the server expects them.
  */
 const QUERY = ['prefix', 'after', 'key', 'revision'];
 
@@ -39,7 +39,7 @@ export function address(route) {
   return `${cluster}/keys${query.size ? `?${query}` : ''}`;
 }
 
-/** The path of a cluster on the server. */
+/** Returns the API path of a cluster. */
 export function resource({ namespace, name }) {
   return `clusters/${encodeURIComponent(namespace)}/${encodeURIComponent(name)}`;
 }

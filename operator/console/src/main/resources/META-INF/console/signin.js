@@ -1,7 +1,7 @@
 import { html, nothing } from './lit-html/lit-html.js';
 import { sign } from './parts.js';
 
-/** Asks for a token. */
+/** The sign-in page, which asks for a token. */
 export class SignInPage {
   title = 'Sign in';
   live = null;
@@ -9,8 +9,8 @@ export class SignInPage {
   #enter;
 
   /**
-   * @param message why the last token was refused; empty for the first
-   * @param enter takes a token
+   * @param message why the last token was rejected, or empty on the first attempt
+   * @param enter is called with the token
    */
   constructor(message, enter) {
     this.#message = message;

@@ -1,7 +1,7 @@
 import { html, nothing } from './lit-html/lit-html.js';
 import { sign } from './parts.js';
 
-/** What a caller may have done from here, each with what it means. `member` asks for one. */
+/** The actions that a user can request. An action with `member` lets the user choose a member. */
 const TASKS = {
   moveLeader: {
     button: 'Transfer leadership',
@@ -16,7 +16,7 @@ const TASKS = {
   backUp: { button: 'Back up', text: 'A backup is taken from a follower to the cluster’s destination.' },
 };
 
-/** The buttons of a cluster, and the question before something is done. */
+/** The action buttons of a cluster, and their confirmation dialog. */
 export class Tasks {
   #app;
   #path;

@@ -5,7 +5,7 @@ import { bytes, count, plural } from './words.js';
 
 const KEPT = 200;
 
-/** Changes of keys with a prefix, as they happen. */
+/** Watches the keys with a prefix, and lists their changes. */
 export class Changes {
   feed;
   #app;
@@ -16,8 +16,8 @@ export class Changes {
   #number = 0;
 
   /**
-   * @param revision the newest that was seen: what comes after it is shown
-   * @param leave ends it
+   * @param revision the watch shows the changes after this revision
+   * @param leave is called to close the panel
    */
   constructor(app, path, prefix, revision, leave) {
     this.#app = app;

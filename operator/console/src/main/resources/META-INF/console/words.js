@@ -1,4 +1,4 @@
-/** Numbers, times and names as people read them. */
+/** Formats numbers, times and names for display. */
 const UNITS = ['KiB', 'MiB', 'GiB', 'TiB'];
 
 export function bytes(size) {
@@ -10,7 +10,7 @@ export function bytes(size) {
   return `${amount < 10 ? Math.round(amount * 10) / 10 : Math.round(amount)} ${UNITS[unit - 1]}`;
 }
 
-/** A count, which may be a string of digits of any length. */
+/** Formats an integer, which may be a string of digits of any length. */
 export function count(number) {
   return BigInt(number).toLocaleString('en-US');
 }
@@ -26,7 +26,7 @@ const SPANS = [
   [1, 's'],
 ];
 
-/** A span of time in its largest unit. */
+/** Formats a duration in its largest unit. */
 export function span(milliseconds) {
   const seconds = Math.round(Math.abs(milliseconds) / 1000);
   const [length, unit] = SPANS.find(([size]) => seconds >= size * (size > 3600 ? 2 : 1)) ?? SPANS[3];
@@ -34,7 +34,7 @@ export function span(milliseconds) {
   return unit === 'day' ? plural(amount, unit) : `${amount} ${unit}`;
 }
 
-/** How long ago, or in how long. Clocks differ a little. */
+/** Formats a time relative to now, and tolerates a small clock skew. */
 export function ago(time, now) {
   const passed = now - Date.parse(time);
   if (Math.abs(passed) < 10_000) {
@@ -43,12 +43,12 @@ export function ago(time, now) {
   return passed > 0 ? `${span(passed)} ago` : `in ${span(passed)}`;
 }
 
-/** `QuorumAvailable` as `Quorum available`. */
+/** Turns `QuorumAvailable` into `Quorum available`. */
 export function spaced(word) {
   return word.replace(/(?<=[a-z])(?=[A-Z])/g, ' ').replace(/(?<= )[A-Z](?=[a-z])/g, (letter) => letter.toLowerCase());
 }
 
-/** With a capital letter, unless it begins with a name such as `demo-0`. */
+/** Capitalizes a text, unless it begins with a name such as `demo-0`. */
 export function sentence(text) {
   return /^[a-z]+(?![\w-])/.test(text) ? text[0].toUpperCase() + text.slice(1) : text;
 }
