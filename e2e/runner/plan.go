@@ -111,9 +111,11 @@ func newPlan(s settings) plan {
 		{"java-exhaustive", unit, "the simulator, model and crash-point tests pass at full length", []step{
 			{name: "java-exhaustive", run: maven + " -Pexhaustive", needs: built},
 		}},
-		{"lint", unit, "new sources pass the formatters, linters and type checkers", []step{
+		{"lint", unit, "new sources and the manual pass the formatters, linters and type checkers", []step{
 			{name: "lint-java", run: "../checks/java.sh", needs: built},
 			{name: "lint-scripts", run: "../checks/scripts.sh", requires: []requirement{shellcheck, venv}},
+			// Without micromamba Vale is compiled, and it has parts in C.
+			{name: "lint-prose", run: "../checks/prose.sh && python3 -B ../checks/prose/lint_test.py", requires: []requirement{gcc, python}},
 		}},
 		{"harness", unit, "the test tools and mvnw pass their own tests", []step{
 			{name: "harness", run: "go test -count=1 ./runner ./histories/... ./local ./mvnw\n" +
