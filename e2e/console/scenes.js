@@ -81,9 +81,9 @@ function cluster(name, more) {
     ],
     schedules: [{ name: 'nightly', schedule: '0 3 * * *', suspended: false, last: before(9 * 3600), next: before(-15 * 3600), lastBackup: 'nightly-20261224', message: '' }],
     events: [
-      event('BackupVerified', 'nightly-20261224: the restored content is equal', 8.9 * 3600),
+      event('BackupVerified', 'nightly-20261224: the content matches', 8.9 * 3600),
       event('BackupCompleted', 'nightly-20261224: 118 MiB to revision 183977', 9 * 3600),
-      event('LeaderTransferred', `${name}-1 leads`, 12 * 3600),
+      event('LeaderTransferred', `${name}-1 is the leader`, 12 * 3600),
     ],
     may: { events: true, backups: true, keys: true, operate: false, backUp: false },
     ...more,
@@ -106,7 +106,7 @@ export const rolling = (name = 'sessions') =>
       member(`${name}-2`, 'follower', { version: '0.2.0', lag: '12', raftIndex: '184191' }),
     ],
     quorum: { voters: 3, healthy: 2, required: 2, mayFail: 0 },
-    action: { what: `restart member ${name}-0: start`, why: `version 0.2.0 is rolled out; ${name}-1 leads and is restarted last`, since: before(14) },
+    action: { what: `restart member ${name}-0: start`, why: `version 0.2.0 is rolled out; ${name}-1 is the leader and restarts last`, since: before(14) },
     conditions: facts(
       fact('Ready', 'False', 'Updating', `restarting members: ${name}-0 is starting`, false, 55),
       fact('Progressing', 'True', 'RollingUpdate', `${name}-0 is starting`, false, 55),
@@ -150,7 +150,7 @@ export const broken = (name = 'carts') =>
       backup('nightly-20261223', 33, { state: 'Verified', verified: before(32.8 * 3600) }),
     ],
     events: [
-      event('QuorumLost', '1 of 3 voters answers, 2 are needed', 190, { type: 'Warning' }),
+      event('QuorumLost', '1 of 3 voters is healthy, and 2 are needed', 190, { type: 'Warning' }),
       event('MemberUnhealthy', `${name}-0 does not respond`, 190, { type: 'Warning', count: 4 }),
       event('MemberUnhealthy', `${name}-1 does not respond`, 204, { type: 'Warning', count: 4 }),
       event('QuotaExceeded', 'writes are refused', 2400, { type: 'Warning' }),
