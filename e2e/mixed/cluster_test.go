@@ -62,8 +62,8 @@ func TestAMemberAmongEtcdPeersIsRefused(t *testing.T) {
 		snapshot := filepath.Join(c.Dir, "snapshot.db")
 		etcdctl(t, m, "snapshot", "save", snapshot)
 
-		m.Kill()
-		refused(t, c, *server, m, "holds data of etcd", "move all members together")
+		must(t, m.Stop(limit))
+		refusedUnchanged(t, c, m, mixedCluster, "Move all members together")
 
 		wipe(t, m)
 		refused(t, c, *server, m, mixedCluster, "etcd runs at "+other.Peer)

@@ -86,10 +86,10 @@ func newPlan(s settings) plan {
 		{"space", reliability, "full volumes lose nothing, and are freed as the manual says", []step{
 			{name: "space", run: `go test ./space -count=1 -timeout 0 -server "$SERVER"`, needs: builtWithGo, requires: []requirement{root}, cores: 1, jvm: quick},
 		}},
-		{"mixed", extended, "etcd and Kvorum refuse each other's directories and clusters", []step{
+		{"mixed", extended, "Kvorum converts etcd's directories, and the two refuse to mix otherwise", []step{
 			{name: "mixed", run: `go test ./mixed -count=1 -server "$SERVER" -peers "$PEERS_BIN"`, needs: builtWithEtcd, cores: 0.8, jvm: quick},
 		}},
-		{"migration", compatibility, "snapshots go from etcd to Kvorum and back, also under load", migration(s)},
+		{"migration", compatibility, "snapshots and data directories go from etcd to Kvorum and back, also under load", migration(s)},
 		{"console", tools, "the console works in a browser", []step{
 			{name: "console", run: "console/run.sh", needs: built, requires: []requirement{browser, npm, ip}, cores: 1},
 		}},
@@ -157,6 +157,7 @@ func preparations(s settings) []step {
 			needs: []string{"etcd"}, requires: []requirement{gcc}},
 		{name: "s3-server", run: "backup/s3.sh build", after: []string{"go-programs"}},
 		{name: "older-etcd", run: `[ -x "$PEERS_BIN/3.6/common.test" ] && [ -x "$PEERS_BIN/etcdctl34" ] || peers/build.sh "$PEERS_BIN" older`},
+		{name: "etcd-3.5", run: `[ -x "$PEERS_BIN/3.5/etcdutl" ] || peers/build.sh "$PEERS_BIN" 3.5`},
 	}
 	for _, release := range []string{lastRelease, firstRelease} {
 		steps = append(steps, step{name: "build-" + release, run: "roll/build.sh " + release, after: built, requires: []requirement{history}})
@@ -215,7 +216,15 @@ func migration(s settings) []step {
 		return step{name: name, run: `go run ./migration -server "$SERVER" -seed "$SEED" -peers ` + peers, needs: append([]string{etcd}, builtWithGo...),
 			cores: 1, jvm: recorded, retry: timeoutsOfChecks}
 	}
-	steps := onlyLong(s, []step{from("migration", `"$PEERS_BIN"`, "etcd")}, from("migration-3.6", `"$PEERS_BIN/3.6"`, "older-etcd"))
+	convert := func(name, tests, peers, etcd string) step {
+		return step{name: name, run: `go test ./mixed -count=1 -run '^TestConversion` + tests + `' -server "$SERVER" -peers ` + peers,
+			needs: append([]string{etcd}, builtWithGo...), cores: 0.8, jvm: quick}
+	}
+	// The suite mixed runs all these tests with the newest etcd.
+	steps := onlyLong(s,
+		[]step{from("migration", `"$PEERS_BIN"`, "etcd"), convert("conversion", "(OfARestored|OfAKilled|Applies)", `"$PEERS_BIN"`, "etcd")},
+		from("migration-3.6", `"$PEERS_BIN/3.6"`, "older-etcd"),
+		convert("conversion-3.6", "", `"$PEERS_BIN/3.6"`, "older-etcd"), convert("conversion-3.5", "", `"$PEERS_BIN/3.5"`, "etcd-3.5"))
 	if s.program != "" {
 		steps = append(steps, step{name: "roll-from-jvm", run: `python3 roll/run.py "$JVM_BUILD/bin/kvorum" "$SERVER"`, needs: builtWithEtcd, requires: []requirement{python}, cores: 1})
 	}

@@ -11,6 +11,7 @@ import io.kvorum.server.base.Kernel;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -65,6 +66,7 @@ public final class LeaseKeeper implements MetricSource, AutoCloseable {
   private boolean checkpointing;
   private long keptTerm;
   private ScheduledFuture<?> schedule;
+  private volatile CompletableFuture<?> release = CompletableFuture.completedFuture(null);
 
   /**
    * @param lessor this member's leases
@@ -93,6 +95,11 @@ public final class LeaseKeeper implements MetricSource, AutoCloseable {
   public void start(ScheduledExecutorService timer) {
     schedule =
         timer.scheduleWithFixedDelay(() -> executor.execute(this::check), CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  /** Keeps the leases' time from running on this member until the future completes. Call it before consensus starts. */
+  public void holdUntil(CompletableFuture<?> release) {
+    this.release = release;
   }
 
   /** Ends the checks; what was proposed may still be applied. */
@@ -158,7 +165,7 @@ public final class LeaseKeeper implements MetricSource, AutoCloseable {
       keepGranted();
     }
     boolean idle = lessor.primary() && lessor.size() == 0;
-    if (term == 0 || confirming || idle) {
+    if (term == 0 || confirming || idle || !release.isDone()) {
       return;
     }
     confirming = true;

@@ -227,7 +227,7 @@ public final class CorruptionCheck {
   /**
    * @throws StatusRuntimeException when it failed
    */
-  private static <T> T await(Consumer<Completion<T>> call) {
+  static <T> T await(Consumer<Completion<T>> call) {
     try {
       return HashFuture.of(call).join();
     } catch (CompletionException e) {

@@ -67,6 +67,11 @@ public final class EtcdImport {
    * @throws RefusedFileException when the file is not taken; the store is then useless
    */
   public Result run(SnapshotFile file, MachineState state, Path store) throws IOException {
+    return run(file, state, store, FIRST_INDEX, FIRST_TERM);
+  }
+
+  /** As the other method, for a member that continues etcd's log after the entry with this index and term. */
+  public Result run(SnapshotFile file, MachineState state, Path store, long index, long term) throws IOException {
     try {
       if (!options.skipHashCheck) {
         if (!file.hasDigest()) {
@@ -78,7 +83,7 @@ public final class EtcdImport {
       }
       BoltReader reader = BoltReader.open(file);
       EtcdState found = EtcdState.read(reader);
-      HistoryImport history = append(reader, found, state, file.size(), store);
+      HistoryImport history = append(reader, found, state, file.size(), store, index, term);
       return opened(store, history, found);
     } catch (BoltFormatException damaged) {
       throw new RefusedFileException(damaged.getMessage());
@@ -87,7 +92,7 @@ public final class EtcdImport {
     }
   }
 
-  private HistoryImport append(BoltReader reader, EtcdState found, MachineState state, long size, Path store) throws IOException {
+  private HistoryImport append(BoltReader reader, EtcdState found, MachineState state, long size, Path store, long index, long term) throws IOException {
     Progress importing = new Progress(progress, "importing", size, nanoTime);
     try (RevisionLog log = SegmentedRevisionLog.open(store, MvccOptions.DEFAULT)) {
       HistoryImport history = new HistoryImport(log, importing);
@@ -100,7 +105,7 @@ public final class EtcdImport {
         history.mark(revision, 0);
       }
       MachineState whole = state.toBuilder().setAuth(found.auth().toByteString()).addAllLeases(found.leases()).build();
-      log.checkpoint(new RevisionLog.Manifest(FIRST_INDEX, FIRST_TERM, revision, floor, whole.toByteArray()));
+      log.checkpoint(new RevisionLog.Manifest(index, term, revision, floor, whole.toByteArray()));
       importing.end();
       return history;
     }

@@ -116,7 +116,7 @@ record EtcdState(StoredAuth auth, List<StoredLease> leases, long compactRevision
     return leases;
   }
 
-  private static SortedMap<byte[], byte[]> rows(BoltReader reader, String bucket) throws IOException {
+  static SortedMap<byte[], byte[]> rows(BoltReader reader, String bucket) throws IOException {
     SortedMap<byte[], byte[]> rows = new TreeMap<>(Arrays::compareUnsigned);
     reader.forEach(
         bucket,

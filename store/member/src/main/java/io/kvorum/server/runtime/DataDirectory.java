@@ -3,6 +3,8 @@ package io.kvorum.server.runtime;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.base.Version;
+import io.kvorum.server.cluster.Genesis;
+import io.kvorum.server.cluster.MemberIds;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -31,7 +33,7 @@ import java.util.stream.Stream;
  * <p>Opening, in this order:
  *
  * <ol>
- *   <li>etcd's own data ({@link EtcdDirectoryGuard}) is refused: it is moved in from a snapshot, never taken over.
+ *   <li>etcd's own data ({@link EtcdDirectoryGuard}) is refused. A starting member converts it before ({@link EtcdConversion}).
  *   <li>The directory is made and locked; a second process is refused.
  *   <li>A marker of a newer format is refused, and so is a directory with a log or a store but no marker.
  *   <li>Without a marker one is written, forced, renamed into place, and the directory is forced. A crash before leaves an empty directory.
@@ -45,7 +47,7 @@ public final class DataDirectory implements AutoCloseable {
   private static final String LOG = "log";
 
   private static final String INSIDE = "inside";
-  private static final String MARKER = "kvorum";
+  static final String MARKER = "kvorum";
   private static final String LOCK = "lock";
 
   /** At the top of each ext4 volume, a blank one too. */
@@ -148,11 +150,16 @@ public final class DataDirectory implements AutoCloseable {
 
   /** Where a member's log is, as far as it is noted; null for inside of the directory. */
   public static Path knownLog(Path root) throws IOException, RefusedException {
-    String known = read(root.resolve("member").resolve(MARKER)).getProperty(LOG, INSIDE);
+    return logOf(root.resolve("member"));
+  }
+
+  /** As {@link #knownLog}, for the directory that holds the marker. */
+  static Path logOf(Path member) throws IOException, RefusedException {
+    String known = read(member.resolve(MARKER)).getProperty(LOG, INSIDE);
     try {
       return known.equals(INSIDE) ? null : Path.of(known);
     } catch (InvalidPathException e) {
-      throw new RefusedException("damaged marker file " + root.resolve("member").resolve(MARKER));
+      throw new RefusedException("damaged marker file " + member.resolve(MARKER));
     }
   }
 
@@ -167,7 +174,7 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /** One at a time, so that nobody opens the file between another one's look at it and its lock. */
-  private static synchronized FileChannel lock(Path root, Path file) throws IOException, RefusedException {
+  static synchronized FileChannel lock(Path root, Path file) throws IOException, RefusedException {
     if (isOpenHere(file)) {
       throw new RefusedException(root + " is in use by another process (" + file + " is locked)");
     }
@@ -219,14 +226,31 @@ public final class DataDirectory implements AutoCloseable {
         throw new RefusedException(root + " is half-initialised: " + part + " exists, but not the marker file " + marker + "; put the whole directory back, or replace this member");
       }
     }
-    Properties content = new Properties();
-    content.setProperty("format", Integer.toString(FORMAT));
-    content.setProperty("created-by", "kvorum " + Version.kvorum());
-    write(member, content);
+    write(member, newMarker());
     try (FileChannel channel = FileChannel.open(root, StandardOpenOption.READ)) {
       channel.force(true);
     }
     return true;
+  }
+
+  private static Properties newMarker() {
+    Properties content = new Properties();
+    content.setProperty("format", Integer.toString(FORMAT));
+    content.setProperty("created-by", "kvorum " + Version.kvorum());
+    return content;
+  }
+
+  /**
+   * Writes the marker of a member that has a log from the beginning.
+   *
+   * @param walDirectory absolute and normalized, or null for inside
+   */
+  static void markConverted(Path member, Genesis genesis, Path walDirectory) throws IOException {
+    Properties content = newMarker();
+    content.setProperty("cluster-id", MemberIds.hex(genesis.clusterId()));
+    content.setProperty("member-id", MemberIds.hex(genesis.memberId()));
+    content.setProperty(LOG, walDirectory == null ? INSIDE : walDirectory.toString());
+    write(member, content);
   }
 
   /** Replaces the marker, whole or not at all. */

@@ -88,12 +88,8 @@ final class EtcdDirectoryGuard {
           root
               + " holds data of etcd ("
               + names
-              + "), which Kvorum cannot use in place. Members of etcd and Kvorum cannot form one"
-              + " cluster, so move all members together: save a snapshot with etcdctl, stop every"
-              + " etcd member, and run kvorum import with that snapshot for each member. If etcd"
-              + " no longer runs, import "
-              + member.resolve("snap").resolve("db")
-              + " of a cleanly stopped member with --skip-hash-check");
+              + "). A member that starts on this directory converts it, provided that etcd's"
+              + " database and WAL are both there (docs/migration.md)");
     }
     if (foreignWal) {
       throw new DataDirectory.RefusedException(

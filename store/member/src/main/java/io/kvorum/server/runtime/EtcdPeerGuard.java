@@ -26,7 +26,8 @@ import java.util.function.LongPredicate;
  *
  * <ol>
  *   <li>A founder that has never had a leader asks its peers what they are before it takes part,
- *       and every second after that. If one is etcd, it refuses to start, or stops.
+ *       and every second after that. If one is etcd, it refuses to start, or stops. So does a
+ *       member that was converted from etcd, until it has announced itself.
  *   <li>A member that has had a leader belongs to a Kvorum majority, which one stray etcd must not
  *       stop. When etcd calls it, it logs the peer URLs at which etcd runs.
  *   <li>etcd gets the member list, so that it refuses to found a cluster with the id of a member
@@ -85,7 +86,7 @@ final class EtcdPeerGuard {
     }
   }
 
-  private static void requireNone(EtcdProbe probe, List<String> urls) throws StartException {
+  static void requireNone(EtcdProbe probe, List<String> urls) throws StartException {
     List<String> etcd = probe.findEtcd(urls).join();
     if (!etcd.isEmpty()) {
       throw refusal(etcd);
@@ -98,9 +99,8 @@ final class EtcdPeerGuard {
         "etcd runs at "
             + String.join(", ", etcdUrls)
             + ". Kvorum cannot replicate with etcd, so this member would found a second cluster"
-            + " without the writes of the first. Move all members together: save a snapshot with"
-            + " etcdctl, stop every etcd member, and run kvorum import with that snapshot for each"
-            + " member (docs/migration.md)");
+            + " without the writes of the first. Move all members together: stop every etcd"
+            + " member, and then start Kvorum on the data directory of each (docs/migration.md)");
   }
 
   /** Keeps checking for etcd peers that start later. {@code stop} shuts this member down. */

@@ -40,6 +40,7 @@ import io.kvorum.server.front.GrpcPort;
 import io.kvorum.server.front.HttpRoutes;
 import io.kvorum.server.front.PortTls;
 import io.kvorum.server.logging.Log;
+import io.kvorum.server.maintenance.ConversionHashCheck;
 import io.kvorum.server.maintenance.CorruptionCheck;
 import io.kvorum.server.maintenance.DamageAlarm;
 import io.kvorum.server.maintenance.PeerHashes;
@@ -54,7 +55,10 @@ import io.kvorum.server.propose.ReadIndexReads;
 import io.kvorum.server.propose.SpaceQuota;
 import io.kvorum.server.propose.WalBacklog;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -70,6 +74,11 @@ final class Member implements AutoCloseable {
   private static final String CONTENT_COMPARED_FIRST = "InitialCorruptCheck";
   private static final int PEER_BODY_BYTES = 64 << 10;
   private static final int PEER_PING_MILLIS = 1_000;
+
+  /** Hashing a large store takes longer than a request may. */
+  private static final long CONVERSION_HASH_MILLIS = 300_000;
+
+  private static final Duration CONVERSION_PATIENCE = Duration.ofMinutes(1);
 
   private final CurrentConfig current;
   private LeaderDuties duties;
@@ -95,6 +104,11 @@ final class Member implements AutoCloseable {
   private final ClientPorts.Content content;
   private final List<GrpcPort> peerPorts = new ArrayList<>();
   private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+
+  /** Exists from a conversion until {@link #verified} completes. */
+  private final Path unverifiedFile;
+
+  private final CompletableFuture<Void> verified = new CompletableFuture<>();
 
   /** What was opened for this member before it is composed. */
   private record Opened(Threads threads, MvccStore store, SegmentedLog log, DiskMeter disk, HaltingFailPoint failPoint) {
@@ -135,6 +149,12 @@ final class Member implements AutoCloseable {
     this.kernel = new Kernel(genesis.clusterId(), genesis.memberId(), opened.store, node::status, proposals, reads, () -> current.get().limits());
     replica.kernel().set(kernel);
     this.services = new Services(current, kernel, tokens, replica, threads, transport);
+    this.unverifiedFile = directory.member().resolve(ConversionFiles.UNVERIFIED);
+    if (!Files.exists(unverifiedFile)) {
+      verified.complete(null);
+    }
+    // No client can renew a lease before then.
+    services.leases.holdUntil(verified);
     this.snapshots = new SnapshotSender(identity, transport, network.channels(), opened.store, node, opened.failPoint);
     this.received = new SnapshotReceiver(directory.member(), opened.store, node, opened.failPoint);
     this.etcdPeers = new EtcdPeerGuard(network.etcdProbe(), replica.members(), genesis.memberId(), () -> isFounding(opened.log), id -> transport.connectedMillis(id) >= 0);
@@ -286,8 +306,45 @@ final class Member implements AutoCloseable {
 
   /** Every leader begins its term with an entry, so a log without entries has never had a leader. */
   private boolean isFounding(SegmentedLog log) {
+    if (!isVerified()) {
+      // The log has the entries of etcd's leaders, but only Kvorum announces a feature level.
+      return replica.members().view().members().values().stream().allMatch(member -> member.featureLevel() == 0);
+    }
     boolean founder = genesis.founders().stream().anyMatch(member -> member.id() == genesis.memberId());
     return founder && !wasPublished() && log.lastIndex() < log.firstIndex();
+  }
+
+  /** False from a conversion of etcd's directory until {@link #verifyConversion} has succeeded. */
+  boolean isVerified() {
+    return verified.isDone();
+  }
+
+  /** Completes when a majority has the same data as this member, which must have been published. If none can, the member fails. */
+  CompletableFuture<Void> verifyConversion() {
+    if (!isVerified()) {
+      FirstCalls others = new FirstCalls(identity, network.channels(), replica.members(), CONVERSION_HASH_MILLIS);
+      new ConversionHashCheck(kernel, replica.members().view().membership(), services.hash, others, CONVERSION_PATIENCE)
+          .start(threads.programs())
+          .thenAcceptAsync(difference -> difference.ifPresentOrElse(this::refuseConversion, this::acceptConversion), threads.programs());
+    }
+    return verified;
+  }
+
+  private void acceptConversion() {
+    try {
+      Files.delete(unverifiedFile);
+    } catch (IOException e) {
+      LOG.warn("the next start will compare the hashes again", "error", e.toString());
+    }
+    verified.complete(null);
+  }
+
+  private void refuseConversion(String difference) {
+    failure.complete(
+        new StartException(
+            "the converted data differs from that of the other members",
+            difference + ". The members of etcd had different data, or were restored from different snapshots. This member has served no client."
+                + " If the others serve, replace it; otherwise go back to etcd (docs/migration.md)"));
   }
 
   private CorruptionCheck corruption(PeerHashes others) {

@@ -31,6 +31,7 @@ import java.util.concurrent.TimeoutException;
  * <p>Start:
  *
  * <ol>
+ *   <li>a data directory of etcd is converted ({@link EtcdConversion});
  *   <li>the data directory is opened and locked;
  *   <li>certificates are read, or made;
  *   <li>the genesis is read, or made from the flags and the other members, and made durable;
@@ -40,7 +41,7 @@ import java.util.concurrent.TimeoutException;
  *   <li>the ports are bound: a taken one refuses the start before anything was said to anybody;
  *   <li>consensus and the connections to the other members begin;
  *   <li>the member's name and client URLs are published through the log; then it has all that the cluster had when it started, is ready and lets clients in, who have waited in front of
- *       its ports until now;
+ *       its ports until now; after a conversion it first compares its hash with the other members;
  *   <li>beside that runs a {@link WarmUp}, if one is wanted.
  * </ol>
  *
@@ -101,8 +102,7 @@ public final class Server implements AutoCloseable {
       directory.close();
       throw e;
     }
-    boolean fixedAddress = config.featureGates().get("SetMemberLocalAddr");
-    PeerNetwork network = new PeerNetwork(tls, fixedAddress ? PeerNetwork.localAddress(config.cluster().advertisePeerUrls()) : null);
+    PeerNetwork network = network(config, tls);
     Member member = null;
     try {
       Genesis genesis = genesis(config, directory, network);
@@ -144,6 +144,17 @@ public final class Server implements AutoCloseable {
     }
   }
 
+  private static PeerNetwork network(ServerConfig config, ServerTls tls) {
+    boolean fixedAddress = config.featureGates().get("SetMemberLocalAddr");
+    return new PeerNetwork(tls, fixedAddress ? PeerNetwork.localAddress(config.cluster().advertisePeerUrls()) : null);
+  }
+
+  private static void requireNoEtcd(ServerConfig config, List<String> peerUrls) throws StartException {
+    try (PeerNetwork network = network(config, ServerTls.open(config))) {
+      EtcdPeerGuard.requireNone(network.etcdProbe(), peerUrls);
+    }
+  }
+
   private static void closeAll(Member member, PeerNetwork network, DataDirectory directory) throws IOException {
     if (member != null) {
       member.close();
@@ -154,6 +165,8 @@ public final class Server implements AutoCloseable {
 
   private static DataDirectory open(ServerConfig config) throws StartException, IOException {
     try {
+      HaltingFailPoint failPoint = HaltingFailPoint.of(System.getenv(HaltingFailPoint.VARIABLE));
+      new EtcdConversion(config, urls -> requireNoEtcd(config, urls), path -> path.toFile().getUsableSpace(), failPoint).runIfNeeded();
       DataDirectory directory = DataDirectory.open(config.dataDir(), config.walDir());
       for (String name : directory.strangers()) {
         LOG.warn("found invalid file under data directory", "filename", name, "data-dir", config.dataDir().toString());
@@ -224,7 +237,8 @@ public final class Server implements AutoCloseable {
         "local-member-id", MemberIds.hex(member.id()), "initial-advertise-peer-urls", config.cluster().advertisePeerUrls(),
         "listen-peer-urls", config.listen().peerUrls(), "advertise-client-urls", config.cluster().advertiseClientUrls(),
         "listen-client-urls", config.listen().clientUrls(), "listen-metrics-urls", config.listen().metricsUrls());
-    member.afterReplay(0, () -> member.publish(config.name(), config.cluster().advertiseClientUrls()).thenCompose(published -> requireAuth()).thenRun(this::ready));
+    member.afterReplay(0, () -> member.publish(config.name(), config.cluster().advertiseClientUrls())
+        .thenCompose(published -> member.verifyConversion()).thenCompose(verified -> requireAuth()).thenRun(this::ready));
     member.afterReplay(PATIENCE_ELECTIONS * (long) config.limits().electionMillis(), this::letInWithoutQuorum);
     warmUp.start();
   }
@@ -235,7 +249,7 @@ public final class Server implements AutoCloseable {
 
   private void letInWithoutQuorum() {
     boolean unprotected = rootPassword.isPresent() && !member.requiredAuth().isEnabled();
-    if (!member.content().entrance().isOpen() && member.wasPublished() && !unprotected) {
+    if (!member.content().entrance().isOpen() && member.wasPublished() && member.isVerified() && !unprotected) {
       LOG.warn("not announced to the cluster yet; serving only requests that need no quorum", "local-member-id", MemberIds.hex(member.id()));
       member.content().entrance().open();
     }

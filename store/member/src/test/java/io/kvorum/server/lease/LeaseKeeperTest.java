@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.internal.LogRequest;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class LeaseKeeperTest {
@@ -38,6 +39,20 @@ class LeaseKeeperTest {
     rig.pass(600);
     assertThat(rig.exists("a") || rig.exists("b")).isFalse();
     assertThat(rig.store.revision()).isEqualTo(before + 1);
+    assertThat(rig.lessor.contains(1)).isFalse();
+  }
+
+  @Test
+  void theTimeOfALeaseBeginsWhenTheHoldEnds() {
+    CompletableFuture<Void> release = new CompletableFuture<>();
+    rig.keeper.holdUntil(release);
+    rig.grant(1, 2);
+    rig.lead(2);
+    rig.pass(60_000);
+    release.complete(null);
+    rig.pass(1_900);
+    assertThat(rig.lessor.contains(1)).isTrue();
+    rig.pass(3_500);
     assertThat(rig.lessor.contains(1)).isFalse();
   }
 

@@ -1,0 +1,282 @@
+package io.kvorum.server.runtime;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.kvorum.raft.FailPoint;
+import io.kvorum.raft.log.SegmentedLog;
+import io.kvorum.server.base.FileTrees;
+import io.kvorum.server.base.PrivateFiles;
+import io.kvorum.server.cluster.Genesis;
+import io.kvorum.server.cluster.GenesisFile;
+import io.kvorum.server.migrate.EtcdWalDirectory;
+import io.kvorum.server.migrate.RefusedFileException;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Replaces etcd's files with Kvorum's, so that a crash at any point loses nothing. Files only move
+ * inside {@code member} or inside {@code --wal-dir}, because each may be a mount point.
+ *
+ * <ol>
+ *   <li>The new files are written to {@code member/converting}, and to {@code converting} in a
+ *       separate WAL directory. etcd ignores both, and the next attempt deletes them.
+ *   <li>{@code member/converting} is renamed to {@code member/.touch}. This one step commits the
+ *       conversion and stops etcd from starting ({@link EtcdDirectoryGuard}).
+ *   <li>Kvorum's files move into place, and then etcd's move into directories named {@code etcd}.
+ *       After a crash, the next start moves what is left.
+ *   <li>The empty directory {@code member/.touch/converted} is deleted, which ends the conversion.
+ * </ol>
+ */
+final class ConversionFiles {
+  /** Exists in {@code member} until the member has compared its data with the other members. */
+  static final String UNVERIFIED = "unverified";
+
+  private static final String STAGING = "converting";
+  private static final String CONVERTED = "converted";
+  private static final String SET_ASIDE = "etcd";
+
+  private final Path root;
+  private final Path member;
+  private final Path log;
+  private final boolean separateLog;
+  private final FailPoint failPoint;
+
+  /** Takes the data directory, and {@code --wal-dir} or null. */
+  ConversionFiles(Path root, Path walDirectory, FailPoint failPoint) {
+    this.root = root.toAbsolutePath().normalize();
+    this.member = this.root.resolve("member");
+    this.separateLog = walDirectory != null;
+    this.log = separateLog ? walDirectory.toAbsolutePath().normalize() : member.resolve("log");
+    this.failPoint = failPoint;
+  }
+
+  Path member() {
+    return member;
+  }
+
+  Path snap() {
+    return member.resolve("snap");
+  }
+
+  Path etcdWal() {
+    return separateLog ? log : member.resolve("wal");
+  }
+
+  Path stagedStore() {
+    return staged().resolve("store");
+  }
+
+  Path stagedLog() {
+    return separateLog ? log.resolve(STAGING) : staged().resolve("log");
+  }
+
+  private Path staged() {
+    return member.resolve(STAGING).resolve(CONVERTED);
+  }
+
+  private Path committed() {
+    return member.resolve(".touch").resolve(CONVERTED);
+  }
+
+  /** Whether etcd's files are all that is here. {@link EtcdDirectoryGuard} refuses mixtures. */
+  boolean holdsOnlyEtcd() {
+    return Files.isDirectory(snap()) && !Files.exists(member.resolve("genesis"));
+  }
+
+  /** Whether a conversion was committed, but not all files are in their places yet. */
+  boolean isInterrupted() {
+    return Files.isDirectory(committed());
+  }
+
+  /** Refuses what would make the moves fail after the commit. */
+  void requireMovable() throws IOException {
+    if (EtcdWalDirectory.list(etcdWal()).isEmpty()) {
+      throw new RefusedFileException(
+          etcdWal()
+              + " holds no WAL of etcd; set --wal-dir as it was for etcd. If the WAL is lost, run"
+              + " kvorum import --skip-hash-check on "
+              + snap().resolve("db")
+              + ", which may lack the last writes");
+    }
+    for (Path directory : etcdDirectories()) {
+      if (Files.isSymbolicLink(directory) || isOnAnotherVolume(directory)) {
+        throw new RefusedFileException(
+            directory
+                + " is a link or a mount point, so it cannot be set aside; "
+                + (directory.equals(snap())
+                    ? "move its content into the data directory"
+                    : "name it with --wal-dir"));
+      }
+    }
+    List<Path> leftovers = new ArrayList<>(list(log, SegmentedLog::isOwn));
+    for (String name : List.of("store", "log", ".touch", SET_ASIDE)) {
+      if (!(separateLog && member.resolve(name).equals(log))) {
+        leftovers.addAll(list(member.resolve(name), any -> true));
+      }
+    }
+    leftovers.addAll(list(log.resolve(SET_ASIDE), any -> true));
+    if (!leftovers.isEmpty()) {
+      throw new RefusedFileException(
+          leftovers.getFirst() + " is left from an earlier run of Kvorum; move such files away");
+    }
+  }
+
+  private List<Path> etcdDirectories() {
+    return Stream.of(member.resolve("wal"), snap())
+        .filter(directory -> !directory.equals(log))
+        .filter(directory -> Files.exists(directory, LinkOption.NOFOLLOW_LINKS))
+        .toList();
+  }
+
+  private boolean isOnAnotherVolume(Path directory) {
+    try {
+      return !Files.getFileStore(directory).equals(Files.getFileStore(member));
+    } catch (IOException noMountTable) {
+      return false;
+    }
+  }
+
+  /** Deletes what an attempt has staged. */
+  void discard() throws IOException {
+    for (Path staging : List.of(stagedLog(), member.resolve(STAGING))) {
+      if (Files.exists(staging)) {
+        FileTrees.delete(staging);
+      }
+    }
+  }
+
+  void stage() throws IOException {
+    PrivateFiles.makeDirectories(stagedStore());
+    PrivateFiles.makeDirectories(stagedLog());
+    failPoint.reached("convert.step");
+  }
+
+  /** Commits the staged store and log, which must be durable. */
+  void commit(Genesis genesis) throws IOException {
+    new GenesisFile(staged()).write(genesis);
+    DataDirectory.markConverted(staged(), genesis, separateLog ? log : null);
+    String note = "This member was converted from etcd, and has not compared its hash yet.\n";
+    PrivateFiles.replace(staged().resolve(UNVERIFIED), note.getBytes(UTF_8));
+    for (Path directory :
+        List.of(stagedStore(), stagedLog(), stagedLog().getParent(), staged().getParent())) {
+      force(directory);
+    }
+    // etcd leaves a file of this name if it is killed while it tests the directory.
+    Files.deleteIfExists(committed().getParent());
+    move(member.resolve(STAGING), committed().getParent());
+  }
+
+  /** Moves all files of a committed conversion that are not in their places yet. */
+  void finish() throws IOException, DataDirectory.RefusedException {
+    FileChannel lock = DataDirectory.lock(root, member.resolve("lock"));
+    try (lock) {
+      requireSameLog();
+      new EtcdDirectoryGuard(root, log).guard();
+      if (separateLog && Files.exists(stagedLog())) {
+        moveInto(log.resolve(SET_ASIDE), list(log, EtcdWalDirectory::isEtcdFile));
+        moveInto(log, list(stagedLog(), any -> true));
+        delete(stagedLog());
+      }
+      moveInto(member, list(committed(), any -> true));
+      // If etcd 3.5 was started meanwhile, it has created these anew before it met the guard.
+      moveInto(
+          member.resolve(SET_ASIDE),
+          etcdDirectories().stream()
+              .filter(old -> !Files.exists(member.resolve(SET_ASIDE).resolve(old.getFileName())))
+              .toList());
+      delete(committed());
+    }
+  }
+
+  private void requireSameLog() throws IOException, DataDirectory.RefusedException {
+    boolean markerMoved = !Files.exists(committed().resolve(DataDirectory.MARKER));
+    Path known = DataDirectory.logOf(markerMoved ? member : committed());
+    boolean same =
+        known == null
+            ? !separateLog
+            : known.equals(log)
+                && (Files.exists(stagedLog()) || !list(log, SegmentedLog::isOwn).isEmpty());
+    if (!same) {
+      throw new DataDirectory.RefusedException(
+          "the conversion of "
+              + root
+              + " was interrupted, and needs its WAL in "
+              + (known == null ? member.resolve("log") : known)
+              + "; mount the missing volume, or set --wal-dir as before");
+    }
+  }
+
+  /** The shell command that gives the directories back to etcd, and deletes nothing. */
+  String rollbackCommand() {
+    Path kept = root.resolve("member.kvorum");
+    List<String> steps = new ArrayList<>();
+    if (separateLog) {
+      String own = quote(log.resolve("kvorum"));
+      steps.add("mkdir " + own);
+      steps.add("find " + quote(log) + "/ -maxdepth 1 -type f -exec mv {} " + own + " ';'");
+      steps.add("mv " + quote(log.resolve(SET_ASIDE)) + "/* " + quote(log));
+    }
+    steps.add("mv -T " + quote(member) + " " + quote(kept));
+    steps.add("mv -T " + quote(kept.resolve(SET_ASIDE)) + " " + quote(member));
+    if (separateLog && log.startsWith(member)) {
+      steps.add("mv -T " + quote(kept.resolve(member.relativize(log))) + " " + quote(log));
+    }
+    return String.join(" && ", steps);
+  }
+
+  /** The directories that hold etcd's files after the conversion. */
+  List<String> setAside() {
+    return (separateLog ? Stream.of(member, log) : Stream.of(member))
+        .map(directory -> directory.resolve(SET_ASIDE).toString())
+        .toList();
+  }
+
+  private static String quote(Path path) {
+    return "'" + path.toString().replace("'", "'\\''") + "'";
+  }
+
+  private void moveInto(Path directory, List<Path> files) throws IOException {
+    PrivateFiles.makeDirectories(directory);
+    force(directory.getParent());
+    for (Path file : files) {
+      move(file, directory.resolve(file.getFileName()));
+    }
+  }
+
+  private void move(Path from, Path to) throws IOException {
+    failPoint.reached("convert.step");
+    Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+    force(to.getParent());
+    force(from.getParent());
+  }
+
+  private void delete(Path directory) throws IOException {
+    failPoint.reached("convert.step");
+    Files.delete(directory);
+    force(directory.getParent());
+  }
+
+  private static List<Path> list(Path directory, Predicate<String> name) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      return List.of();
+    }
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.filter(file -> name.test(file.getFileName().toString())).sorted().toList();
+    }
+  }
+
+  private static void force(Path directory) throws IOException {
+    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+      channel.force(true);
+    }
+  }
+}

@@ -1,0 +1,241 @@
+package io.kvorum.server.runtime;
+
+import static io.kvorum.server.migrate.EtcdWalWriter.CLUSTER;
+import static io.kvorum.server.migrate.EtcdWalWriter.MEMBER;
+import static io.kvorum.server.migrate.EtcdWalWriter.message;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.MvccOptions;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.store.VersionedStore;
+import io.kvorum.raft.Entry;
+import io.kvorum.raft.FailPoint;
+import io.kvorum.raft.HardState;
+import io.kvorum.raft.log.LogOptions;
+import io.kvorum.raft.log.SegmentedLog;
+import io.kvorum.server.cluster.Genesis;
+import io.kvorum.server.cluster.GenesisFile;
+import io.kvorum.server.config.ServerConfig;
+import io.kvorum.server.migrate.EtcdDatabaseWriter;
+import io.kvorum.server.migrate.EtcdWalDirectory;
+import io.kvorum.server.migrate.EtcdWalWriter;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Tag("exhaustive")
+final class EtcdConversionTest {
+  private static final HardState STATE = new HardState(4, 2, 12);
+
+  @TempDir Path temporary;
+
+  private Path home;
+  private ServerConfig config;
+  private final EtcdWalWriter wal =
+      new EtcdWalWriter()
+          .snapshot(2, 10, MEMBER, 2)
+          .state(new HardState(2, 0, 10))
+          .entry(2, 11, put("applied"))
+          .nextFile()
+          .entry(2, 12, put("committed"))
+          .entry(2, 13, put("overwritten"))
+          .entry(3, 13, put("uncommitted"))
+          .state(STATE);
+
+  /** Ends a conversion as a crash does, without giving it the chance to clean up. */
+  private static final class Crash extends Error {}
+
+  private static ByteString put(String key) {
+    return message(100, ByteString.EMPTY, 4, message(1, key));
+  }
+
+  /** Creates a member of etcd, whose {@code --wal-dir} is not set if it is empty. */
+  private void create(String walDirectory) throws IOException {
+    home = Files.createTempDirectory(temporary, "it's ");
+    String[] flags =
+        walDirectory.isEmpty()
+            ? new String[0]
+            : new String[] {"--wal-dir=" + home.resolve(walDirectory)};
+    String peer = "http://127.0.0.1:2";
+    config =
+        MemberFlags.config(
+            "m", home.resolve("data"), "http://127.0.0.1:1", peer, "m=" + peer, flags);
+    wal.writeTo(home.resolve(walDirectory.isEmpty() ? "data/member/wal" : walDirectory));
+    new EtcdDatabaseWriter("3.7.0", 2, 11)
+        .member(MEMBER, false)
+        .member(2, false)
+        .put("applied")
+        .writeTo(home.resolve("data/member/snap/db"));
+  }
+
+  private void convert(FailPoint failPoint) throws Exception {
+    new EtcdConversion(config, urls -> {}, path -> Long.MAX_VALUE, failPoint).runIfNeeded();
+  }
+
+  private boolean crashes(int step) throws Exception {
+    AtomicInteger left = new AtomicInteger(step);
+    try {
+      convert(
+          point -> {
+            if (left.decrementAndGet() == 0) {
+              throw new Crash();
+            }
+          });
+      return false;
+    } catch (Crash crash) {
+      return true;
+    }
+  }
+
+  private Map<Path, ByteString> files() throws IOException {
+    Map<Path, ByteString> files = new TreeMap<>();
+    try (Stream<Path> all = Files.walk(home)) {
+      for (Path path : all.toList()) {
+        files.put(
+            path,
+            Files.isDirectory(path)
+                ? ByteString.EMPTY
+                : ByteString.copyFrom(Files.readAllBytes(path)));
+      }
+    }
+    return files;
+  }
+
+  private void assertConverted() throws Exception {
+    try (DataDirectory directory = DataDirectory.open(config.dataDir(), config.walDir());
+        MvccStore store = VersionedStore.open(directory.store(), MvccOptions.DEFAULT);
+        SegmentedLog log = SegmentedLog.open(directory.log(), LogOptions.defaults())) {
+      Genesis genesis = new GenesisFile(directory.member()).read();
+      assertThat(genesis.clusterId()).isEqualTo(CLUSTER);
+      assertThat(genesis.memberId()).isEqualTo(MEMBER);
+      assertThat(store.checkpoint().index()).isEqualTo(11);
+      assertThat(store.revision()).as("the trial is not stored").isEqualTo(2);
+      assertThat(log.hardState()).isEqualTo(STATE);
+      assertThat(log.last()).isEqualTo(new SegmentedLog.Position(3, 13));
+      Entry last = log.entries(13, 14, 1).getFirst();
+      assertThat(ByteString.copyFrom(last.data()).toStringUtf8()).contains("uncommitted");
+      assertThat(directory.member().resolve(ConversionFiles.UNVERIFIED)).exists();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "wal", "data/member/wal"})
+  void afterACrashAtAnyStepTheNextStartConvertsAndTheWayBackIsOpen(String walDirectory)
+      throws Exception {
+    int step = 0;
+    for (boolean crashed = true; crashed; ) {
+      create(walDirectory);
+      Map<Path, ByteString> before = files();
+      crashed = crashes(++step);
+      if (!Files.isDirectory(home.resolve("data/member/.touch"))) {
+        assertThat(files())
+            .as("etcd can start, so its files are in place")
+            .containsAllEntriesOf(before);
+      }
+      convert(FailPoint.NONE);
+      assertConverted();
+
+      String command =
+          new ConversionFiles(config.dataDir(), config.walDir(), FailPoint.NONE).rollbackCommand();
+      assertThat(new ProcessBuilder("sh", "-c", command).start().waitFor()).as(command).isZero();
+      assertThat(files()).containsAllEntriesOf(before);
+      convert(FailPoint.NONE);
+      assertConverted();
+    }
+    assertThat(step).isGreaterThan(10);
+  }
+
+  @Test
+  void anInterruptedConversionWaitsForItsWalVolume() throws Exception {
+    create("wal");
+    assertThat(crashes(4)).isTrue();
+    Files.move(home.resolve("wal"), home.resolve("unmounted"));
+    assertThatThrownBy(() -> convert(FailPoint.NONE))
+        .hasMessageContaining("mount the missing volume");
+    Files.move(home.resolve("unmounted"), home.resolve("wal"));
+    convert(FailPoint.NONE);
+    assertConverted();
+  }
+
+  private void assertRefused(EtcdConversion conversion, String reason) throws IOException {
+    Map<Path, ByteString> before = files();
+    assertThatThrownBy(conversion::runIfNeeded)
+        .isInstanceOf(StartException.class)
+        .hasMessageContaining(reason);
+    assertThat(files()).isEqualTo(before);
+  }
+
+  private void assertRefused(String reason) throws IOException {
+    assertRefused(
+        new EtcdConversion(config, urls -> {}, path -> Long.MAX_VALUE, FailPoint.NONE), reason);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2})
+  void tooLittleSpaceBeforeOrAfterTheImportChangesNothing(int sufficientChecks) throws Exception {
+    create("wal");
+    AtomicInteger left = new AtomicInteger(sufficientChecks);
+    assertRefused(
+        new EtcdConversion(
+            config,
+            urls -> {},
+            path -> left.getAndDecrement() > 0 ? Long.MAX_VALUE : 1_000,
+            FailPoint.NONE),
+        "too little disk space");
+  }
+
+  @Test
+  void aPeerThatRunsEtcdChangesNothing() throws Exception {
+    create("");
+    EtcdConversion.PeerCheck etcd =
+        urls -> {
+          throw new StartException("refused", "etcd runs at " + urls);
+        };
+    assertRefused(
+        new EtcdConversion(config, etcd, path -> Long.MAX_VALUE, FailPoint.NONE),
+        "etcd runs at [http://127.0.0.1:2]");
+  }
+
+  @Test
+  void anUnknownEntryChangesNothing() throws Exception {
+    wal.entry(4, 14, message(12, ByteString.EMPTY));
+    create("wal");
+    assertRefused("entry 14 of the WAL is a request of an unknown version");
+  }
+
+  @Test
+  void aDamagedOrMissingWalChangesNothing() throws Exception {
+    create("");
+    Path directory = home.resolve("data/member/wal");
+    Files.writeString(EtcdWalDirectory.list(directory).getFirst(), "something else");
+    assertRefused("is damaged at byte 0");
+    Files.move(directory, home.resolve("elsewhere"));
+    assertRefused("holds no WAL of etcd; set --wal-dir");
+  }
+
+  @Test
+  void aLinkedWalDirectoryMustBeNamed() throws Exception {
+    create("");
+    Path link = home.resolve("data/member/wal");
+    Files.createSymbolicLink(link, Files.move(link, home.resolve("elsewhere")));
+    assertRefused("name it with --wal-dir");
+  }
+
+  @Test
+  void theLogOfAnEarlierMemberIsNotOverwritten() throws Exception {
+    create("wal");
+    SegmentedLog.open(home.resolve("wal"), LogOptions.defaults()).close();
+    assertRefused("is left from an earlier run of Kvorum");
+  }
+}
