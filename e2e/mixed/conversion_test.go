@@ -31,7 +31,9 @@ func observe(t *testing.T, m *local.Member, revision int64) string {
 	// A linearizable read makes the member catch up.
 	header := retried(t, func(ctx context.Context) (*clientv3.GetResponse, error) { return client.Get(ctx, "key") }).Header
 	revision = cmp.Or(revision, header.Revision)
-	hash := retried(t, func(ctx context.Context) (*clientv3.HashKVResponse, error) { return client.HashKV(ctx, m.Client, revision) })
+	hash := retried(t, func(ctx context.Context) (*clientv3.HashKVResponse, error) {
+		return client.HashKV(ctx, m.Client, revision)
+	})
 	lines := []string{
 		fmt.Sprintf("cluster %x, member %x", header.ClusterId, header.MemberId),
 		fmt.Sprintf("revision %d, compacted at %d, hash %d", revision, hash.CompactRevision, hash.Hash),
@@ -183,8 +185,8 @@ func convertUnderLoad(t *testing.T, stop func(*local.Member)) {
 
 	serve(t, c, *server, majority...)
 	l.advance(t, first, 100)
-	serve(t, c, *server, late)
 	l.finish(t, first)
+	serve(t, c, *server, late)
 	all, _ := l.acknowledged()
 	var converted []string
 	for _, m := range c.Members {

@@ -63,7 +63,7 @@ func serve(t *testing.T, c *local.Cluster, program string, members ...*local.Mem
 	t.Helper()
 	start(t, c, program, members...)
 	for _, m := range members {
-		must(t, m.AwaitHealthy(limit))
+		must(t, m.AwaitHealthy(local.StartLimit))
 	}
 }
 
