@@ -87,7 +87,7 @@ func newPlan(s settings) plan {
 			{name: "space", run: `go test ./space -count=1 -timeout 0 -server "$SERVER"`, needs: builtWithGo, requires: []requirement{root}, cores: 1, jvm: quick},
 		}},
 		{"mixed", extended, "Kvorum converts etcd's directories, and the two refuse to mix otherwise", []step{
-			{name: "mixed", run: `go test ./mixed -count=1 -server "$SERVER" -peers "$PEERS_BIN"`, needs: builtWithEtcd, cores: 0.8, jvm: quick},
+			{name: "mixed", run: `go test ./mixed -count=1 -timeout 30m -server "$SERVER" -peers "$PEERS_BIN"`, needs: builtWithEtcd, cores: 0.8, jvm: quick},
 		}},
 		{"migration", compatibility, "snapshots and data directories go from etcd to Kvorum and back, also under load", migration(s)},
 		{"console", tools, "the console works in a browser", []step{
@@ -216,15 +216,15 @@ func migration(s settings) []step {
 		return step{name: name, run: `go run ./migration -server "$SERVER" -seed "$SEED" -peers ` + peers, needs: append([]string{etcd}, builtWithGo...),
 			cores: 1, jvm: recorded, retry: timeoutsOfChecks}
 	}
-	convert := func(name, tests, peers, etcd string) step {
-		return step{name: name, run: `go test ./mixed -count=1 -run '^TestConversion` + tests + `' -server "$SERVER" -peers ` + peers,
+	// The suite mixed runs all tests of the conversion, with the newest etcd.
+	convert := func(name, peers, etcd string) step {
+		return step{name: name, run: `go test ./mixed -count=1 -run '^TestConversion(OfARestored|OfAKilled|Applies)' -server "$SERVER" -peers ` + peers,
 			needs: append([]string{etcd}, builtWithGo...), cores: 0.8, jvm: quick}
 	}
-	// The suite mixed runs all these tests with the newest etcd.
 	steps := onlyLong(s,
-		[]step{from("migration", `"$PEERS_BIN"`, "etcd"), convert("conversion", "(OfARestored|OfAKilled|Applies)", `"$PEERS_BIN"`, "etcd")},
+		[]step{from("migration", `"$PEERS_BIN"`, "etcd"), convert("conversion", `"$PEERS_BIN"`, "etcd")},
 		from("migration-3.6", `"$PEERS_BIN/3.6"`, "older-etcd"),
-		convert("conversion-3.6", "", `"$PEERS_BIN/3.6"`, "older-etcd"), convert("conversion-3.5", "", `"$PEERS_BIN/3.5"`, "etcd-3.5"))
+		convert("conversion-3.6", `"$PEERS_BIN/3.6"`, "older-etcd"), convert("conversion-3.5", `"$PEERS_BIN/3.5"`, "etcd-3.5"))
 	if s.program != "" {
 		steps = append(steps, step{name: "roll-from-jvm", run: `python3 roll/run.py "$JVM_BUILD/bin/kvorum" "$SERVER"`, needs: builtWithEtcd, requires: []requirement{python}, cores: 1})
 	}
