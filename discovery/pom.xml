@@ -11,6 +11,8 @@
   <name>Kvorum discovery</name>
   <description>Finds the instances of a service in Kvorum or etcd: a name resolver for gRPC-Java, a plain directory, and keys that live with their writer.</description>
   <properties>
+    <maven.compiler.release>${kvorum.library.release}</maven.compiler.release>
+    <maven.compiler.testRelease>25</maven.compiler.testRelease>
     <kvorum.dist>${project.basedir}/../store/server/target/kvorum</kvorum.dist>
   </properties>
   <dependencies>
@@ -23,40 +25,21 @@
       <artifactId>kvorum-client</artifactId>
     </dependency>
     <dependency>
+      <!-- This transport cannot conflict with the application's Netty, and supports Unix sockets. It also brings grpc-api,
+           which is not declared here so that the version that the application's own gRPC brings wins. -->
       <groupId>io.grpc</groupId>
-      <artifactId>grpc-api</artifactId>
-    </dependency>
-    <dependency>
-      <!-- The way to the store; an application that brings another transport of gRPC may leave it out. -->
-      <groupId>io.grpc</groupId>
-      <artifactId>grpc-netty</artifactId>
+      <artifactId>grpc-netty-shaded</artifactId>
       <scope>runtime</scope>
     </dependency>
     <dependency>
-      <!-- For unix sockets. -->
-      <groupId>io.netty</groupId>
-      <artifactId>netty-transport-native-epoll</artifactId>
-      <classifier>linux-x86_64</classifier>
-      <scope>runtime</scope>
+      <!-- Declared here so that it wins over the Gson of an older gRPC: the client needs 2.11. -->
+      <groupId>com.google.code.gson</groupId>
+      <artifactId>gson</artifactId>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-inprocess</artifactId>
       <scope>test</scope>
-    </dependency>
-    <dependency>
-      <!-- Not on any class path: what *IT starts has to be built before. -->
-      <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-server</artifactId>
-      <version>${project.version}</version>
-      <type>pom</type>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <!-- Certificates of tests. -->
@@ -121,6 +104,20 @@
         </property>
       </activation>
       <dependencies>
+        <dependency>
+          <!-- Not on any class path: what *IT starts has to be built before. -->
+          <groupId>io.kvorum</groupId>
+          <artifactId>kvorum-server</artifactId>
+          <version>${project.version}</version>
+          <type>pom</type>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
         <dependency>
           <groupId>io.kvorum</groupId>
           <artifactId>kvorum-client</artifactId>

@@ -148,14 +148,11 @@ if [ -e "$staged/both/kvorum-store.tar" ]; then
 	"$here/oci.py" sorted "$staged/both/kvorum-operator.tar" "$out/kvorum-operator-image-$version.oci.tar"
 fi
 
-# What Java programs depend on, as a Maven repository.
-for module in .=kvorum-parent store/protocol=kvorum-protocol store/client=kvorum-client discovery=kvorum-discovery operator/api=kvorum-operator-api; do
-	name=${module#*=} from=$tree/${module%%=*}
-	to=$out/maven/io/kvorum/$name/$version
-	mkdir -p "$to"
-	cp "$from/pom.xml" "$to/$name-$version.pom"
-	[ "$name" = kvorum-parent ] || cp "$from/target/$name-$version.jar" "$to/"
-	for file in "$to"/*; do
-		sha1sum "$file" | cut -d' ' -f1 | tr -d '\n' >"$file.sha1"
-	done
+# The operator's API joins the Java library, which release/maven.sh has put into the Maven repository.
+to=$out/maven/io/kvorum/kvorum-operator-api/$version
+mkdir -p "$to"
+cp "$tree/operator/api/pom.xml" "$to/kvorum-operator-api-$version.pom"
+cp "$tree/operator/api/target/kvorum-operator-api-$version.jar" "$to/"
+for file in "$to"/*; do
+	sha1sum "$file" | cut -d' ' -f1 | tr -d '\n' >"$file.sha1"
 done

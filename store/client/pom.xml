@@ -10,6 +10,10 @@
   <artifactId>kvorum-client</artifactId>
   <name>Kvorum client</name>
   <description>Connecting, logging in, following a prefix and keeping a lease, for all parts of Kvorum that call a cluster.</description>
+  <properties>
+    <maven.compiler.release>${kvorum.library.release}</maven.compiler.release>
+    <maven.compiler.testRelease>25</maven.compiler.testRelease>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>

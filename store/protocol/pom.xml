@@ -9,23 +9,25 @@
   </parent>
   <artifactId>kvorum-protocol</artifactId>
   <name>Kvorum protocol</name>
+  <description>The messages and gRPC stubs of the etcd v3 API and of Kvorum's additions.</description>
+  <properties>
+    <maven.compiler.release>${kvorum.library.release}</maven.compiler.release>
+    <!-- Generated classes: their sources, with the comments of the .proto files, are the documentation. -->
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
     </dependency>
     <dependency>
+      <!-- Brings google/api/annotations.proto, in a version that runs on protobuf 3.25 too. -->
       <groupId>io.grpc</groupId>
       <artifactId>grpc-protobuf</artifactId>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-stub</artifactId>
-    </dependency>
-    <dependency>
-      <!-- google/api/annotations.proto, http.proto -->
-      <groupId>com.google.api.grpc</groupId>
-      <artifactId>proto-google-common-protos</artifactId>
     </dependency>
   </dependencies>
   <build>

@@ -31,6 +31,7 @@ final class EndpointStore implements Route {
   private static final long PING_ANSWER_SECONDS = 5;
 
   private final StoreOptions options;
+  private final Optional<LoginInterceptor> login;
   private Optional<ManagedChannel> connection = Optional.empty();
   private Optional<Channel> channel = Optional.empty();
   private int next;
@@ -38,6 +39,7 @@ final class EndpointStore implements Route {
 
   EndpointStore(StoreOptions options) {
     this.options = options;
+    this.login = Optional.ofNullable(options.user()).map(LoginInterceptor::new);
   }
 
   @Override
@@ -50,21 +52,25 @@ final class EndpointStore implements Route {
 
   /** A file that cannot be used fails the calls, as a store that is away does: it may come. */
   private Channel connect(Address endpoint) {
-    ManagedChannelBuilder<?> builder;
+    ManagedChannel made;
     try {
-      builder = endpoint.connect(options.tls());
-    } catch (IOException unusable) {
-      return new UnusableChannel(Status.UNAVAILABLE.withDescription(unusable.toString()));
+      ManagedChannelBuilder<?> builder = endpoint.connect(options.tls());
+      if (!endpoint.isSocket()) {
+        builder
+            .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
+            .keepAliveTimeout(PING_ANSWER_SECONDS, TimeUnit.SECONDS);
+      }
+      made = builder.build();
+    } catch (IOException | RuntimeException unusable) {
+      // gRPC reports a certificate or key that it cannot parse with an unchecked exception.
+      return new FailingChannel(Status.UNAVAILABLE.withDescription("cannot connect to " + endpoint + ": " + unusable));
     }
-    if (!endpoint.isSocket()) {
-      builder
-          .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
-          .keepAliveTimeout(PING_ANSWER_SECONDS, TimeUnit.SECONDS);
-    }
-    ManagedChannel made = builder.build();
     connection = Optional.of(made);
     if (closed) {
       made.shutdownNow();
+    }
+    if (login.isPresent()) {
+      return ClientInterceptors.intercept(made, login.get());
     }
     return options.tokenFile() == null
         ? made

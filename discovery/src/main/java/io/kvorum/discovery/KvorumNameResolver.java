@@ -4,7 +4,6 @@ import io.grpc.Attributes;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
 import io.grpc.Status;
-import io.grpc.StatusOr;
 import io.kvorum.client.Followed;
 import io.kvorum.client.Route;
 import java.net.InetAddress;
@@ -50,9 +49,9 @@ public final class KvorumNameResolver extends NameResolver {
   public void start(Listener2 listener) {
     ScheduledExecutorService timer = args.getScheduledExecutorService();
     follower =
-        Instances.below(
+        InstanceTracker.follow(
             service, store, args.getSynchronizationContext(), timer, random,
-            new Instances.Listener() {
+            new InstanceTracker.Listener() {
               @Override
               public void changed(List<ServiceInstance> instances) {
                 newest = instances;
@@ -95,12 +94,13 @@ public final class KvorumNameResolver extends NameResolver {
         });
   }
 
+  @SuppressWarnings("deprecation") // The replacement needs gRPC 1.68, and the application chooses the version.
   private void deliver(Listener2 listener, List<ServiceInstance> instances, List<EquivalentAddressGroup> groups) {
     if (instances != newest) {
       return;
     }
     found = true;
-    listener.onResult2(ResolutionResult.newBuilder().setAddressesOrError(StatusOr.fromValue(groups)).build());
+    listener.onResult(ResolutionResult.newBuilder().setAddresses(groups).build());
   }
 
   private static boolean isLiteral(ServiceInstance instance) {

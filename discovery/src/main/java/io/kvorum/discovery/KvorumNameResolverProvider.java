@@ -3,8 +3,8 @@ package io.kvorum.discovery;
 import io.grpc.NameResolver;
 import io.grpc.NameResolverProvider;
 import java.net.URI;
+import java.util.Random;
 import java.util.function.Supplier;
-import java.util.random.RandomGenerator;
 
 /**
  * Names of services for gRPC-Java channels: {@code kvorum:///services/orders} are the endpoints below {@code services/orders/}, as {@code etcd:///services/orders} is with etcd's
@@ -64,6 +64,6 @@ public final class KvorumNameResolverProvider extends NameResolverProvider {
     String authority = target.getAuthority();
     StoreOptions where = options.get();
     StoreOptions chosen = authority == null || authority.isEmpty() ? where : where.with(StoreOptions.split(authority));
-    return new KvorumNameResolver(path, new EndpointStore(chosen), args, RandomGenerator.getDefault());
+    return new KvorumNameResolver(path, new EndpointStore(chosen), args, new Random());
   }
 }

@@ -5,7 +5,10 @@ import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Calls;
 import io.kvorum.client.LeasedKey;
+import io.kvorum.client.Login;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /** The calls about one key and its present lease. Blocking; one thread at a time. */
@@ -50,20 +53,32 @@ final class LeaseCalls {
    */
   void write(Channel channel, ByteString value) throws InterruptedException {
     if (granted) {
-      Calls.await(key.put(channel, value, id));
+      call(() -> key.put(channel, value, id));
     } else {
-      grantedSeconds = Calls.await(key.create(channel, value, id, ttlSeconds));
+      grantedSeconds = call(() -> key.create(channel, value, id, ttlSeconds));
       granted = true;
     }
   }
 
   /** Begins the TTL anew; false when the lease has ended. */
   boolean renew(Channel channel) throws InterruptedException {
-    return Calls.await(key.renew(channel, id)) > 0;
+    return call(() -> key.renew(channel, id)) > 0;
   }
 
   /** Ends the lease, and the key with it. */
   void revoke(Channel channel, long seconds) throws InterruptedException {
-    Calls.await(new LeasedKey(key.key(), TimeUnit.SECONDS.toNanos(seconds)).revoke(channel, id));
+    call(() -> new LeasedKey(key.key(), TimeUnit.SECONDS.toNanos(seconds)).revoke(channel, id));
+  }
+
+  /** Repeats the call once if its auth token has expired; the channel then logs in again. */
+  private static <T> T call(Supplier<CompletableFuture<T>> call) throws InterruptedException {
+    try {
+      return Calls.await(call.get());
+    } catch (StatusRuntimeException refused) {
+      if (!Login.wantsToken(refused.getStatus())) {
+        throw refused;
+      }
+      return Calls.await(call.get());
+    }
   }
 }

@@ -6,6 +6,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Backoff;
 import io.kvorum.client.Route;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -66,7 +67,8 @@ public final class LeasedPut implements AutoCloseable {
     // A store that comes back begins the TTL anew: it is asked before that has passed.
     this.backoff = new Backoff(random, Backoff.FIRST_MILLIS, Math.min(Backoff.LAST_MILLIS, TimeUnit.SECONDS.toMillis(ttlSeconds) / RENEWALS));
     this.calls = new LeaseCalls(this.key, ttlSeconds, random);
-    this.keeper = Thread.ofVirtual().name("kvorum-lease-" + key).start(this::keep);
+    this.keeper = DaemonThreads.create("kvorum-lease-" + key, this::keep);
+    keeper.start();
   }
 
   /** With the options of the environment, see {@link StoreOptions#fromEnvironment()}. Returns at once; {@link #await} waits for the key. */
@@ -76,12 +78,12 @@ public final class LeasedPut implements AutoCloseable {
 
   /** As the other one, with options. */
   public static LeasedPut start(String key, String value, Duration ttl, StoreOptions options) {
-    return new LeasedPut(new EndpointStore(options), key, value, ttl, System::nanoTime, RandomGenerator.getDefault());
+    return new LeasedPut(new EndpointStore(options), key, value, ttl, System::nanoTime, new SecureRandom());
   }
 
   /** As the other one, over a channel that stays its owner's. */
   public static LeasedPut start(String key, String value, Duration ttl, Channel channel) {
-    return new LeasedPut(Route.of(channel), key, value, ttl, System::nanoTime, RandomGenerator.getDefault());
+    return new LeasedPut(Route.of(channel), key, value, ttl, System::nanoTime, new SecureRandom());
   }
 
   /** Registers an instance under its key, as clientv3's naming/endpoints would. */
@@ -210,7 +212,7 @@ public final class LeasedPut implements AutoCloseable {
     keeper.interrupt();
     boolean interrupted = false;
     try {
-      keeper.join(Duration.ofSeconds(CLOSE_SECONDS));
+      keeper.join(TimeUnit.SECONDS.toMillis(CLOSE_SECONDS));
     } catch (InterruptedException hurried) {
       interrupted = true;
     }

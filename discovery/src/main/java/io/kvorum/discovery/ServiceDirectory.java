@@ -8,6 +8,7 @@ import io.kvorum.client.Route;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
@@ -16,7 +17,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
-import java.util.random.RandomGenerator;
 
 /**
  * The instances of one service, kept up to date until it is closed. While the store is away those that were known last stay. Any thread.
@@ -42,12 +42,12 @@ public final class ServiceDirectory implements AutoCloseable {
 
   private ServiceDirectory(String service, Route store) {
     this.store = store;
-    this.timer = Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().daemon().name("kvorum-directory").factory());
+    this.timer = Executors.newSingleThreadScheduledExecutor(task -> DaemonThreads.create("kvorum-directory", task));
     this.context = new SynchronizationContext((thread, broken) -> LOG.log(System.Logger.Level.ERROR, "unexpected error while following the service " + service, broken));
     this.follower =
-        Instances.below(
-            service, store, context, timer, RandomGenerator.getDefault(),
-            new Instances.Listener() {
+        InstanceTracker.follow(
+            service, store, context, timer, new Random(),
+            new InstanceTracker.Listener() {
               @Override
               public void changed(List<ServiceInstance> found) {
                 instances = found;

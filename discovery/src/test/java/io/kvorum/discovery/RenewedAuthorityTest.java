@@ -1,7 +1,12 @@
 package io.kvorum.discovery;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.kvorum.client.Authority;
+import io.kvorum.protocol.etcdserverpb.KVGrpc;
+import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -9,13 +14,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * An authority that was renewed has the subject of the former one, and both are trusted until all
- * certificates are new. The stores here know no call: one that arrives is refused for that.
+ * A renewed CA has the same subject as its predecessor, and both are trusted during the rotation.
+ * The test servers implement no method, so UNIMPLEMENTED proves that the TLS handshake succeeded.
  */
 class RenewedAuthorityTest {
   @TempDir Path temp;
 
-  private static void awaitTrouble(ServiceDirectory directory, String start) throws Exception {
+  private static void awaitError(ServiceDirectory directory, String start) throws Exception {
     Await.until(
         start, () -> directory.trouble().filter(trouble -> trouble.startsWith(start)).isPresent());
   }
@@ -25,7 +30,7 @@ class RenewedAuthorityTest {
   }
 
   @Test
-  void both_are_trusted() throws Exception {
+  void bothCasAreTrusted() throws Exception {
     List<Authority> authorities = List.of(new Authority(), new Authority());
     Path trusted =
         Files.writeString(temp.resolve("ca.pem"), authorities.get(0).pem + authorities.get(1).pem);
@@ -33,7 +38,7 @@ class RenewedAuthorityTest {
       Server store = authority.server();
       try (ServiceDirectory directory =
           ServiceDirectory.open("services/x", options(store, trusted))) {
-        awaitTrouble(directory, "UNIMPLEMENTED");
+        awaitError(directory, "UNIMPLEMENTED");
       } finally {
         store.shutdownNow();
       }
@@ -41,15 +46,36 @@ class RenewedAuthorityTest {
   }
 
   @Test
-  void a_file_that_comes_late_is_used() throws Exception {
+  void aCertificateForAnotherHostIsRejected() throws Exception {
+    Authority authority = new Authority();
+    Path trusted = Files.writeString(temp.resolve("ca.pem"), authority.pem);
+    Server store = authority.server();
+    ManagedChannel channel =
+        StoreOptions.address("https://127.0.0.1:" + store.getPort())
+            .connect(options(store, trusted).tls())
+            .overrideAuthority("other.invalid")
+            .build();
+    try {
+      assertThatThrownBy(
+              () -> KVGrpc.newBlockingStub(channel).range(RangeRequest.getDefaultInstance()))
+          .hasMessageStartingWith("UNAVAILABLE")
+          .hasStackTraceContaining("other.invalid");
+    } finally {
+      channel.shutdownNow();
+      store.shutdownNow();
+    }
+  }
+
+  @Test
+  void aCaFileThatAppearsLaterIsUsed() throws Exception {
     Authority authority = new Authority();
     Path trusted = temp.resolve("ca.pem");
     Server store = authority.server();
     try (ServiceDirectory directory =
         ServiceDirectory.open("services/x", options(store, trusted))) {
-      awaitTrouble(directory, "UNAVAILABLE");
+      awaitError(directory, "UNAVAILABLE");
       Files.writeString(trusted, authority.pem);
-      awaitTrouble(directory, "UNIMPLEMENTED");
+      awaitError(directory, "UNIMPLEMENTED");
     } finally {
       store.shutdownNow();
     }

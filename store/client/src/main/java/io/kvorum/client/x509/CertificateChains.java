@@ -80,7 +80,7 @@ public final class CertificateChains {
   public static List<X509Certificate> verify(
       List<X509Certificate> shown, List<X509Certificate> trusted, Purpose purpose, Instant now)
       throws CertificateException {
-    X509Certificate leaf = shown.getFirst();
+    X509Certificate leaf = shown.get(0);
     checkDates(leaf, now);
     CertificateChains search = new CertificateChains(shown, trusted, purpose, now);
     if (search.reachesTrustThrough(leaf)) {
@@ -116,7 +116,7 @@ public final class CertificateChains {
     } catch (CertificateException refusal) {
       firstRefusal = firstRefusal == null ? refusal : firstRefusal;
     }
-    chain.removeLast();
+    chain.remove(chain.size() - 1);
     return false;
   }
 
@@ -191,7 +191,7 @@ public final class CertificateChains {
       CertPathValidator.getInstance("PKIX")
           .validate(CertificateFactory.getInstance("X.509").generateCertPath(path), parameters);
     } catch (GeneralSecurityException e) {
-      throw new CertificateException("x509: " + e.getMessage() + ": " + name(path.getFirst()), e);
+      throw new CertificateException("x509: " + e.getMessage() + ": " + name(path.get(0)), e);
     }
   }
 
@@ -246,7 +246,7 @@ public final class CertificateChains {
    */
   private static String fault(
       List<X509Certificate> shown, List<X509Certificate> trusted, Instant now) {
-    X509Certificate last = shown.getFirst();
+    X509Certificate last = shown.get(0);
     for (int step = 0; step <= shown.size(); step++) {
       X509Certificate child = last;
       List<X509Certificate> named = named(child, trusted, shown);

@@ -9,7 +9,6 @@ import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.NoSuchElementException;
 import java.util.stream.IntStream;
 import javax.security.auth.x500.X500Principal;
 
@@ -44,7 +43,7 @@ final class NameConstraints {
     boolean critical = authority.getCriticalExtensionOIDs().contains(EXTENSION);
     for (Der.Element subtrees : extension(authority, EXTENSION)) {
       for (Der.Element subtree : subtrees.inside()) {
-        Der.Element base = subtree.inside().getFirst();
+        Der.Element base = subtree.inside().get(0);
         if (KINDS.contains(base.tag())) {
           (subtrees.tag() == PERMITTED ? permitted : excluded).add(base);
         } else if (critical) {
@@ -69,7 +68,9 @@ final class NameConstraints {
     }
     try {
       new NameConstraints(authority).checkNames(issued);
-    } catch (IllegalArgumentException | NoSuchElementException | UnknownHostException malformed) {
+    } catch (IllegalArgumentException
+        | IndexOutOfBoundsException
+        | UnknownHostException malformed) {
       throw new CertificateException("a name or a name constraint cannot be parsed", malformed);
     }
   }
@@ -101,9 +102,7 @@ final class NameConstraints {
 
   private static List<Der.Element> extension(X509Certificate certificate, String identifier) {
     byte[] wrapped = certificate.getExtensionValue(identifier);
-    return wrapped == null
-        ? List.of()
-        : Der.elements(wrapped).getFirst().inside().getFirst().inside();
+    return wrapped == null ? List.of() : Der.elements(wrapped).get(0).inside().get(0).inside();
   }
 
   /** A wildcard name is excluded as soon as one of the hosts that it stands for is. */
@@ -141,9 +140,9 @@ final class NameConstraints {
   }
 
   private static boolean directoryContains(Der.Element base, Der.Element name) {
-    int length = base.inside().getFirst().inside().size();
+    int length = base.inside().get(0).inside().size();
     byte[][] prefix =
-        name.inside().getFirst().inside().stream()
+        name.inside().get(0).inside().stream()
             .limit(length)
             .map(part -> Der.element(part.tag(), part.content()))
             .toArray(byte[][]::new);

@@ -1,6 +1,6 @@
 package io.kvorum.server.auth;
 
-import io.kvorum.server.base.PrivateKeyForms;
+import io.kvorum.client.x509.PrivateKeyForms;
 import io.kvorum.server.base.TextFile;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;

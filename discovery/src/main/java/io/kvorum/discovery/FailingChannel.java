@@ -7,11 +7,11 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 
-/** Fails each call with the reason why there is no connection. */
-final class UnusableChannel extends Channel {
+/** Stands in for a connection that could not be set up, and fails every call with the reason. */
+final class FailingChannel extends Channel {
   private final Status reason;
 
-  UnusableChannel(Status reason) {
+  FailingChannel(Status reason) {
     this.reason = reason;
   }
 

@@ -13,35 +13,35 @@ import java.util.TreeMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.random.RandomGenerator;
 
-/** The instances of a service, as its keys change. What is no endpoint is no instance. */
-final class Instances implements Followed.Listener {
-  /** Hears of what is found, in the synchronization context. */
+/** Turns the keys of a service into a list of instances. Values of another format are ignored. */
+final class InstanceTracker implements Followed.Listener {
+  /** Called in the synchronization context. */
   interface Listener {
-    /** All instances, by key; for the first time when the store has answered. */
+    /** Receives all instances, sorted by key, after the first read and after each change. */
     void changed(List<ServiceInstance> instances);
 
-    /** The store cannot be asked at the moment; it is tried again. */
+    /** A request failed and will be retried. */
     void failed(Status reason);
 
-    /** The store answers again. */
+    /** The watch is established. */
     default void following() {}
   }
 
   private final Listener listener;
 
-  /** What the listener knows; another map than {@link #present} while a base is read. */
-  private TreeMap<String, ServiceInstance> known = new TreeMap<>();
+  /** The published instances. During a full read, {@link #current} is a separate map. */
+  private TreeMap<String, ServiceInstance> published = new TreeMap<>();
 
-  private TreeMap<String, ServiceInstance> present = known;
-  private boolean told;
+  private TreeMap<String, ServiceInstance> current = published;
+  private boolean hasPublished;
   private boolean changed;
 
-  private Instances(Listener listener) {
+  private InstanceTracker(Listener listener) {
     this.listener = listener;
   }
 
-  /** Follows the keys below {@code service/}; to be started in the synchronization context. */
-  static Followed below(
+  /** Tracks the keys under {@code service/}. Start the result in the synchronization context. */
+  static Followed follow(
       String service,
       Route route,
       SynchronizationContext context,
@@ -56,12 +56,12 @@ final class Instances implements Followed.Listener {
         context,
         timer,
         new Backoff(random),
-        new Instances(listener));
+        new InstanceTracker(listener));
   }
 
   @Override
   public void begin() {
-    present = new TreeMap<>();
+    current = new TreeMap<>();
   }
 
   @Override
@@ -69,24 +69,25 @@ final class Instances implements Followed.Listener {
     String key = pair.getKey().toStringUtf8();
     Optional<ServiceInstance> now = ServiceInstance.parse(key, pair.getValue().toStringUtf8());
     Optional<ServiceInstance> before =
-        Optional.ofNullable(now.isPresent() ? present.put(key, now.get()) : present.remove(key));
+        Optional.ofNullable(now.isPresent() ? current.put(key, now.get()) : current.remove(key));
     changed |= !now.equals(before);
   }
 
   @Override
   public void delete(ByteString key) {
-    changed |= present.remove(key.toStringUtf8()) != null;
+    changed |= current.remove(key.toStringUtf8()) != null;
   }
 
   @Override
-  @SuppressWarnings("ReferenceEquality") // The same map: nothing but the changes since.
+  @SuppressWarnings("ReferenceEquality") // The maps are identical unless a full read has ended.
   public void reached(long revision) {
-    boolean news = present == known ? changed : !told || !present.equals(known);
-    known = present;
+    boolean mustPublish =
+        current == published ? changed : !hasPublished || !current.equals(published);
+    published = current;
     changed = false;
-    if (news) {
-      told = true;
-      listener.changed(List.copyOf(known.values()));
+    if (mustPublish) {
+      hasPublished = true;
+      listener.changed(List.copyOf(published.values()));
     }
   }
 

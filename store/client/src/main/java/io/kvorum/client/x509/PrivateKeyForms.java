@@ -1,9 +1,7 @@
-package io.kvorum.server.base;
+package io.kvorum.client.x509;
 
-import io.kvorum.client.x509.Der;
 import java.security.spec.InvalidKeySpecException;
 import java.util.List;
-import java.util.NoSuchElementException;
 
 /** The older forms of private keys as PKCS #8, which is what the runtime reads. */
 public final class PrivateKeyForms {
@@ -52,14 +50,14 @@ public final class PrivateKeyForms {
    */
   public static byte[] ecPublicKey(String kind, byte[] der) throws InvalidKeySpecException {
     try {
-      List<Der.Element> whole = Der.elements(pkcs8(kind, der)).getFirst().inside();
+      List<Der.Element> whole = Der.elements(pkcs8(kind, der)).get(0).inside();
       byte[] algorithm = Der.element(Der.SEQUENCE, whole.get(ALGORITHM_ELEMENT).content());
-      for (Der.Element field : Der.elements(whole.get(KEY_ELEMENT).content()).getFirst().inside()) {
+      for (Der.Element field : Der.elements(whole.get(KEY_ELEMENT).content()).get(0).inside()) {
         if (field.tag() == Der.field(PUBLIC_FIELD, true)) {
           return Der.sequence(algorithm, field.content());
         }
       }
-    } catch (IllegalArgumentException | IndexOutOfBoundsException | NoSuchElementException notThisForm) {
+    } catch (IllegalArgumentException | IndexOutOfBoundsException notThisForm) {
       // Said below without quoting the key.
     }
     throw new InvalidKeySpecException("the EC private key does not contain its public key");
@@ -67,12 +65,12 @@ public final class PrivateKeyForms {
 
   private static byte[] curve(byte[] sec1) throws InvalidKeySpecException {
     try {
-      for (Der.Element field : Der.elements(sec1).getFirst().inside()) {
+      for (Der.Element field : Der.elements(sec1).get(0).inside()) {
         if (field.tag() == Der.field(CURVE_FIELD, true)) {
           return field.content();
         }
       }
-    } catch (IllegalArgumentException | NoSuchElementException notThisForm) {
+    } catch (IllegalArgumentException | IndexOutOfBoundsException notThisForm) {
       // Said below without quoting the key.
     }
     throw new InvalidKeySpecException("the EC private key does not name its curve");
