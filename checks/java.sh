@@ -46,6 +46,8 @@ for check in AddressSelection BadImport FutureReturnValueIgnored ImmutableEnumCh
 	OperatorPrecedence StringConcatToTextBlock StringSplitter UnusedVariable; do
 	off+=" -Xep:$check:OFF"
 done
+# The examples need whole frameworks, so only the suite java-examples compiles them.
+mapfile -t compiled < <(printf '%s\n' "${files[@]}" | grep -v '^examples/')
 out=$(mktemp -d)
 trap 'rm -rf "$out"' EXIT
 classes=$(find . -path ./e2e -prune -o \( -path '*/target/classes' -o -path '*/target/test-classes' \) -prune -printf '%p:')
@@ -53,6 +55,6 @@ libraries=$(find store/server/target/quarkus-app/lib operator/target/quarkus-app
 "$jdk/bin/javac" "${inside[@]/#/-J}" -d "$out" -proc:none -implicit:none --release 25 -XDcompilePolicy=simple --should-stop=ifError=FLOW \
 	-processorpath "$(<"$tools")" "-Xplugin:ErrorProne$off" -Werror -Xmaxwarns 1000 \
 	-Xlint:all,-processing,-serial,-classfile,-this-escape,-requires-automatic,-options,-path,-try \
-	-cp "$classes$libraries$(<"$tools")" "${files[@]}" || failed=1
+	-cp "$classes$libraries$(<"$tools")" "${compiled[@]}" || failed=1
 [ $failed = 1 ] || echo "${#files[@]} new Java files: formatted, no warnings"
 exit $failed

@@ -126,6 +126,9 @@ func newPlan(s settings) plan {
 		{"apps", extended, "Patroni, CoreDNS and the npm and Rust clients work unmodified", onlyLong(s, []step{
 			application("patroni"), application("coredns"), application("node"),
 		}, application("rust"))},
+		{"java-examples", extended, "the Java library works on Java 17 with gRPC, Spring Cloud, Quarkus and JUnit", []step{
+			{name: "java-examples", run: `java/run.py --server "$SERVER"`, needs: builtWithGo, requires: []requirement{jdk17, mvn, openssl, python}, cores: 1.5, jvm: quick},
+		}},
 		{"faults", extended, "no acknowledged write is lost at any fail point", []step{
 			{name: "faults", run: `go run ./faults -server "$SERVER" -seed "$SEED" ` + pick(s,
 				"-rounds 8 -points mvcc.seal.after-rename,raft.node.after-checkpoint,raft.log.before-delete,raft.log.before-write",

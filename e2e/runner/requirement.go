@@ -27,6 +27,8 @@ var (
 	venv       = requirement{what: "Python 3 with venv", probe: "python3 -c 'import ensurepip'", packages: []string{"python3-venv"}}
 	browser    = requirement{what: "Chromium", packages: []string{"chromium"},
 		probe: `[ -n "${CHROMIUM:-}" ] || command -v chromium || command -v chromium-browser || command -v google-chrome`}
+	jdk17 = requirement{what: "a JDK 17", packages: []string{"openjdk-17-jdk-headless"},
+		probe: `[ -x "${JAVA17_HOME:-}/bin/javac" ] || ls /usr/lib/jvm/*17*/bin/javac`}
 	// Without micromamba the container runtime is compiled, and runc needs this library.
 	seccomp = requirement{what: "the headers of libseccomp", probe: "pkg-config --exists libseccomp", packages: []string{"libseccomp-dev", "pkg-config"}}
 
@@ -37,6 +39,7 @@ var (
 	ip         = program("ip", "iproute2")
 	jq         = program("jq", "jq")
 	mkfs       = program("mkfs.ext4", "e2fsprogs")
+	mvn        = program("mvn", "maven")
 	nft        = program("nft", "nftables")
 	npm        = program("npm", "nodejs", "npm")
 	openssl    = program("openssl", "openssl")
