@@ -71,6 +71,8 @@
     <maven.resources.skip>${kvorum.prebuilt}</maven.resources.skip>
     <maven.main.skip>${kvorum.prebuilt}</maven.main.skip>
     <maven.test.skip>${kvorum.prebuilt}</maven.test.skip>
+    <!-- False runs tests of the quick lane even if they are not compiled again. -->
+    <kvorum.quick.skip>${maven.test.skip}</kvorum.quick.skip>
     <!-- A new jar makes the compiler recompile every module that uses it. Jars are therefore made right after compilation, and `package` after `test` compiles nothing. -->
     <kvorum.jar.phase>process-test-classes</kvorum.jar.phase>
     <log.manager>java.util.logging.LogManager</log.manager>
@@ -482,6 +484,7 @@
             <execution>
               <id>default-test</id>
               <configuration>
+                <skip>${kvorum.quick.skip}</skip>
                 <excludedGroups>${kvorum.quick.excludedTags}</excludedGroups>
                 <forkCount>${kvorum.quick.forks}</forkCount>
                 <systemPropertyVariables>

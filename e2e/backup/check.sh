@@ -9,8 +9,10 @@ dir=$(mktemp -d)
 "$here/s3.sh" start "$dir"
 trap '"$here/s3.sh" stop "$dir"; rm -rf "$dir"' EXIT
 . "$dir/env"
-"$root/mvnw" -B --no-transfer-progress -q -f "$root/pom.xml" -pl store/repository -am test -Dtest=S3StoreCheck -Dsurefire.failIfNoSpecifiedTests=false "$@" || { tail -n 20 "$dir/log"; exit 1; }
+report=$root/store/repository/target/surefire-reports/TEST-io.kvorum.server.backup.repository.S3StoreCheck.xml
+rm -f "$report"
+"$root/mvnw" -B --no-transfer-progress -q -f "$root/pom.xml" -pl store/repository -am test -Dtest=S3StoreCheck -Dsurefire.failIfNoSpecifiedTests=false -Dkvorum.quick.skip=false "$@" || { tail -n 20 "$dir/log"; exit 1; }
 # No test at all would pass, too.
-tests=$(grep -o 'tests="[0-9]*"' "$root/store/repository/target/surefire-reports/TEST-io.kvorum.server.backup.repository.S3StoreCheck.xml" | head -n 1)
+tests=$(grep -o 'tests="[0-9]*"' "$report" | head -n 1)
 echo "object storage: $tests"
 [ "$tests" = 'tests="11"' ]
