@@ -47,6 +47,9 @@ import java.util.function.Supplier;
 /** {@link StoreAdmin} over gRPC: etcd's API where it has the call, kvorum.v1.Admin where it has not. Safe for several threads. */
 public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
   private static final Duration DEFRAGMENT_LIMIT = Duration.ofMinutes(10);
+
+  /** Hashing a password takes seconds on a member that has just started and has little CPU. */
+  private static final Duration PASSWORD_LIMIT = Duration.ofSeconds(10);
   private static final String ROOT = "root";
 
   /** Refusals of a change of members that pass by themselves. */
@@ -175,10 +178,10 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
     AuthUserAddRequest user = AuthUserAddRequest.newBuilder().setName(ROOT).setPassword(password).build();
     AuthRoleAddRequest role = AuthRoleAddRequest.newBuilder().setName(ROOT).build();
     AuthUserGrantRoleRequest grant = AuthUserGrantRoleRequest.newBuilder().setUser(ROOT).setRole(ROOT).build();
-    anyBut(EtcdError.USER_NAME_ALREADY_EXISTS, through, endpoint -> call(endpoint, AuthGrpc::newBlockingStub, stub -> stub.userAdd(user)));
+    anyBut(EtcdError.USER_NAME_ALREADY_EXISTS, through, endpoint -> call(endpoint, AuthGrpc::newBlockingStub, PASSWORD_LIMIT, stub -> stub.userAdd(user)));
     // Root may be left from when authentication was on before, with the password of then.
     AuthUserChangePasswordRequest change = AuthUserChangePasswordRequest.newBuilder().setName(ROOT).setPassword(password).build();
-    any(through, endpoint -> call(endpoint, AuthGrpc::newBlockingStub, stub -> stub.userChangePassword(change)));
+    any(through, endpoint -> call(endpoint, AuthGrpc::newBlockingStub, PASSWORD_LIMIT, stub -> stub.userChangePassword(change)));
     anyBut(EtcdError.ROLE_NAME_ALREADY_EXISTS, through, endpoint -> call(endpoint, AuthGrpc::newBlockingStub, stub -> stub.roleAdd(role)));
     any(through, endpoint -> call(endpoint, AuthGrpc::newBlockingStub, stub -> stub.userGrantRole(grant)));
     any(through, endpoint -> call(endpoint, AuthGrpc::newBlockingStub, stub -> stub.authEnable(AuthEnableRequest.getDefaultInstance())));
