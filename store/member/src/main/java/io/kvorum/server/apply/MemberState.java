@@ -19,4 +19,9 @@ public interface MemberState extends MachinePart {
   void setDowngrade(DowngradeInfoSetRequest request);
 
   void setFeatureLevel(FeatureLevelSetRequest request);
+
+  /** Raises the cluster to a feature level that begins with the first entry that uses it. */
+  default void enterFeatureLevel(int level) {
+    setFeatureLevel(FeatureLevelSetRequest.newBuilder().setLevel(level).build());
+  }
 }

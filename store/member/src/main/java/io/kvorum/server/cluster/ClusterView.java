@@ -50,6 +50,11 @@ public record ClusterView(
     return members.values().stream().filter(m -> !m.learner()).toList();
   }
 
+  /** Whether entries of this feature level may be proposed: the cluster has it, or every member has announced it. */
+  public boolean supports(int level) {
+    return featureLevel >= level || members.values().stream().allMatch(m -> m.featureLevel() >= level);
+  }
+
   public long learnerCount() {
     return members.values().stream().filter(Member::learner).count();
   }

@@ -14,13 +14,19 @@ public final class FeatureLevel {
   /** Software from here on says that it is etcd 3.7, and 3.6 below. There is no format of this level: a cluster that is downgraded to 3.6 can be run by the older software again. */
   public static final int ETCD_3_7 = 3;
 
+  /**
+   * The log and the checkpoint may hold a standby's state and quotas. A cluster enters this level only with the first such entry, so that all other clusters can still
+   * be rolled back.
+   */
+  public static final int STANDBY_AND_QUOTAS = 4;
+
   /** Highest level that this software understands, as the build stamped it (-Dkvorum.featureLevel; higher than the default only to test rolls between builds). */
   public static final int SUPPORTED = Version.stamp().featureLevel();
 
   private FeatureLevel() {}
 
-  /** What the cluster's level may become when all members have announced at least this one: the highest up to it that has formats. */
+  /** What the cluster's level may become when all members have announced at least this one: the highest up to it that has formats and does not wait for their first use. */
   public static int withFormats(int announced) {
-    return announced == ETCD_3_7 ? PUT_WITH_LEASE : announced;
+    return announced == ETCD_3_7 || announced == STANDBY_AND_QUOTAS ? PUT_WITH_LEASE : announced;
   }
 }
