@@ -48,6 +48,9 @@ final class Http1Connection extends ChannelDuplexHandler {
   private final OutboundBudget.Connection outbound;
   private final InboundBudget inbound;
   private final ArrayDeque<FullHttpRequest> waiting = new ArrayDeque<>();
+
+  /** Null until the first request. */
+  private CallOrigin origin;
   private int waitingBytes;
   private boolean busy;
   private HttpExchange current;
@@ -124,6 +127,9 @@ final class Http1Connection extends ChannelDuplexHandler {
       return;
     }
     boolean head = request.method().name().equals("HEAD");
+    if (origin == null) {
+      origin = CallOrigin.ofHttp(context.channel());
+    }
     HttpRequest decoded;
     try {
       decoded = decode(request);
@@ -166,7 +172,7 @@ final class Http1Connection extends ChannelDuplexHandler {
     QueryStringDecoder uri = new QueryStringDecoder(request.uri());
     Map<String, String> headers = new HashMap<>();
     request.headers().forEach(header -> headers.put(header.getKey().toLowerCase(Locale.ROOT), header.getValue()));
-    return new HttpRequest(request.method().name(), uri.path(), uri.parameters(), headers, ByteBufUtil.getBytes(request.content()), secure);
+    return new HttpRequest(request.method().name(), uri.path(), uri.parameters(), headers, ByteBufUtil.getBytes(request.content()), secure, origin);
   }
 
   private static DefaultFullHttpResponse message(HttpResponse response, boolean keepAlive, boolean head) {

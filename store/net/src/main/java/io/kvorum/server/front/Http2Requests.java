@@ -41,6 +41,9 @@ final class Http2Requests extends Http2FrameListenerDecorator {
   private final InboundBudget inbound;
   private final Map<Integer, Request> requests = new HashMap<>();
 
+  /** Null until the first plain HTTP request. */
+  private CallOrigin origin;
+
   private static final class Request {
     private final Http2Headers headers;
     private final Http2Exchange exchange;
@@ -146,6 +149,9 @@ final class Http2Requests extends Http2FrameListenerDecorator {
             context, stream, Http2Error.REFUSED_STREAM.code(), context.newPromise());
         connection.flush(context);
         return true;
+      }
+      if (origin == null) {
+        origin = CallOrigin.ofHttp(context.channel());
       }
       known =
           new Request(
@@ -294,6 +300,7 @@ final class Http2Requests extends Http2FrameListenerDecorator {
         uri.parameters(),
         headers,
         request.body.toByteArray(),
-        secure);
+        secure,
+        origin);
   }
 }

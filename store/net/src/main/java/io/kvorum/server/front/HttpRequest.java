@@ -12,8 +12,14 @@ import java.util.Map;
  * @param headers last value by lower-case name
  * @param body at most as long as the port allows
  * @param secure whether it came over TLS
+ * @param origin the connection that it came on
  */
-public record HttpRequest(String method, String path, Map<String, List<String>> query, Map<String, String> headers, byte[] body, boolean secure) {
+public record HttpRequest(String method, String path, Map<String, List<String>> query, Map<String, String> headers, byte[] body, boolean secure, CallOrigin origin) {
+  /** A request that came on no connection. */
+  public HttpRequest(String method, String path, Map<String, List<String>> query, Map<String, String> headers, byte[] body, boolean secure) {
+    this(method, path, query, headers, body, secure, CallOrigin.NONE);
+  }
+
   /** First value of a query parameter, or empty. */
   public String parameter(String name) {
     List<String> values = query.getOrDefault(name, List.of());

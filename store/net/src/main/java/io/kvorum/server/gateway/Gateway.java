@@ -110,7 +110,7 @@ public final class Gateway implements HttpHandler {
         headers.put("authorization", "Bearer " + cookie.strip().substring("token=".length()));
       }
     }
-    return new HttpRequest("POST", request.path(), request.query(), headers, new byte[0], request.secure());
+    return new HttpRequest("POST", request.path(), request.query(), headers, new byte[0], request.secure(), request.origin().overWebSocket());
   }
 
   private void serve(HttpRequest request, WebSocket socket) {
@@ -123,7 +123,7 @@ public final class Gateway implements HttpHandler {
       exchange.start(metadata(request));
     } else if (method != null) {
       socket.receive(
-          body -> work(socket, () -> serve(new HttpRequest("POST", request.path(), request.query(), request.headers(), body, request.secure()), (Responder) socket)));
+          body -> work(socket, () -> serve(new HttpRequest("POST", request.path(), request.query(), request.headers(), body, request.secure(), request.origin()), (Responder) socket)));
     } else {
       serve(request, (Responder) socket);
     }
@@ -179,10 +179,13 @@ public final class Gateway implements HttpHandler {
     return services.get().newCall(method.grpc(), CallOptions.DEFAULT.withExecutor(threads));
   }
 
-  /** The token, and what the caller sends for the services as {@code Grpc-Metadata-NAME}. */
+  /** The origin, the token, the trace context, and what the caller sends for the services as {@code Grpc-Metadata-NAME}. */
   private static Metadata metadata(HttpRequest request) {
     Metadata metadata = new Metadata();
+    request.origin().passOn(metadata);
     put(metadata, "authorization", request.header("authorization"));
+    put(metadata, "traceparent", request.header("traceparent"));
+    put(metadata, "tracestate", request.header("tracestate"));
     request
         .headers()
         .forEach(
