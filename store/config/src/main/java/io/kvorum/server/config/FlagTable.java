@@ -10,6 +10,7 @@ import static io.kvorum.server.config.Flag.Kind.STRING;
 import static io.kvorum.server.config.Flag.Kind.STRINGS;
 import static io.kvorum.server.config.Flag.Kind.UINT;
 import static io.kvorum.server.config.Flag.Kind.URLS;
+import static io.kvorum.server.config.Flag.Section.AUDIT;
 import static io.kvorum.server.config.Flag.Section.AUTH;
 import static io.kvorum.server.config.Flag.Section.CLUSTERING;
 import static io.kvorum.server.config.Flag.Section.FEATURES;
@@ -182,11 +183,16 @@ public final class FlagTable {
     add(LOGGING, "enable-log-rotation", BOOL, "false", ACTIVE, "Rotate the log file; --log-outputs must then be a single path.");
     add(LOGGING, "log-rotation-config-json", STRING, ROTATION, ACTIVE, "Log rotation settings in JSON: size in MB, age in days, number of old files.");
     add(LOGGING, "warning-unary-request-duration", DURATION, "300ms", ACTIVE, "Duration of a request after which a warning is logged.");
-    add(TRACING, "enable-distributed-tracing", BOOL, "false", NO_EFFECT, "Enable distributed tracing.");
-    add(TRACING, "distributed-tracing-address", STRING, "localhost:4317", NO_EFFECT, "Address of the collector.");
-    add(TRACING, "distributed-tracing-service-name", STRING, "etcd", NO_EFFECT, "Name of the service.");
-    add(TRACING, "distributed-tracing-instance-id", STRING, "", NO_EFFECT, "Identity of the instance.");
-    add(TRACING, "distributed-tracing-sampling-rate", INT, "0", NO_EFFECT, "Samples per million spans.");
+    add(AUDIT, "audit-log-path", STRING, "", ACTIVE, "Where to write the audit log: a file path, 'stdout' or 'stderr' (empty means no audit log).");
+    add(AUDIT, "audit-log-maxsize", UINT, "100", ACTIVE, "Size in MiB at which the audit log file is rotated.");
+    add(AUDIT, "audit-log-maxbackup", UINT, "10", ACTIVE, "Number of rotated audit log files to keep (0 keeps all).");
+    add(AUDIT, "audit-log-maxage", UINT, "0", ACTIVE, "Days for which rotated audit log files are kept (0 means no limit).");
+    add(AUDIT, "audit-log-on-failure", STRING, "drop", ACTIVE, "What to do while the audit log cannot be written: 'drop' events, or 'refuse' changes.");
+    add(TRACING, "enable-distributed-tracing", BOOL, "false", ACTIVE, "Send traces to an OpenTelemetry collector.");
+    add(TRACING, "distributed-tracing-address", STRING, "localhost:4317", ACTIVE, "Address of the collector's OTLP gRPC port.");
+    add(TRACING, "distributed-tracing-service-name", STRING, "etcd", ACTIVE, "Service name in traces; use the same for all members.");
+    add(TRACING, "distributed-tracing-instance-id", STRING, "", ACTIVE, "Instance ID in traces; the member's name when empty.");
+    add(TRACING, "distributed-tracing-sampling-rate", INT, "0", ACTIVE, "Requests per million that are traced when the caller sends no trace context.");
   }
 
   private void features() {

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 
 /**
@@ -24,6 +25,8 @@ import java.util.SortedMap;
  * @param auth tokens and passwords
  * @param featureGates etcd's features by name
  * @param log how to log
+ * @param audit empty when the audit log is off
+ * @param tracing empty when tracing is off
  * @param options what was given
  */
 public record ServerConfig(
@@ -40,6 +43,8 @@ public record ServerConfig(
     Auth auth,
     Map<String, Boolean> featureGates,
     LogSettings log,
+    Optional<AuditSettings> audit,
+    Optional<TracingSettings> tracing,
     Options options) {
   /** Zero for none. */
   public Duration warmUpTime() {

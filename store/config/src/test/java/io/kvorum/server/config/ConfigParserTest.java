@@ -3,6 +3,7 @@ package io.kvorum.server.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.server.base.Fuzz;
+import io.kvorum.server.logging.Rotation;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
@@ -44,6 +45,19 @@ class ConfigParserTest {
     assertThat(parsed).isInstanceOf(Parsed.Refused.class);
     Parsed.Notice notice = ((Parsed.Refused) parsed).refusal();
     return notice.event() + " " + notice.keysAndValues();
+  }
+
+  @Test
+  void the_audit_log_and_tracing_are_off_until_they_are_asked_for() {
+    assertThat(serve().audit()).isEmpty();
+    assertThat(serve().tracing()).isEmpty();
+    assertThat(serve("--audit-log-path=-", "--audit-log-maxsize=2", "--audit-log-maxage=3", "--audit-log-on-failure=refuse").audit())
+        .contains(new AuditSettings("stdout", new Rotation(2 << 20, 3, 10, false, false), true));
+    ServerConfig former =
+        serve(
+            "--experimental-enable-distributed-tracing", "--experimental-distributed-tracing-address=127.0.0.1:1", "--experimental-distributed-tracing-service-name=s",
+            "--experimental-distributed-tracing-instance-id=i", "--experimental-distributed-tracing-sampling-rate=5");
+    assertThat(former.tracing()).contains(new TracingSettings("127.0.0.1:1", "s", "i", 5));
   }
 
   private static List<String> events(Parsed parsed) {
@@ -206,6 +220,9 @@ class ConfigParserTest {
         "--election-timeout=60000 | --election-timeout[60000ms] is too long, and should be set less than 50000ms",
         "--warm-up-time=121s | --warm-up-time must be between 0s and 2m0s (set to 2m1s)",
         "--warm-up-time=-1s | --warm-up-time must be between 0s and 2m0s (set to -1s)",
+        "--audit-log-on-failure=block | --audit-log-on-failure must be drop or refuse (set to \"block\")",
+        "--audit-log-maxsize=0 | --audit-log-maxsize must be at least 1",
+        "--audit-log-path=a.log --log-outputs=a.log | give the audit log a file of its own",
         "--auto-compaction-mode=often | unknown auto-compaction-mode \"often\"",
         "--auto-compaction-retention=x | error parsing CompactionRetention",
         "--compact-hash-check-time=0s | --compact-hash-check-time must be >0 (set to 0s)",

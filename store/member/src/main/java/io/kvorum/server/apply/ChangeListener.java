@@ -18,6 +18,9 @@ public interface ChangeListener {
     replaced(revision);
   }
 
+  /** A lease whose revocation this member waits for has lost these keys. They are visible as deleted once the batch is published. */
+  default void revoked(long lease, List<byte[]> keys) {}
+
   /** The floor moved. */
   void compacted(long compactRevision);
 

@@ -15,8 +15,10 @@ final class LeaseApplier {
   private final Writes writes;
   private final LeaseState leases;
   private final ApplyMeter meter;
+  private final List<ChangeListener> listeners;
 
-  LeaseApplier(Writes writes, LeaseState leases, ApplyMeter meter) {
+  LeaseApplier(Writes writes, LeaseState leases, ApplyMeter meter, List<ChangeListener> listeners) {
+    this.listeners = listeners;
     this.writes = writes;
     this.leases = leases;
     this.meter = meter;
@@ -48,6 +50,9 @@ final class LeaseApplier {
     meter.txn(keys.size());
     writes.end(txn);
     leases.revoked(id);
+    if (heard) {
+      listeners.forEach(listener -> listener.revoked(id, keys));
+    }
     return heard ? new Result.Answer(LeaseRevokeResponse.newBuilder().setHeader(KeyApplier.header(writes.revision())).build()) : Result.UNHEARD;
   }
 

@@ -108,7 +108,7 @@ public final class Machine implements StateMachine {
         new Dispatch(
             List.of(new AlarmGate(parts.alarms()), new AuthGate(parts.auth(), parts.leases())),
             new KeyApplier(writes, parts.leases(), meter, ResponseBudget.ofProcess()),
-            new LeaseApplier(writes, parts.leases(), meter),
+            new LeaseApplier(writes, parts.leases(), meter, this.listeners),
             parts.alarms(),
             parts.members(),
             parts.auth(),

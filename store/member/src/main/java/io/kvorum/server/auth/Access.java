@@ -53,12 +53,13 @@ public final class Access {
 
   /** Who makes the current call; to be asked in the call's context, and on a stream again for each message. */
   public Caller caller() {
+    return enabled() ? caller(CREDENTIALS.get()) : Caller.NOBODY;
+  }
+
+  /** @param credentials null if the call brought none */
+  Caller caller(Credentials credentials) {
     AuthView view = state.view();
-    if (!view.enabled()) {
-      return Caller.NOBODY;
-    }
-    Credentials credentials = CREDENTIALS.get();
-    if (credentials == null) {
+    if (!view.enabled() || credentials == null) {
       return Caller.NOBODY;
     }
     if (credentials.token != null) {

@@ -113,6 +113,15 @@ public final class AccessInterceptor implements ServerInterceptor {
     return FOR_USERS.contains(method) ? access.user(caller) : access.admin(caller);
   }
 
+  /** The user that a call's credentials stand for at present; empty if there is none. It needs no context, so interceptors before this one can ask. */
+  public String user(ServerCall<?, ?> call, Metadata headers) {
+    if (!access.enabled()) {
+      return "";
+    }
+    String token = token(headers);
+    return access.caller(new Access.Credentials(token, token == null && certificates ? name(call, headers) : null)).name();
+  }
+
   /** The token that a call brings; null without one. */
   public static String token(Metadata headers) {
     String token = headers.get(Headers.TOKEN);

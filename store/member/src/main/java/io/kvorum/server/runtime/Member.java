@@ -89,6 +89,7 @@ final class Member implements AutoCloseable {
   private final Genesis genesis;
   private final PeerNetwork network;
   private final Threads threads;
+  private final Telemetry telemetry;
   private final Replica replica;
   private final PeerIdentity identity;
   private final PeerTransport transport;
@@ -111,7 +112,7 @@ final class Member implements AutoCloseable {
   private final CompletableFuture<Void> verified = new CompletableFuture<>();
 
   /** What was opened for this member before it is composed. */
-  private record Opened(Threads threads, MvccStore store, SegmentedLog log, DiskMeter disk, HaltingFailPoint failPoint) {
+  private record Opened(Threads threads, MvccStore store, SegmentedLog log, DiskMeter disk, HaltingFailPoint failPoint, Telemetry telemetry) {
     boolean spaceLow() {
       return store.spaceLow() || log.spaceLow();
     }
@@ -132,9 +133,10 @@ final class Member implements AutoCloseable {
     this.genesis = genesis;
     this.network = network;
     this.threads = opened.threads;
+    this.telemetry = opened.telemetry;
     SimpleTokens simple = new SimpleTokens(System::nanoTime, config.auth().tokenTtlSeconds(), new SecureRandom(), opened.log.last().index());
     Tokens tokens = tokens(config, simple);
-    this.replica = Replica.open(genesis, opened.store, simple, limits, config.maintenance().warningApplyDuration(), threads, random);
+    this.replica = Replica.open(genesis, opened.store, simple, limits, config.maintenance().warningApplyDuration(), threads, random, telemetry.listeners());
     current.listen(() -> replica.meter().warnAfter(current.get().maintenance().warningApplyDuration()));
     this.identity = new PeerIdentity(genesis.clusterId(), genesis.memberId(), this::ownPeerUrls);
     this.transport = new PeerTransport(identity, network.channels(), network.loop(), () -> failure.complete(new RemovedException(genesis.memberId())));
@@ -148,7 +150,7 @@ final class Member implements AutoCloseable {
     ReadIndexReads reads = new ReadIndexReads(node);
     this.kernel = new Kernel(genesis.clusterId(), genesis.memberId(), opened.store, node::status, proposals, reads, () -> current.get().limits());
     replica.kernel().set(kernel);
-    this.services = new Services(current, kernel, tokens, replica, threads, transport);
+    this.services = new Services(current, kernel, tokens, replica, threads, transport, telemetry);
     this.unverifiedFile = directory.member().resolve(ConversionFiles.UNVERIFIED);
     if (!Files.exists(unverifiedFile)) {
       verified.complete(null);
@@ -178,6 +180,7 @@ final class Member implements AutoCloseable {
     Threads threads = Threads.create(Runtime.getRuntime().availableProcessors());
     MvccStore store = null;
     SegmentedLog log = null;
+    Telemetry telemetry = null;
     boolean opened = false;
     try {
       store = VersionedStore.open(directory.store(), new MvccOptions(MvccOptions.DEFAULT.reserveBytes(), false, failPoint));
@@ -186,7 +189,8 @@ final class Member implements AutoCloseable {
       LogOptions logOptions = LogOptions.defaults().withRetention(maintenance.maxLogFiles(), maintenance.keepEntries());
       log = WalBudget.open(directory.log(), logOptions.withFailPoint(failPoint).withObserver(disk), directory.store(), store);
       begun(directory);
-      Member member = new Member(current, directory, genesis, network, new Opened(threads, store, log, disk, failPoint));
+      telemetry = Telemetry.open(current.get(), threads.timer());
+      Member member = new Member(current, directory, genesis, network, new Opened(threads, store, log, disk, failPoint, telemetry));
       opened = true;
       member.node.replay();
       return member;
@@ -194,6 +198,7 @@ final class Member implements AutoCloseable {
       throw new StartException("data is damaged; replace this member", damaged.getMessage());
     } finally {
       if (!opened) {
+        closeQuietly(telemetry);
         closeQuietly(log);
         closeQuietly(store);
         threads.close();
@@ -365,7 +370,7 @@ final class Member implements AutoCloseable {
     threads.timer().scheduleWithFixedDelay(duties, DUTIES_FIRST_MILLIS, DUTIES_MILLIS, TimeUnit.MILLISECONDS);
     HistoryIdAssigner history = new HistoryIdAssigner(replica.members(), node::status, proposals, new SecureRandom());
     threads.timer().scheduleWithFixedDelay(history, DUTIES_FIRST_MILLIS, DUTIES_MILLIS, TimeUnit.MILLISECONDS);
-    new PeriodicWork(current, kernel.with(new OwnProposals(proposals)), corruption(services.calls), threads).start();
+    new PeriodicWork(current, kernel.with(new OwnProposals(telemetry.ofMember(proposals))), corruption(services.calls), threads).start();
   }
 
   /** Announces name and client URLs through the log; completes when they are there, then this member is up to date as of its start. */
@@ -394,7 +399,7 @@ final class Member implements AutoCloseable {
   }
 
   RequiredAuth requiredAuth() {
-    return new RequiredAuth(replica.auth(), new OwnProposals(proposals), config.auth().bcryptCost(), threads.passwords(), threads.timer());
+    return new RequiredAuth(replica.auth(), new OwnProposals(telemetry.ofMember(proposals)), config.auth().bcryptCost(), threads.passwords(), threads.timer());
   }
 
   long id() {
@@ -430,5 +435,6 @@ final class Member implements AutoCloseable {
     closeQuietly(replica.store());
     threads.close();
     network.close();
+    telemetry.close();
   }
 }

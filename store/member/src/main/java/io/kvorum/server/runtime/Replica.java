@@ -4,6 +4,7 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.raft.SnapshotMeta;
 import io.kvorum.server.apply.Alarms;
 import io.kvorum.server.apply.ApplyMeter;
+import io.kvorum.server.apply.ChangeListener;
 import io.kvorum.server.apply.Machine;
 import io.kvorum.server.auth.AuthState;
 import io.kvorum.server.auth.SimpleTokens;
@@ -20,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /**
  * The replicated state of one member, and those who hear of its changes.
@@ -51,8 +53,9 @@ record Replica(
    * As of the store's checkpoint.
    *
    * @param slowApply requests that take longer are logged
+   * @param more listeners beside those that every member has
    */
-  static Replica open(Genesis genesis, MvccStore store, SimpleTokens tokens, Limits limits, Duration slowApply, Threads threads, RandomGenerator random) {
+  static Replica open(Genesis genesis, MvccStore store, SimpleTokens tokens, Limits limits, Duration slowApply, Threads threads, RandomGenerator random, List<ChangeListener> more) {
     Members members = new Members(genesis);
     Lessor lessor = new Lessor(System::nanoTime);
     Alarms alarms = new Alarms();
@@ -62,7 +65,7 @@ record Replica(
     RevisionWaits waits = new RevisionWaits(threads.timer(), threads.readers(), FUTURE_READ_MILLIS);
     AtomicReference<Kernel> kernel = new AtomicReference<>();
     WatchHub watches = new WatchHub(store, revision -> kernel.get().header(revision), limits, System::nanoTime, random);
-    Machine machine = new Machine(new Machine.Parts(store, lessor, members, alarms, auth), calls, List.of(watches, waits), meter);
+    Machine machine = new Machine(new Machine.Parts(store, lessor, members, alarms, auth), calls, Stream.concat(Stream.of(watches, waits), more.stream()).toList(), meter);
     return new Replica(store, members, lessor, alarms, auth, tokens, calls, waits, watches, machine, meter, kernel);
   }
 

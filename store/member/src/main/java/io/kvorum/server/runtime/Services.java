@@ -9,6 +9,7 @@ import io.kvorum.server.admin.Certificates;
 import io.kvorum.server.admin.DataFiles;
 import io.kvorum.server.admin.Description;
 import io.kvorum.server.admin.Reloader;
+import io.kvorum.server.audit.Audit;
 import io.kvorum.server.auth.Access;
 import io.kvorum.server.auth.AccessInterceptor;
 import io.kvorum.server.auth.AuthService;
@@ -91,6 +92,7 @@ final class Services {
 
   private final Replica replica;
   private final Threads threads;
+  private final Telemetry telemetry;
   final PeerCalls calls;
   private final MembershipProposals changes;
   private final ReconfigRules rules;
@@ -105,19 +107,20 @@ final class Services {
   /** How long snapshots for clients took. */
   private final Histogram snapshotDurations = new Histogram(SNAPSHOT_FIRST_SECONDS, SNAPSHOT_BOUNDS);
 
-  Services(CurrentConfig current, Kernel kernel, Tokens tokens, Replica replica, Threads threads, PeerTransport transport) {
+  Services(CurrentConfig current, Kernel kernel, Tokens tokens, Replica replica, Threads threads, PeerTransport transport, Telemetry telemetry) {
+    this.telemetry = telemetry;
     this.current = current;
     this.config = current.get();
     this.kernel = kernel;
     this.access = new Access(replica.auth(), tokens);
     HeapQuota heapQuota = new HeapQuota(kernel.proposals(), kernel.store()::heapBytes, replica.lessor()::size, MemoryShares.ofProcess().dataBytes(), System::nanoTime);
-    this.clients = kernel.with(new ClientProposals(heapQuota, access));
+    this.clients = kernel.with(new ClientProposals(telemetry.ofClients(heapQuota), access));
     this.replica = replica;
     this.threads = threads;
     this.calls = new PeerCalls(transport, kernel.limits());
     this.changes = new MembershipProposals(kernel.proposals(), threads.timer(), kernel.limits());
     this.rules = new ReconfigRules(config.cluster().strictReconfigCheck(), kernel.memberId(), transport);
-    this.leases = new LeaseKeeper(replica.lessor(), kernel.with(new OwnProposals(kernel.proposals())), threads.leases());
+    this.leases = new LeaseKeeper(replica.lessor(), kernel.with(new OwnProposals(telemetry.ofMember(kernel.proposals()))), threads.leases());
     this.localLeases = new LocalLeases(replica.lessor(), leases, kernel, threads.timer());
     this.promotion = new Promotion(kernel, replica.members(), rules, changes, calls, threads.timer());
     this.hash = new ContentHash(kernel, threads.workers());
@@ -145,7 +148,7 @@ final class Services {
     List<ServerServiceDefinition> services =
         GrpcReflection.addTo(List.of(
             new KvService(clients, access, replica.waits(), threads.readers(), replica.meter()).bind(),
-            new WatchService(replica.watches(), access::watch).bindService(),
+            new WatchService(replica.watches(), Audit.recordingDenials(access::watch)).bindService(),
             new LeaseService(clients, access, replica.lessor(), localLeases, calls, threads.timer(), random).bindService(),
             new LeasesService(clients, access, replica.lessor(), () -> replica.members().view().featureLevel(), random).bindService(),
             new ClusterService(
@@ -178,12 +181,13 @@ final class Services {
     all.add(outbound);
     InboundBudget inbound = new InboundBudget(Math.max(INBOUND_BYTES_LEAST, Runtime.getRuntime().maxMemory() / INBOUND_SHARE), System::nanoTime);
     all.add(inbound);
+    all.add(telemetry.metrics());
     ServerMetrics metrics = new ServerMetrics(all, node::status);
     AccessInterceptor permissions =
         new AccessInterceptor(access, () -> node.status().applied(), threads.timer(), kernel.limits().requestMillis(), config.auth().clientCertificates());
     HistoryHeader history = new HistoryHeader(() -> HistoryId.format(replica.members().history().id()));
     return new ClientPorts.Content(
-        services, List.of(history, permissions, callRules, new AnswerLimits(), new OpenCallLimiter(MemoryShares.ofProcess().openCalls())), meter, outbound, inbound, local, new Gateway(local::channel, threads.programs(), kernel.limits().maxMessageBytes()), health, metrics,
+        services, telemetry.around(List.of(history, permissions, callRules, new AnswerLimits(), new OpenCallLimiter(MemoryShares.ofProcess().openCalls())), permissions), meter, outbound, inbound, local, new Gateway(local::channel, threads.programs(), kernel.limits().maxMessageBytes()), health, metrics,
         () -> replica.members().view().clusterVersion(), entrance);
   }
 

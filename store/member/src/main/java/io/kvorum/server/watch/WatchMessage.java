@@ -11,6 +11,7 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * One encoded {@code etcdserverpb.WatchResponse}: a small head of its own, followed by event fields whose bytes are shared with every other response that
@@ -163,6 +164,11 @@ public final class WatchMessage {
       throw new UncheckedIOException(impossible);
     }
     return out.toByteArray();
+  }
+
+  /** The decoded message, unless events would have to be decoded with it. */
+  public Optional<WatchResponse> ifWithoutEvents() {
+    return events.length == 0 && source == null ? Optional.of(toResponse()) : Optional.empty();
   }
 
   /** The decoded message, for those who need its fields (a JSON gateway, tests). */

@@ -4,6 +4,8 @@ import io.grpc.Status;
 
 /** The errors for responses that do not fit into memory. */
 public final class MemoryErrors {
+  private static final String APPLIED = "kvorum: the request was applied";
+
   private MemoryErrors() {}
 
   /** The response is above a limit that follows from the heap size. Nothing was changed. */
@@ -22,9 +24,14 @@ public final class MemoryErrors {
    */
   public static Status afterWrite(long revision) {
     return Status.RESOURCE_EXHAUSTED.withDescription(
-        "kvorum: the request was applied"
+        APPLIED
             + (revision > 0 ? " at revision " + revision : "")
             + ", but the server has too little memory for its response; do not repeat it, read the"
             + " keys instead");
+  }
+
+  /** Whether this is the error of {@link #afterWrite}. */
+  public static boolean isAfterWrite(Status status) {
+    return status.getDescription() != null && status.getDescription().startsWith(APPLIED);
   }
 }

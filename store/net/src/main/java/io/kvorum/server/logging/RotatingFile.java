@@ -24,7 +24,7 @@ import java.util.zip.GZIPOutputStream;
  * A log file that is set aside when it is full, as etcd's: {@code etcd.log} becomes {@code etcd-2026-01-31T23-59-59.000.log}, with {@code .gz} when it is compressed. Each write
  * is one line and never split. One thread at a time; compression and deletion are done on the thread that rotates, so lines wait for them.
  */
-final class RotatingFile extends OutputStream {
+public final class RotatingFile extends OutputStream {
   private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH-mm-ss.SSS");
   private static final String COMPRESSED = ".gz";
 
@@ -34,7 +34,7 @@ final class RotatingFile extends OutputStream {
   private OutputStream out;
   private long bytes;
 
-  RotatingFile(Path file, Rotation rotation, Clock clock) throws IOException {
+  public RotatingFile(Path file, Rotation rotation, Clock clock) throws IOException {
     this.file = file.toAbsolutePath().normalize();
     this.rotation = rotation;
     this.clock = clock;

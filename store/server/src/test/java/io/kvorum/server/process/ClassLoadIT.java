@@ -50,6 +50,8 @@ class ClassLoadIT {
         assertThat(name).isNotEqualTo("com.sun.tools.javac.main.JavaCompiler");
         // The client of object storage is for the commands that need it.
         assertThat(name).doesNotStartWith("software.amazon.");
+        // Tracing costs nothing while it is off.
+        assertThat(name).doesNotStartWith("io.opentelemetry.").doesNotStartWith("io.kvorum.server.tracing.");
         if (!FROM_FILES.matcher(matcher.group(2)).matches() && !LINKED_BY_THE_LANGUAGE.matcher(name).matches()) {
           generated.add(line);
         }

@@ -1,0 +1,81 @@
+package io.kvorum.server.audit;
+
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import io.kvorum.server.apply.ChangeListener;
+import io.kvorum.server.auth.AccessInterceptor;
+import io.kvorum.server.base.Proposals;
+import io.kvorum.server.config.AuditSettings;
+import io.kvorum.server.metrics.MetricSource;
+import io.kvorum.server.watch.WatchGuard;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+
+/** A member's audit log, with the hooks that feed it. */
+public final class Audit implements AutoCloseable {
+  /** The queue takes at most this fraction of the heap, and at most 64 MiB. */
+  private static final int HEAP_SHARE = 32;
+
+  private static final long QUEUE_BYTES_MAX = 64L << 20;
+
+  private final AuditLog log;
+  private final boolean refusesChanges;
+  private final RevokedKeys revoked = new RevokedKeys();
+
+  private Audit(AuditLog log, boolean refusesChanges) {
+    this.log = log;
+    this.refusesChanges = refusesChanges;
+  }
+
+  /**
+   * Opens the output and starts writing.
+   *
+   * @param timer reports problems; its owner ends it
+   */
+  public static Audit open(AuditSettings settings, String member, ScheduledExecutorService timer)
+      throws IOException {
+    long queueBytes = Math.min(QUEUE_BYTES_MAX, Runtime.getRuntime().maxMemory() / HEAP_SHARE);
+    AuditLog log = AuditLog.start(member, AuditOutput.open(settings), queueBytes, System::nanoTime);
+    timer.scheduleWithFixedDelay(log::report, 1, 1, TimeUnit.SECONDS);
+    return new Audit(log, settings.refusesChanges());
+  }
+
+  /**
+   * Returns the interceptor that records calls. It must run before all that can refuse one.
+   *
+   * @param metrics receives the audit log's sources
+   */
+  public ServerInterceptor interceptor(AccessInterceptor access, List<MetricSource> metrics) {
+    AuditInterceptor interceptor = new AuditInterceptor(log, revoked, refusesChanges, access::user);
+    metrics.addAll(List.of(log, interceptor));
+    return interceptor;
+  }
+
+  /** Returns the listener that the state machine must tell about revoked leases. */
+  public ChangeListener listener() {
+    return revoked;
+  }
+
+  /** Records the proposals that a member makes without a client. */
+  public Proposals recording(Proposals own) {
+    return new AuditedProposals(own, log, revoked);
+  }
+
+  /** Records the watches that a guard denies. It does nothing if no interceptor is installed. */
+  public static WatchGuard recordingDenials(WatchGuard guard) {
+    return request -> {
+      Status status = guard.check(request);
+      if (Outcome.isDenial(status)) {
+        AuditInterceptor.watchDenied(request, status);
+      }
+      return status;
+    };
+  }
+
+  @Override
+  public void close() {
+    log.close();
+  }
+}

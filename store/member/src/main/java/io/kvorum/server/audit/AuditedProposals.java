@@ -1,0 +1,97 @@
+package io.kvorum.server.audit;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.protocol.etcdserverpb.ResponseHeader;
+import io.kvorum.protocol.internal.LogRequest;
+import io.kvorum.protocol.internal.MemberContext;
+import io.kvorum.raft.MembershipChange;
+import io.kvorum.server.base.Completion;
+import io.kvorum.server.base.Proposals;
+import java.util.List;
+
+/**
+ * Records what a member changes without a client: lease expiries, automatic compactions, and the
+ * root user from the password file. A refused attempt changed nothing and is not recorded.
+ */
+final class AuditedProposals implements Proposals {
+  private static final String LEASE_EXPIRED = "LeaseExpired";
+
+  private final Proposals next;
+  private final AuditLog log;
+  private final RevokedKeys revoked;
+
+  AuditedProposals(Proposals next, AuditLog log, RevokedKeys revoked) {
+    this.next = next;
+    this.log = log;
+    this.revoked = revoked;
+  }
+
+  @Override
+  public <T> void propose(LogRequest.Builder request, Completion<T> completion) {
+    next.propose(request, audited(request, completion));
+  }
+
+  @Override
+  public <T> void proposeAsLeader(long term, LogRequest.Builder request, Completion<T> completion) {
+    next.proposeAsLeader(term, request, audited(request, completion));
+  }
+
+  @Override
+  public void proposeMembership(
+      MembershipChange.Kind kind,
+      long memberId,
+      MemberContext.Builder context,
+      Completion<ResponseHeader> completion) {
+    next.proposeMembership(kind, memberId, context, completion);
+  }
+
+  private <T> Completion<T> audited(LogRequest.Builder entry, Completion<T> then) {
+    String auth = "etcdserverpb.Auth/";
+    if (entry.hasLeaseRevoke()) {
+      return audited(LEASE_EXPIRED, entry.getLeaseRevoke(), then);
+    } else if (entry.hasCompaction()) {
+      return audited("etcdserverpb.KV/Compact", entry.getCompaction(), then);
+    } else if (entry.hasAuthUserAdd()) {
+      return audited(auth + "UserAdd", entry.getAuthUserAdd(), then);
+    } else if (entry.hasAuthUserDelete()) {
+      return audited(auth + "UserDelete", entry.getAuthUserDelete(), then);
+    } else if (entry.hasAuthUserChangePassword()) {
+      return audited(auth + "UserChangePassword", entry.getAuthUserChangePassword(), then);
+    } else if (entry.hasAuthUserGrantRole()) {
+      return audited(auth + "UserGrantRole", entry.getAuthUserGrantRole(), then);
+    } else if (entry.hasAuthRoleAdd()) {
+      return audited(auth + "RoleAdd", entry.getAuthRoleAdd(), then);
+    } else if (entry.hasAuthEnable()) {
+      return audited(auth + "AuthEnable", entry.getAuthEnable(), then);
+    }
+    return then;
+  }
+
+  private <T> Completion<T> audited(String method, Object request, Completion<T> then) {
+    return new Completion<>() {
+      @Override
+      public void done(T response) {
+        add(method, request, response, Status.OK);
+        then.done(response);
+      }
+
+      @Override
+      public void failed(StatusRuntimeException reason) {
+        add(method, request, null, reason.getStatus());
+        then.failed(reason);
+      }
+    };
+  }
+
+  private void add(String method, Object request, Object response, Status status) {
+    Outcome outcome = Outcome.of(status);
+    Fields event = new Fields().text("method", method).text("via", "member");
+    outcome.addTo(event, status);
+    List<Fields> operations = KeyOperations.of(request, response, revoked, event);
+    boolean emptyLease = method.equals(LEASE_EXPIRED) && status.isOk() && operations.isEmpty();
+    if (outcome != Outcome.REFUSED && !emptyLease) {
+      log.add(event.object("details", RequestDetails.of(request, response)), operations);
+    }
+  }
+}

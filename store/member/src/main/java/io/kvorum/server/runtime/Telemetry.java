@@ -1,0 +1,86 @@
+package io.kvorum.server.runtime;
+
+import io.grpc.ServerInterceptor;
+import io.kvorum.server.apply.ChangeListener;
+import io.kvorum.server.audit.Audit;
+import io.kvorum.server.auth.AccessInterceptor;
+import io.kvorum.server.base.Proposals;
+import io.kvorum.server.config.AuditSettings;
+import io.kvorum.server.config.ServerConfig;
+import io.kvorum.server.metrics.MetricSource;
+import io.kvorum.server.tracing.Tracing;
+import java.io.IOException;
+import java.nio.file.InvalidPathException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ScheduledExecutorService;
+
+/**
+ * The audit log and tracing of a member. What is off adds nothing to the path of a request.
+ *
+ * <p>This class has no method reference to {@link Tracing}, because linking one would load it.
+ */
+final class Telemetry implements AutoCloseable {
+  private final Optional<Audit> audit;
+  private final Optional<Tracing> tracing;
+  private final List<MetricSource> metrics = new ArrayList<>();
+
+  private Telemetry(Optional<Audit> audit, Optional<Tracing> tracing) {
+    this.audit = audit;
+    this.tracing = tracing;
+  }
+
+  static Telemetry open(ServerConfig config, ScheduledExecutorService timer) throws StartException {
+    Optional<Audit> audit = Optional.empty();
+    if (config.audit().isPresent()) {
+      AuditSettings settings = config.audit().get();
+      try {
+        audit = Optional.of(Audit.open(settings, config.name(), timer));
+      } catch (IOException | InvalidPathException e) {
+        throw new StartException(
+            "cannot open the audit log",
+            e + "; set --audit-log-path to a file that this user can read and write, or to stdout");
+      }
+    }
+    return new Telemetry(
+        audit,
+        config.tracing().isEmpty() ? Optional.empty() : Tracing.start(config.tracing().get()));
+  }
+
+  /** Returns the member's interceptors with those of this class, which come last and run first. */
+  List<ServerInterceptor> around(List<ServerInterceptor> others, AccessInterceptor access) {
+    List<ServerInterceptor> all = new ArrayList<>(others);
+    audit.ifPresent(log -> all.add(log.interceptor(access, metrics)));
+    if (tracing.isPresent()) {
+      all.add(tracing.get().interceptor(metrics));
+    }
+    return List.copyOf(all);
+  }
+
+  MetricSource metrics() {
+    return out -> metrics.forEach(source -> source.collect(out));
+  }
+
+  List<ChangeListener> listeners() {
+    return audit.map(log -> List.of(log.listener())).orElse(List.of());
+  }
+
+  /** Wraps the proposals that the member makes without a client. */
+  Proposals ofMember(Proposals own) {
+    return audit.map(log -> log.recording(own)).orElse(own);
+  }
+
+  /** Wraps the proposals that the member makes for clients. */
+  Proposals ofClients(Proposals proposals) {
+    return tracing.isEmpty() ? proposals : tracing.get().marking(proposals);
+  }
+
+  @Override
+  public void close() {
+    audit.ifPresent(Audit::close);
+    if (tracing.isPresent()) {
+      tracing.get().close();
+    }
+  }
+}
