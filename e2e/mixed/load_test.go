@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -67,6 +68,7 @@ type load struct {
 	client  *clientv3.Client
 	writers sync.WaitGroup
 	stop    context.CancelFunc
+	pause   atomic.Int64 // nanoseconds that each writer waits in addition
 
 	mutex   sync.Mutex
 	keys    map[string]written
@@ -84,12 +86,15 @@ func startLoad(t *testing.T, client *clientv3.Client) *load {
 		l.writers.Go(func() {
 			for n := 0; ctx.Err() == nil; n++ {
 				l.write(ctx, fmt.Sprintf("app/%d/%d", writer, n), n)
-				time.Sleep(5 * time.Millisecond)
+				time.Sleep(5*time.Millisecond + time.Duration(l.pause.Load()))
 			}
 		})
 	}
 	return l
 }
+
+// slow reduces the load for a long test.
+func (l *load) slow() { l.pause.Store(int64(300 * time.Millisecond)) }
 
 func (l *load) write(ctx context.Context, key string, n int) {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)

@@ -105,7 +105,11 @@ public enum EtcdError {
       Status.Code.UNKNOWN, "auth: authentication failed, password was given for no password user"),
   PASSWORD_TOO_LONG(Status.Code.UNKNOWN, "bcrypt: password length exceeds 72 bytes"),
   TOKENS_VERIFY_ONLY(Status.Code.UNKNOWN, "auth: token signing attempted with verify-only key"),
-  DEADLINE_EXCEEDED(Status.Code.DEADLINE_EXCEEDED, "context deadline exceeded");
+  DEADLINE_EXCEEDED(Status.Code.DEADLINE_EXCEEDED, "context deadline exceeded"),
+  /** Kvorum's own error; etcd has no standby. */
+  READ_ONLY_STANDBY(
+      Status.Code.FAILED_PRECONDITION,
+      "kvorum: this cluster is a read-only standby; write to its source, or promote it");
 
   private final Status status;
 

@@ -87,6 +87,7 @@ final class Checks {
     advertisable("advertise-client-urls", advertiseClient);
     Discovery discovery = new DiscoveryChecks(values).discovery();
     timing();
+    StandbyConfig.check(values);
     if (missingAdvertise || advertiseClient.isEmpty()) {
       throw new ConfigException("--advertise-client-urls is required when --listen-client-urls is set explicitly");
     }

@@ -132,6 +132,13 @@ public final class FlagTable {
     add(HIDDEN, "discovery-proxy", STRING, "", REMOVED, "Flag of etcd's v2 discovery, which is not supported.");
     add(CLUSTERING, "discovery-srv", STRING, "", ACTIVE, "DNS domain whose SRV records name the members of the new cluster.");
     add(CLUSTERING, "discovery-srv-name", STRING, "", ACTIVE, "Suffix of the SRV service name, as in _etcd-server-SUFFIX._tcp.");
+    add(CLUSTERING, "standby-of", Kind.STRINGS, "", ACTIVE, "Client URLs of an etcd or Kvorum cluster that this cluster follows as a read-only standby.");
+    add(CLUSTERING, "standby-cacert", STRING, "", ACTIVE, "Standby: CA file that verifies the source's certificates.");
+    add(CLUSTERING, "standby-cert", STRING, "", ACTIVE, "Standby: client certificate file for the source.");
+    add(CLUSTERING, "standby-key", STRING, "", ACTIVE, "Standby: key file of that certificate.");
+    add(CLUSTERING, "standby-user", STRING, "", ACTIVE, "Standby: a user of the source with the root role.");
+    add(CLUSTERING, "standby-password-file", STRING, "", ACTIVE, "Standby: file with that user's password.");
+    add(CLUSTERING, "standby-compare-interval", DURATION, StandbyConfig.COMPARE_INTERVAL_DEFAULT, ACTIVE, "Standby: time between comparisons of the hashes (0 means none).");
     add(CLUSTERING, "strict-reconfig-check", BOOL, "true", ACTIVE, "Reject reconfiguration requests that would cause quorum loss.");
     add(CLUSTERING, "pre-vote", BOOL, "true", NO_EFFECT, "Run an additional election phase; it is always on.");
     add(CLUSTERING, "auto-compaction-retention", STRING, "0", ACTIVE, "Auto compaction retention length. 0 means disable auto compaction.");

@@ -94,7 +94,7 @@ public record Options(SortedMap<String, String> given) {
   }
 
   static boolean isReloadable(Flag flag) {
-    return RELOADABLE.contains(flag.name()) || flag.effect() == Flag.Effect.NO_EFFECT;
+    return RELOADABLE.contains(flag.name()) || flag.name().startsWith(StandbyConfig.PREFIX) || flag.effect() == Flag.Effect.NO_EFFECT;
   }
 
   Options with(List<Change> changes) {

@@ -46,6 +46,10 @@ public record ServerConfig(
     Optional<AuditSettings> audit,
     Optional<TracingSettings> tracing,
     Options options) {
+  public StandbyConfig standby() {
+    return StandbyConfig.of(options.given());
+  }
+
   /** Zero for none. */
   public Duration warmUpTime() {
     return GoSyntax.duration(options.given().getOrDefault("warm-up-time", "0s"));

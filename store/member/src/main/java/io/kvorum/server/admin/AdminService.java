@@ -9,27 +9,31 @@ import io.kvorum.protocol.v1.DescribeResponse;
 import io.kvorum.protocol.v1.OptionChange;
 import io.kvorum.protocol.v1.ReloadRequest;
 import io.kvorum.protocol.v1.ReloadResponse;
+import io.kvorum.protocol.v1.StandbyStatus;
 import io.kvorum.server.base.Kernel;
 import io.kvorum.server.config.Options;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
 
 /** kvorum.v1.Admin. Its calls read files, away from the event loops. */
 public final class AdminService extends AdminGrpc.AdminImplBase {
   private final Kernel kernel;
   private final Description description;
   private final Reloader reloader;
+  private final Supplier<StandbyStatus> standby;
   private final Executor workers;
 
   /**
    * @param workers where files are read; bounded, a refusal is answered with TOO_MANY_REQUESTS
    */
-  public AdminService(Kernel kernel, Description description, Reloader reloader, Executor workers) {
+  public AdminService(Kernel kernel, Description description, Reloader reloader, Supplier<StandbyStatus> standby, Executor workers) {
     this.kernel = kernel;
     this.description = description;
     this.reloader = reloader;
+    this.standby = standby;
     this.workers = workers;
   }
 
@@ -40,7 +44,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         () -> {
           DescribeResponse answer;
           try {
-            answer = description.now().addAllRestartPending(reloader.waiting()).build();
+            answer = description.now().addAllRestartPending(reloader.waiting()).setStandby(standby.get()).build();
           } catch (IOException e) {
             observer.onError(Status.INTERNAL.withDescription("cannot read the data directory: " + e.getMessage()).asRuntimeException());
             return;

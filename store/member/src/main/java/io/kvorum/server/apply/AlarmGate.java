@@ -17,15 +17,16 @@ final class AlarmGate implements Gate {
     if (alarms.active().isEmpty()) {
       return null;
     }
-    if (alarms.isActive(AlarmType.CORRUPT) && touchesData(kind)) {
+    if (alarms.isActive(AlarmType.CORRUPT) && touchesData(kind, request)) {
       return EtcdError.CORRUPT_CLUSTER;
     }
     return alarms.isActive(AlarmType.NOSPACE) && addsData(kind, request) ? EtcdError.NO_SPACE : null;
   }
 
-  private static boolean touchesData(RequestKind kind) {
+  private static boolean touchesData(RequestKind kind, LogRequest request) {
     return switch (kind) {
       case PUT, TXN, DELETE_RANGE, COMPACTION, LEASE_GRANT, LEASE_REVOKE, PUT_WITH_LEASE -> true;
+      case STANDBY -> request.getStandby().hasChanges() || request.getStandby().hasCompact();
       case LEASE_CHECKPOINT, ALARM, CLUSTER_VERSION_SET, MEMBER_ATTRIBUTES_SET, DOWNGRADE_SET, FEATURE_LEVEL_SET, AUTH, UNKNOWN -> false;
     };
   }
@@ -33,6 +34,7 @@ final class AlarmGate implements Gate {
   private static boolean addsData(RequestKind kind, LogRequest request) {
     return switch (kind) {
       case PUT, LEASE_GRANT, PUT_WITH_LEASE -> true;
+      case STANDBY -> request.getStandby().hasChanges();
       case TXN -> PutCost.of(request.getTxn()) > 0;
       case DELETE_RANGE, COMPACTION, LEASE_REVOKE, LEASE_CHECKPOINT, ALARM, CLUSTER_VERSION_SET, MEMBER_ATTRIBUTES_SET, DOWNGRADE_SET, FEATURE_LEVEL_SET,
           AUTH, UNKNOWN ->

@@ -21,6 +21,9 @@ public interface ChangeListener {
   /** A lease whose revocation this member waits for has lost these keys. They are visible as deleted once the batch is published. */
   default void revoked(long lease, List<byte[]> keys) {}
 
+  /** Whether the history is incomplete, because a standby is loading a snapshot. It must not be read meanwhile. */
+  default void held(boolean held) {}
+
   /** The floor moved. */
   void compacted(long compactRevision);
 

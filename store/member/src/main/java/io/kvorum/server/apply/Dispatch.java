@@ -19,9 +19,11 @@ final class Dispatch {
   private final Alarms alarms;
   private final MemberState members;
   private final AuthRules auth;
+  private final StandbyApplier standby;
   private final Writes writes;
 
-  Dispatch(List<Gate> gates, KeyApplier keys, LeaseApplier leases, Alarms alarms, MemberState members, AuthRules auth, Writes writes) {
+  Dispatch(List<Gate> gates, KeyApplier keys, LeaseApplier leases, Alarms alarms, MemberState members, AuthRules auth, StandbyApplier standby, Writes writes) {
+    this.standby = standby;
     this.gates = gates;
     this.keys = keys;
     this.leases = leases;
@@ -69,6 +71,7 @@ final class Dispatch {
         yield done(heard);
       }
       case FEATURE_LEVEL_SET -> featureLevel(index, request.getFeatureLevelSet(), heard);
+      case STANDBY -> standby.apply(index, request.getStandby());
       case AUTH -> auth(index, request, heard);
       case UNKNOWN -> throw new EntryException(index, "this version does not know the request with fields " + request.getUnknownFields().asMap().keySet() + "; upgrade this member");
     };

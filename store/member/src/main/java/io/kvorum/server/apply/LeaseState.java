@@ -26,6 +26,9 @@ public interface LeaseState extends MachinePart, LeaseKeys {
   /** Attaches and detaches according to one applied change. */
   void changed(Change change);
 
+  /** Stops the expiry of all leases, or lets each start again with its full TTL. On a standby, the source decides when a lease ends. */
+  default void suspend(boolean suspended) {}
+
   /** The serialized state of a checkpoint: the other parts' state and what {@link #save} adds to it. */
   default byte[] serializeWith(MachineState others) {
     MachineState.Builder whole = others.toBuilder();

@@ -51,14 +51,20 @@ public final class Machine implements StateMachine {
    * @param members the members
    * @param alarms the alarms
    * @param auth users, roles and permissions
+   * @param standby whether the cluster follows another one
    */
-  public record Parts(MvccStore store, LeaseState leases, MemberState members, Alarms alarms, AuthRules auth) {
+  public record Parts(MvccStore store, LeaseState leases, MemberState members, Alarms alarms, AuthRules auth, StandbyState standby) {
+    /** For a machine whose other parts nobody reads. */
+    public Parts(MvccStore store, LeaseState leases, MemberState members, Alarms alarms, AuthRules auth) {
+      this(store, leases, members, alarms, auth, new StandbyState());
+    }
+
     List<MachinePart> allButLeases() {
       return all().stream().filter(part -> part != leases).toList();
     }
 
     List<MachinePart> all() {
-      return List.of(members, leases, alarms, auth);
+      return List.of(members, leases, alarms, auth, standby);
     }
   }
 
@@ -77,6 +83,7 @@ public final class Machine implements StateMachine {
   private final List<ChangeListener> listeners;
   private final Writes writes;
   private final Dispatch dispatch;
+  private final StandbyApplier standby;
   private final ApplyMeter meter;
   private List<Outcome> outcomes = new ArrayList<>();
   private long outcomeBytes;
@@ -104,14 +111,16 @@ public final class Machine implements StateMachine {
     this.calls = calls;
     this.listeners = List.copyOf(listeners);
     this.writes = new Writes(parts.store(), parts.leases());
+    this.standby = new StandbyApplier(parts, writes);
     this.dispatch =
         new Dispatch(
-            List.of(new AlarmGate(parts.alarms()), new AuthGate(parts.auth(), parts.leases())),
+            List.of(new AlarmGate(parts.alarms()), new AuthGate(parts.auth(), parts.leases()), new StandbyGate(parts.standby())),
             new KeyApplier(writes, parts.leases(), meter, ResponseBudget.ofProcess()),
             new LeaseApplier(writes, parts.leases(), meter, this.listeners),
             parts.alarms(),
             parts.members(),
             parts.auth(),
+            standby,
             writes);
     restore();
   }
@@ -129,6 +138,7 @@ public final class Machine implements StateMachine {
     }
     parts.leases().rebuildAttachments(parts.store());
     writes.reset();
+    standby.announce();
     appliedIndex = checkpoint.index();
   }
 
@@ -253,6 +263,11 @@ public final class Machine implements StateMachine {
 
   @Override
   public void install(SnapshotMeta meta, Path directory) throws IOException {
+    if (parts.standby().get().getActive()) {
+      // The snapshot may be from the middle of a seed.
+      writes.hold(true);
+      writes.publish(listeners);
+    }
     meter.installing(true);
     try {
       parts.store().install(directory);
@@ -263,7 +278,12 @@ public final class Machine implements StateMachine {
     if (appliedIndex != meta.index()) {
       throw new IllegalStateException("the installed snapshot ends at index " + appliedIndex + " instead of " + meta.index());
     }
+    if (parts.standby().get().getSeeding()) {
+      writes.publish(listeners);
+      return;
+    }
     for (ChangeListener listener : listeners) {
+      listener.held(false);
       listener.replaced(parts.store().revision());
     }
   }

@@ -24,6 +24,9 @@ public final class PutCost {
     if (request.hasPutWithLease()) {
       return LEASE_BYTES + of(request.getPutWithLease().getPut());
     }
+    if (request.hasStandby()) {
+      return request.getStandby().getChanges().getSerializedSize();
+    }
     return request.hasLeaseGrant() ? LEASE_BYTES : 0;
   }
 

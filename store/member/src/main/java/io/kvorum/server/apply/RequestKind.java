@@ -18,6 +18,8 @@ public enum RequestKind {
   MEMBER_ATTRIBUTES_SET,
   DOWNGRADE_SET,
   FEATURE_LEVEL_SET,
+  /** Something that a standby has from its source, or a change of its state. */
+  STANDBY,
   /** Anything about users, roles and log-ins. */
   AUTH,
   /** Nothing that this software knows. */
@@ -53,6 +55,9 @@ public enum RequestKind {
   private static RequestKind ofRare(LogRequest request) {
     if (request.hasLeaseCheckpoint()) {
       return LEASE_CHECKPOINT;
+    }
+    if (request.hasStandby()) {
+      return STANDBY;
     }
     if (request.hasCompaction()) {
       return COMPACTION;

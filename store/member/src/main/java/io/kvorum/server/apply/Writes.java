@@ -26,6 +26,8 @@ final class Writes {
   private List<Change> changes = new ArrayList<>();
   private long changeBytes;
   private boolean floorMoved;
+  private boolean held;
+  private boolean released;
   private final Consumer<Change> onChange = this::changed;
 
   Writes(MvccStore store, LeaseState leases) {
@@ -89,8 +91,26 @@ final class Writes {
     return null;
   }
 
+  /** While the history is held, listeners hear of no change. When it is released, they read what they have missed from the history. */
+  void hold(boolean hold) {
+    released |= held && !hold;
+    held = hold;
+  }
+
   /** Makes the batch visible and tells the listeners. */
   void publish(List<ChangeListener> listeners) {
+    if (held) {
+      listeners.forEach(listener -> listener.held(true));
+      store.publish();
+      changes = new ArrayList<>();
+      return;
+    }
+    if (released) {
+      released = false;
+      store.publish();
+      listeners.forEach(listener -> listener.held(false));
+      changeBytes = KEPT_BYTES_MAX + 1;
+    }
     if (floorMoved || changeBytes > 0) {
       store.publish();
     }

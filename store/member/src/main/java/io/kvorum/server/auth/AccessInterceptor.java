@@ -7,14 +7,19 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.StatusRuntimeException;
 import io.grpc.inprocess.InProcessSocketAddress;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.Headers;
+import io.kvorum.server.base.Completion;
+import io.kvorum.server.base.LinearizableReads;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
@@ -56,6 +61,7 @@ public final class AccessInterceptor implements ServerInterceptor {
 
   private final Access access;
   private final LongSupplier applied;
+  private final LinearizableReads reads;
   private final ScheduledExecutorService timer;
   private final long waitMillis;
   private final boolean certificates;
@@ -66,7 +72,8 @@ public final class AccessInterceptor implements ServerInterceptor {
    * @param waitMillis how long to wait for it
    * @param certificates whether the names in verified client certificates count
    */
-  public AccessInterceptor(Access access, LongSupplier applied, ScheduledExecutorService timer, long waitMillis, boolean certificates) {
+  public AccessInterceptor(Access access, LongSupplier applied, LinearizableReads reads, ScheduledExecutorService timer, long waitMillis, boolean certificates) {
+    this.reads = reads;
     this.access = access;
     this.applied = applied;
     this.timer = timer;
@@ -92,8 +99,27 @@ public final class AccessInterceptor implements ServerInterceptor {
       return inside.startCall(call, headers);
     }
     DelayedCall<Q, R> delayed = new DelayedCall<>(call, headers, inside);
-    delayed.startWhen(() -> applied.getAsLong() >= access.tokens().knownFrom(token), timer, waitMillis);
+    BooleanSupplier caughtUp = caughtUp();
+    delayed.startWhen(() -> applied.getAsLong() >= access.tokens().knownFrom(token) || caughtUp.getAsBoolean(), timer, waitMillis);
     return delayed;
+  }
+
+  /** True once this member has applied every login that was acknowledged before. A token that is still unknown then is another cluster's, such as a standby's source. */
+  private BooleanSupplier caughtUp() {
+    AtomicBoolean done = new AtomicBoolean();
+    reads.await(
+        new Completion<>() {
+          @Override
+          public void done(Void nothing) {
+            done.set(true);
+          }
+
+          @Override
+          public void failed(StatusRuntimeException reason) {
+            // The call waits for the token's index instead.
+          }
+        });
+    return done::get;
   }
 
   private <Q, R> ServerCall.Listener<Q> start(ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {

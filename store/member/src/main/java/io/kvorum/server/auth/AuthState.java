@@ -82,7 +82,7 @@ public final class AuthState implements AuthRules, MetricSource {
       case ALARM -> request.getAlarm().getAction() == AlarmRequest.AlarmAction.GET ? now.user(caller) : now.admin(caller);
       case AUTH -> refusal(now, caller, request);
       // Never a client's own; the services that cause them ask for permission first.
-      case LEASE_CHECKPOINT, CLUSTER_VERSION_SET, MEMBER_ATTRIBUTES_SET, DOWNGRADE_SET, FEATURE_LEVEL_SET, UNKNOWN -> null;
+      case LEASE_CHECKPOINT, CLUSTER_VERSION_SET, MEMBER_ATTRIBUTES_SET, DOWNGRADE_SET, FEATURE_LEVEL_SET, STANDBY, UNKNOWN -> null;
     };
   }
 
@@ -170,15 +170,13 @@ public final class AuthState implements AuthRules, MetricSource {
 
   @Override
   public void save(MachineState.Builder checkpoint) {
+    checkpoint.setAuth(stored().toByteString());
+  }
+
+  /** Returns all users and roles. Any thread. */
+  public StoredAuth stored() {
     AuthView now = view;
-    StoredAuth stored =
-        StoredAuth.newBuilder()
-            .setEnabled(now.enabled())
-            .setRevision(now.revision())
-            .addAllUsers(now.users().values())
-            .addAllRoles(now.roles().values())
-            .build();
-    checkpoint.setAuth(stored.toByteString());
+    return StoredAuth.newBuilder().setEnabled(now.enabled()).setRevision(now.revision()).addAllUsers(now.users().values()).addAllRoles(now.roles().values()).build();
   }
 
   @Override

@@ -260,6 +260,10 @@ public final class Members implements MemberState {
   @Override
   public void restore(MachineState checkpoint) {
     history = new History(checkpoint.getHistoryId(), checkpoint.getHistoryOrigin());
+    if (checkpoint.getFeatureLevel() > FeatureLevel.SUPPORTED) {
+      throw new IllegalStateException(
+          "the data has feature level " + checkpoint.getFeatureLevel() + ", but this version supports at most " + FeatureLevel.SUPPORTED + "; upgrade this member");
+    }
     // A cluster id is never 0: this is the empty state before the first entry.
     publish(checkpoint.getClusterId() == 0 ? genesis.initialView() : viewOf(checkpoint));
   }

@@ -189,12 +189,15 @@ public final class LeaseKeeper implements MetricSource, AutoCloseable {
     if (lessor.leadTerm() != term) {
       return;
     }
-    if (keptTerm != term) {
+    boolean suspended = lessor.suspended();
+    if (keptTerm != term || !lessor.primary()) {
       begin(term);
     }
     keepGranted();
-    revocations.check();
-    checkpoint();
+    if (!suspended) {
+      revocations.check();
+      checkpoint();
+    }
   }
 
   private void begin(long term) {

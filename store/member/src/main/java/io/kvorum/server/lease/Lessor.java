@@ -15,6 +15,7 @@ import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -59,6 +60,7 @@ public final class Lessor implements LeaseState, MetricSource {
   private final long origin;
   private volatile long leadTerm;
   private volatile long primaryTerm;
+  private volatile boolean suspended;
 
   /** Until then the former leader may still answer renewals from memory. */
   private volatile long extensionEnds;
@@ -148,6 +150,33 @@ public final class Lessor implements LeaseState, MetricSource {
         lease.remainingSeconds(checkpoint.getRemainingTTL());
       }
     }
+  }
+
+  @Override
+  public void suspend(boolean suspend) {
+    if (suspend == suspended) {
+      return;
+    }
+    if (suspend) {
+      leases.values().forEach(lease -> lease.remainingSeconds(0));
+    } else {
+      // The deadlines have passed meanwhile, so nothing is renewed or revoked before the keeper has started them again.
+      primaryTerm = 0;
+    }
+    suspended = suspend;
+    leadershipListener.run();
+  }
+
+  /** Whether leases do not expire, because the cluster is a standby. */
+  boolean suspended() {
+    return suspended;
+  }
+
+  /** Returns the granted TTL of each lease in seconds, by id. Any thread. */
+  public Map<Long, Long> ttls() {
+    Map<Long, Long> ttls = new HashMap<>();
+    leases.forEach((id, lease) -> ttls.put(id, lease.ttlSeconds()));
+    return ttls;
   }
 
   @Override

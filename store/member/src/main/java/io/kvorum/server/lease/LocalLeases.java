@@ -173,7 +173,7 @@ public final class LocalLeases implements LeaseLeader, MetricSource {
           if (lease == null) {
             answer.setTTL(-1);
           } else {
-            answer.setTTL(lease.secondsLeft(lessor.now())).setGrantedTTL(lease.ttlSeconds());
+            answer.setTTL(lessor.suspended() ? lease.ttlSeconds() : lease.secondsLeft(lessor.now())).setGrantedTTL(lease.ttlSeconds());
             if (request.getKeys()) {
               answer.addAllKeys(keys(lease));
             }

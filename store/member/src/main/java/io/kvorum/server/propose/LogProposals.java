@@ -45,6 +45,9 @@ public final class LogProposals implements Proposals, MetricSource, AutoCloseabl
   /** For revocations of leases, which relieve the cluster, where they have priority. */
   private static final long PRIORITY_LAG_MAX = 2 * APPLY_LAG_MAX;
 
+  /** An entry of a standby has a batch of rows beside the largest value that its source accepts. */
+  private static final long STANDBY_EXTRA_BYTES = 1 << 20;
+
   private static final long SWEEP_MILLIS = 200;
   private static final long SPACE_MILLIS = 200;
   private static final long MEMBERSHIP_RETRY_MILLIS = 50;
@@ -153,7 +156,7 @@ public final class LogProposals implements Proposals, MetricSource, AutoCloseabl
       call.givenUp(EtcdError.REQUEST_CANCELLED);
       throw broken;
     }
-    if (data.length > requestBytesMax) {
+    if (data.length > requestBytesMax + (request.hasStandby() ? STANDBY_EXTRA_BYTES : 0)) {
       call.givenUp(EtcdError.REQUEST_IS_TOO_LARGE);
       return;
     }

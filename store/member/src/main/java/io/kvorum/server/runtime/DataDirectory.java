@@ -1,11 +1,13 @@
 package io.kvorum.server.runtime;
 
 import io.kvorum.raft.log.SegmentedLog;
+import io.kvorum.server.base.FeatureLevel;
 import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.base.Version;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.MemberIds;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
@@ -40,14 +42,19 @@ import java.util.stream.Stream;
  * </ol>
  */
 public final class DataDirectory implements AutoCloseable {
-  /** The format that this version writes; it opens this one and older ones. */
+  /** The format of a new directory. */
   static final int FORMAT = 1;
+
+  /** The format from feature level 4 on, and the newest that this version opens. Older releases would drop that level's state from the checkpoint, so they must refuse it. */
+  static final int FORMAT_OF_LEVEL_4 = 2;
 
   /** In the marker: where the log is. */
   private static final String LOG = "log";
 
   private static final String INSIDE = "inside";
   static final String MARKER = "kvorum";
+
+  private boolean formatRaised;
   private static final String LOCK = "lock";
 
   /** At the top of each ext4 volume, a blank one too. */
@@ -280,6 +287,23 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
+  /** Raises the marker's format if the cluster's feature level needs that. It must happen before a checkpoint has that level. */
+  synchronized void noteFeatureLevel(int level) {
+    if (level < FeatureLevel.STANDBY_AND_QUOTAS || formatRaised) {
+      return;
+    }
+    try {
+      Properties content = read(member().resolve(MARKER));
+      if (!Integer.toString(FORMAT_OF_LEVEL_4).equals(content.setProperty("format", Integer.toString(FORMAT_OF_LEVEL_4)))) {
+        content.setProperty("created-by", "kvorum " + Version.kvorum());
+        write(member(), content);
+      }
+      formatRaised = true;
+    } catch (IOException | RefusedException failed) {
+      throw new UncheckedIOException(new IOException("cannot raise the format in " + member().resolve(MARKER) + ": " + failed.getMessage(), failed));
+    }
+  }
+
   /** Notes that the member's data is that of another cluster from now on. */
   void reidentify(String cluster, String id) throws IOException, RefusedException {
     Properties content = read(member().resolve(MARKER));
@@ -306,10 +330,10 @@ public final class DataDirectory implements AutoCloseable {
     } catch (NumberFormatException e) {
       throw new RefusedException("damaged marker file " + marker);
     }
-    if (format > FORMAT) {
+    if (format > FORMAT_OF_LEVEL_4) {
       throw new RefusedException(
           marker.getParent().getParent() + " has format " + format + ", written by " + content.getProperty("created-by", "a newer version")
-              + "; this version understands up to " + FORMAT);
+              + "; this version understands up to " + FORMAT_OF_LEVEL_4);
     }
   }
 

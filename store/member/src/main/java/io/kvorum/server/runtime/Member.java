@@ -137,6 +137,7 @@ final class Member implements AutoCloseable {
     SimpleTokens simple = new SimpleTokens(System::nanoTime, config.auth().tokenTtlSeconds(), new SecureRandom(), opened.log.last().index());
     Tokens tokens = tokens(config, simple);
     this.replica = Replica.open(genesis, opened.store, simple, limits, config.maintenance().warningApplyDuration(), threads, random, telemetry.listeners());
+    replica.members().listen(view -> directory.noteFeatureLevel(view.featureLevel()));
     current.listen(() -> replica.meter().warnAfter(current.get().maintenance().warningApplyDuration()));
     this.identity = new PeerIdentity(genesis.clusterId(), genesis.memberId(), this::ownPeerUrls);
     this.transport = new PeerTransport(identity, network.channels(), network.loop(), () -> failure.complete(new RemovedException(genesis.memberId())));
@@ -150,7 +151,7 @@ final class Member implements AutoCloseable {
     ReadIndexReads reads = new ReadIndexReads(node);
     this.kernel = new Kernel(genesis.clusterId(), genesis.memberId(), opened.store, node::status, proposals, reads, () -> current.get().limits());
     replica.kernel().set(kernel);
-    this.services = new Services(current, kernel, tokens, replica, threads, transport, telemetry);
+    this.services = new Services(current, kernel, tokens, replica, threads, transport, telemetry, directory.member().resolve("standby"));
     this.unverifiedFile = directory.member().resolve(ConversionFiles.UNVERIFIED);
     if (!Files.exists(unverifiedFile)) {
       verified.complete(null);
@@ -370,7 +371,8 @@ final class Member implements AutoCloseable {
     threads.timer().scheduleWithFixedDelay(duties, DUTIES_FIRST_MILLIS, DUTIES_MILLIS, TimeUnit.MILLISECONDS);
     HistoryIdAssigner history = new HistoryIdAssigner(replica.members(), node::status, proposals, new SecureRandom());
     threads.timer().scheduleWithFixedDelay(history, DUTIES_FIRST_MILLIS, DUTIES_MILLIS, TimeUnit.MILLISECONDS);
-    new PeriodicWork(current, kernel.with(new OwnProposals(telemetry.ofMember(proposals))), corruption(services.calls), threads).start();
+    new PeriodicWork(current, kernel.with(new OwnProposals(telemetry.ofMember(proposals))), corruption(services.calls), threads, services.standby::isStandby).start();
+    services.standby.start();
   }
 
   /** Announces name and client URLs through the log; completes when they are there, then this member is up to date as of its start. */
@@ -424,6 +426,7 @@ final class Member implements AutoCloseable {
 
   @Override
   public void close() {
+    services.standby.close();
     proposals.close();
     services.leases.close();
     services.closeBackups();

@@ -12,6 +12,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /** What a member does from time to time, as often as its options say; each begins anew when an option of its own changes. */
@@ -22,12 +23,15 @@ final class PeriodicWork {
   private final Kernel own;
   private final CorruptionCheck corruption;
   private final Threads threads;
+  private final BooleanSupplier standby;
   private final List<Task> tasks;
 
   /**
    * @param own with proposals on the member's own account
+   * @param standby whether the cluster is a standby, which compacts only where its source does
    */
-  PeriodicWork(CurrentConfig current, Kernel own, CorruptionCheck corruption, Threads threads) {
+  PeriodicWork(CurrentConfig current, Kernel own, CorruptionCheck corruption, Threads threads, BooleanSupplier standby) {
+    this.standby = standby;
     this.current = current;
     this.own = own;
     this.corruption = corruption;
@@ -57,7 +61,13 @@ final class PeriodicWork {
       return null;
     }
     AutoCompactor compactor = new AutoCompactor(own, options.autoCompactionRevisions(), options.autoCompactionRetention(), System::nanoTime);
-    return threads.timer().scheduleWithFixedDelay(compactor, compactor.intervalNanos(), compactor.intervalNanos(), TimeUnit.NANOSECONDS);
+    Runnable unlessStandby =
+        () -> {
+          if (!standby.getAsBoolean()) {
+            compactor.run();
+          }
+        };
+    return threads.timer().scheduleWithFixedDelay(unlessStandby, compactor.intervalNanos(), compactor.intervalNanos(), TimeUnit.NANOSECONDS);
   }
 
   /** One at a time, on a thread of its own: it waits for hashes and for other members. */

@@ -6,6 +6,7 @@ import io.kvorum.server.apply.Alarms;
 import io.kvorum.server.apply.ApplyMeter;
 import io.kvorum.server.apply.ChangeListener;
 import io.kvorum.server.apply.Machine;
+import io.kvorum.server.apply.StandbyState;
 import io.kvorum.server.auth.AuthState;
 import io.kvorum.server.auth.SimpleTokens;
 import io.kvorum.server.base.Kernel;
@@ -40,6 +41,7 @@ record Replica(
     Lessor lessor,
     Alarms alarms,
     AuthState auth,
+    StandbyState standby,
     SimpleTokens tokens,
     PendingCalls calls,
     RevisionWaits waits,
@@ -60,13 +62,14 @@ record Replica(
     Lessor lessor = new Lessor(System::nanoTime);
     Alarms alarms = new Alarms();
     AuthState auth = new AuthState(tokens);
+    StandbyState standby = new StandbyState();
     ApplyMeter meter = new ApplyMeter(slowApply);
     PendingCalls calls = new PendingCalls(genesis.memberId(), System.currentTimeMillis(), System::nanoTime, limits, meter.requests());
     RevisionWaits waits = new RevisionWaits(threads.timer(), threads.readers(), FUTURE_READ_MILLIS);
     AtomicReference<Kernel> kernel = new AtomicReference<>();
     WatchHub watches = new WatchHub(store, revision -> kernel.get().header(revision), limits, System::nanoTime, random);
-    Machine machine = new Machine(new Machine.Parts(store, lessor, members, alarms, auth), calls, Stream.concat(Stream.of(watches, waits), more.stream()).toList(), meter);
-    return new Replica(store, members, lessor, alarms, auth, tokens, calls, waits, watches, machine, meter, kernel);
+    Machine machine = new Machine(new Machine.Parts(store, lessor, members, alarms, auth, standby), calls, Stream.concat(Stream.of(watches, waits), more.stream()).toList(), meter);
+    return new Replica(store, members, lessor, alarms, auth, standby, tokens, calls, waits, watches, machine, meter, kernel);
   }
 
   /** Everything as of one position in the log; only where that position cannot move: on the raft thread. */

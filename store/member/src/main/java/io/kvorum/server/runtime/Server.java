@@ -244,11 +244,18 @@ public final class Server implements AutoCloseable {
   }
 
   private CompletableFuture<Void> requireAuth() {
-    return rootPassword.map(member.requiredAuth()::establish).orElseGet(() -> CompletableFuture.completedFuture(null));
+    if (rootPassword.isEmpty()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    // A standby has the users of its source until it is promoted.
+    CompletableFuture<Void> writable = member.services.standby.whenWritable();
+    boolean standby = !writable.isDone();
+    CompletableFuture<Void> established = writable.thenCompose(now -> member.requiredAuth().establish(rootPassword.get()));
+    return standby ? CompletableFuture.completedFuture(null) : established;
   }
 
   private void letInWithoutQuorum() {
-    boolean unprotected = rootPassword.isPresent() && !member.requiredAuth().isEnabled();
+    boolean unprotected = rootPassword.isPresent() && !member.requiredAuth().isEnabled() && !member.services.standby.isStandby();
     if (!member.content().entrance().isOpen() && member.wasPublished() && member.isVerified() && !unprotected) {
       LOG.warn("not announced to the cluster yet; serving only requests that need no quorum", "local-member-id", MemberIds.hex(member.id()));
       member.content().entrance().open();

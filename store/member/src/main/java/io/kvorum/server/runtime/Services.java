@@ -55,8 +55,14 @@ import io.kvorum.server.peer.PeerTransport;
 import io.kvorum.server.propose.HeapQuota;
 import io.kvorum.server.recipe.ElectionService;
 import io.kvorum.server.recipe.LockService;
+import io.kvorum.server.standby.LocalCluster;
+import io.kvorum.server.standby.StandbyInterceptor;
+import io.kvorum.server.standby.StandbyProposals;
+import io.kvorum.server.standby.StandbyService;
+import io.kvorum.server.standby.StandbySupervisor;
 import io.kvorum.server.watch.WatchService;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -100,6 +106,7 @@ final class Services {
   final LocalLeases localLeases;
   final Promotion promotion;
   final ContentHash hash;
+  final StandbySupervisor standby;
 
   private BackupService backups;
   private Reloader reloader;
@@ -107,14 +114,17 @@ final class Services {
   /** How long snapshots for clients took. */
   private final Histogram snapshotDurations = new Histogram(SNAPSHOT_FIRST_SECONDS, SNAPSHOT_BOUNDS);
 
-  Services(CurrentConfig current, Kernel kernel, Tokens tokens, Replica replica, Threads threads, PeerTransport transport, Telemetry telemetry) {
+  Services(CurrentConfig current, Kernel kernel, Tokens tokens, Replica replica, Threads threads, PeerTransport transport, Telemetry telemetry, Path downloads) {
     this.telemetry = telemetry;
     this.current = current;
     this.config = current.get();
     this.kernel = kernel;
     this.access = new Access(replica.auth(), tokens);
     HeapQuota heapQuota = new HeapQuota(kernel.proposals(), kernel.store()::heapBytes, replica.lessor()::size, MemoryShares.ofProcess().dataBytes(), System::nanoTime);
-    this.clients = kernel.with(new ClientProposals(telemetry.ofClients(heapQuota), access));
+    LocalCluster local = new LocalCluster(kernel.with(new OwnProposals(heapQuota)), replica.standby(), replica.lessor(), replica.auth(), downloads);
+    this.standby = new StandbySupervisor(local, replica.members(), () -> current.get().standby(), threads.timer());
+    current.listen(standby::reload);
+    this.clients = kernel.with(new ClientProposals(telemetry.ofClients(new StandbyProposals(heapQuota, standby)), access));
     this.replica = replica;
     this.threads = threads;
     this.calls = new PeerCalls(transport, kernel.limits());
@@ -159,6 +169,7 @@ final class Services {
                     clients, replica.members(), replica.alarms(), node, hash, snapshots(node), () -> current.get().maintenance().configuredQuotaBytes(), grpcHealth)
                 .bindService(),
             admin(own),
+            new StandbyService(standby, threads.programs()).bindService(),
             backups(own, random).bindService(),
             new LockService(local::channel, threads.programs()).bindService(),
             new ElectionService(local::channel, threads.programs()).bindService(),
@@ -175,7 +186,7 @@ final class Services {
     all.addAll(
         List.of(
             member, meter, new MaintenanceTimes(meter, snapshotDurations), callRules, health, replica.auth(), replica.alarms(), replica.meter(), replica.lessor(), replica.watches(),
-            leases, localLeases, promotion,
+            leases, localLeases, promotion, standby,
             new CertificateExpiry(own.certificates), new ProcessMetrics()));
     OutboundBudget outbound = new OutboundBudget(Math.max(OUTBOUND_BYTES_LEAST, Runtime.getRuntime().maxMemory() / OUTBOUND_SHARE), MemoryShares.ofProcess().networkBufferBytes(), System::nanoTime);
     all.add(outbound);
@@ -184,10 +195,10 @@ final class Services {
     all.add(telemetry.metrics());
     ServerMetrics metrics = new ServerMetrics(all, node::status);
     AccessInterceptor permissions =
-        new AccessInterceptor(access, () -> node.status().applied(), threads.timer(), kernel.limits().requestMillis(), config.auth().clientCertificates());
+        new AccessInterceptor(access, () -> node.status().applied(), kernel.reads(), threads.timer(), kernel.limits().requestMillis(), config.auth().clientCertificates());
     HistoryHeader history = new HistoryHeader(() -> HistoryId.format(replica.members().history().id()));
     return new ClientPorts.Content(
-        services, telemetry.around(List.of(history, permissions, callRules, new AnswerLimits(), new OpenCallLimiter(MemoryShares.ofProcess().openCalls())), permissions), meter, outbound, inbound, local, new Gateway(local::channel, threads.programs(), kernel.limits().maxMessageBytes()), health, metrics,
+        services, telemetry.around(List.of(history, permissions, callRules, new StandbyInterceptor(standby), new AnswerLimits(), new OpenCallLimiter(MemoryShares.ofProcess().openCalls())), permissions), meter, outbound, inbound, local, new Gateway(local::channel, threads.programs(), kernel.limits().maxMessageBytes()), health, metrics,
         () -> replica.members().view().clusterVersion(), entrance);
   }
 
@@ -196,7 +207,7 @@ final class Services {
     Description description =
         new Description(kernel, replica.members(), replica.alarms(), current, own.certificates, own.files, own.last, replica.lessor()::size, startedMillis, System::currentTimeMillis);
     reloader = new Reloader(current, own.certificates);
-    return new AdminService(kernel, description, reloader, threads.readers()).bindService();
+    return new AdminService(kernel, description, reloader, standby::status, threads.readers()).bindService();
   }
 
   Reloader reloader() {

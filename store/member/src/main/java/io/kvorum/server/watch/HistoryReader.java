@@ -41,6 +41,9 @@ final class HistoryReader {
     }
     try (LazyView lazy = new LazyView(core.store())) {
       ReadView view = lazy.get();
+      if (core.isHeld()) {
+        return false;
+      }
       long floor = view.compactRevision();
       if (from < floor || inLargeRevision.stream().anyMatch(watcher -> watcher.next < floor)) {
         core.compacted(floor);

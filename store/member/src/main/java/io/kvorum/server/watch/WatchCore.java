@@ -44,6 +44,7 @@ final class WatchCore {
   private final HistoryReader history;
   private final List<Watcher> touched = new ArrayList<>();
   private long revision;
+  private volatile boolean held;
 
   // Of the revision that is being delivered.
   private long matches;
@@ -389,7 +390,16 @@ final class WatchCore {
 
   /** Reads one slice of history for the watchers that need it and can take it; returns whether there was anything to do. */
   boolean catchUp() {
-    return !behind.isEmpty() && history.readSlice();
+    return !behind.isEmpty() && !held && history.readSlice();
+  }
+
+  /** Keeps watchers from reading the history while it is incomplete. Any thread. */
+  void hold(boolean hold) {
+    held = hold;
+  }
+
+  boolean isHeld() {
+    return held;
   }
 
   /** The store starts over with another history, whose revisions may be lower. Watchers are cancelled as compacted, so that their clients read again instead of resuming. */

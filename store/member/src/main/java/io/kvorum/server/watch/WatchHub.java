@@ -130,6 +130,11 @@ public final class WatchHub implements ChangeListener, MetricSource, AutoCloseab
     submit(() -> core.lost(revision));
   }
 
+  @Override
+  public void held(boolean held) {
+    core.hold(held);
+  }
+
   /** The store holds something else from now on: whoever had not seen all changes up to this revision is cancelled as compacted. */
   public void rebased(long revision) {
     publishedRevision = revision;

@@ -96,7 +96,7 @@ class AuthServiceTest {
     RaftStatus status = new RaftStatus(5, Role.LEADER, 3, 5, 10, 10, 10, new Membership(new TreeSet<>(List.of(5L)), new TreeSet<>()), 0, Map.of());
     Kernel kernel = new Kernel(77, 5, store, () -> status, log, this::readable, LIMITS);
     Kernel clients = kernel.with(new ClientProposals(log, access));
-    AccessInterceptor interceptor = new AccessInterceptor(access, applied::get, timer, 3_000, false);
+    AccessInterceptor interceptor = new AccessInterceptor(access, applied::get, completion -> {}, timer, 3_000, false);
     ServerServiceDefinition cluster =
         ServerServiceDefinition.builder(ClusterGrpc.SERVICE_NAME)
             .addMethod(

@@ -181,10 +181,10 @@ class DataDirectoryTest {
   @Test
   void a_newer_format_is_refused() throws Exception {
     DataDirectory.open(root(), null).close();
-    Files.writeString(root().resolve("member/kvorum"), "created-by=kvorum 9.9\nformat=2\n");
+    Files.writeString(root().resolve("member/kvorum"), "created-by=kvorum 9.9\nformat=3\n");
     assertThatThrownBy(() -> DataDirectory.open(root(), null))
         .isInstanceOf(RefusedException.class)
-        .hasMessageContaining("has format 2, written by kvorum 9.9; this version understands up to 1");
+        .hasMessageContaining("has format 3, written by kvorum 9.9; this version understands up to 2");
   }
 
   @Test

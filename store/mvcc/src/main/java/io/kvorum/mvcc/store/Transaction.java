@@ -155,6 +155,9 @@ final class Transaction implements WriteTxn {
     records.append(change.main(), change.sub(), change.key(), change.encoded(), change.delete(), change.lease());
     index.add(change.main(), change.sub(), change.delete());
     store.added(change.encoded().length);
+    if ((change.lease() == 0) != (change.previousLease() == 0)) {
+      store.leasedKeysChanged(change.lease() == 0 ? -LeasedKeys.heapBytes(change.key()) : LeasedKeys.heapBytes(change.key()));
+    }
     copied = change.main();
     lowest = copied;
   }

@@ -9,8 +9,10 @@ import io.kvorum.server.backup.VerifyCommand;
 import io.kvorum.server.cli.CommandContext;
 import io.kvorum.server.cli.DelCommand;
 import io.kvorum.server.cli.GetCommand;
+import io.kvorum.server.cli.PromoteCommand;
 import io.kvorum.server.cli.PutCommand;
 import io.kvorum.server.cli.ReloadCommand;
+import io.kvorum.server.cli.StandbyCommand;
 import io.kvorum.server.cli.StatusCommand;
 import io.kvorum.server.cli.WatchCommand;
 import io.kvorum.server.config.Flag;
@@ -42,7 +44,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
 final class CommandDispatcher {
   private static final int USAGE = 2;
   private static final Set<String> CLIENT_COMMANDS =
-      Set.of("put", "get", "del", "watch", "status", "reload");
+      Set.of("put", "get", "del", "watch", "status", "reload", "standby", "promote");
 
   private final String name;
   private final CommandContext shell;
@@ -145,6 +147,8 @@ final class CommandDispatcher {
           case "watch" -> new WatchCommand(shell).commandLine();
           case "status" -> new StatusCommand(shell).commandLine();
           case "reload" -> new ReloadCommand(shell).commandLine();
+          case "standby" -> new StandbyCommand(shell).commandLine();
+          case "promote" -> new PromoteCommand(shell).commandLine();
           case "dump-log" -> new CommandLine(new DumpLogCommand(out, err));
           case "inspect" -> new CommandLine(new InspectCommand(out));
           case "import" -> new CommandLine(new ImportCommand(out, err));

@@ -79,6 +79,8 @@ final class CommandList {
                   new Entry("restore", "Create a data directory from a backup or a point in time"),
                   new Entry("import", "Create a data directory from an etcd snapshot"),
                   new Entry("export", "Write an etcd snapshot of a stopped member"),
+                  new Entry("standby", "Show a standby's state and lag; also: standby follow"),
+                  new Entry("promote", "Make a standby accept writes"),
                   new Entry("mirror", "Copy a running cluster into another and follow it"))),
           new Group(
               "Other",

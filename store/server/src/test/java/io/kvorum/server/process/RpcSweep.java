@@ -24,6 +24,7 @@ import io.kvorum.protocol.reflection.ServerReflectionGrpc;
 import io.kvorum.protocol.v1.AdminGrpc;
 import io.kvorum.protocol.v1.BackupGrpc;
 import io.kvorum.protocol.v1.LeasesGrpc;
+import io.kvorum.protocol.v1.StandbyGrpc;
 import io.kvorum.protocol.v3electionpb.ElectionGrpc;
 import io.kvorum.protocol.v3lockpb.LockGrpc;
 import java.net.URI;
@@ -113,6 +114,7 @@ final class RpcSweep implements AutoCloseable {
             ElectionGrpc.getServiceDescriptor(),
             HealthGrpc.getServiceDescriptor(),
             AdminGrpc.getServiceDescriptor(),
+            StandbyGrpc.getServiceDescriptor(),
             BackupGrpc.getServiceDescriptor(),
             LeasesGrpc.getServiceDescriptor(),
             ServerReflectionGrpc.getServiceDescriptor(),

@@ -1,7 +1,10 @@
 package io.kvorum.server.backup;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.mvcc.MvccStore;
+import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.protocol.internal.MachineState;
+import io.kvorum.protocol.internal.SourceRow;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.MembershipChange;
 import io.kvorum.raft.SnapshotMeta;
@@ -62,7 +65,7 @@ final class LogReplay {
       return false;
     }
     switch (entry.type()) {
-      case NORMAL -> machine.apply(entry);
+      case NORMAL -> machine.apply(batch == 1 ? upToTarget(entry) : entry);
       case MEMBERSHIP -> {
         MembershipChange change = MembershipChange.decode(entry.data());
         machine.applyMembership(entry, change, members.view().membership().with(change));
@@ -75,6 +78,23 @@ final class LogReplay {
       return !reached();
     }
     return true;
+  }
+
+  /** One entry of a standby holds many revisions. This cuts off those behind the target. */
+  private Entry upToTarget(Entry entry) {
+    LogRequest request;
+    try {
+      request = LogRequest.parseFrom(entry.data());
+    } catch (InvalidProtocolBufferException deeplyNested) {
+      return entry;
+    }
+    if (!(target instanceof Target.AtRevision at) || !request.getStandby().hasChanges()) {
+      return entry;
+    }
+    LogRequest.Builder cut = request.toBuilder();
+    List<SourceRow> rows = request.getStandby().getChanges().getRowsList().stream().filter(row -> row.getPair().getModRevision() <= at.revision()).toList();
+    cut.getStandbyBuilder().getChangesBuilder().clearRows().addAllRows(rows);
+    return new Entry(entry.term(), entry.index(), entry.type(), entry.timeMillis(), cut.build().toByteArray());
   }
 
   /** Whether the revision that is wanted is there. */

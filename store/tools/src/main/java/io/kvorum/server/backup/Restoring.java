@@ -171,6 +171,9 @@ public final class Restoring {
     }
     progress.end();
     replay.finish();
+    if (replay.state().getStandby().getSeeding()) {
+      throw new BackupException(Reason.NOT_FOUND, "at that point the cluster was a standby that was loading a snapshot, so it had no consistent data; choose an earlier or later one");
+    }
     try (ReadView view = store.view()) {
       ReadView.HashResult hash = view.hash(0);
       return new Restored(view.revision(), hash, replay.index(), compare(hash, replay.index()), replay.state());

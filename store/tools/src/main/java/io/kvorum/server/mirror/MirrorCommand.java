@@ -4,9 +4,11 @@ import com.google.protobuf.ByteString;
 import io.kvorum.client.Cluster;
 import io.kvorum.client.Credentials;
 import io.kvorum.server.base.TextFile;
+import io.kvorum.server.standby.DivergedException;
 import io.kvorum.server.tls.ClientTlsFiles;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -25,6 +27,9 @@ public final class MirrorCommand implements Callable<Integer> {
 
   @ArgGroup(exclusive = false, multiplicity = "1")
   private Target destination;
+
+  @Option(names = "--exact", description = "also copy revisions, versions, users and compactions, so that clients can resume their watches; the destination must be the source at an earlier revision")
+  private boolean exact;
 
   @Option(names = "--prefix", paramLabel = "PREFIX", defaultValue = "", description = "mirror only keys with this prefix (default: all)")
   private String prefix;
@@ -99,6 +104,12 @@ public final class MirrorCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     Cluster from = cluster(source.endpoints, source.caCertificate, source.certificate, source.key, source.user, source.passwordFile);
     Cluster to = cluster(destination.endpoints, destination.caCertificate, destination.certificate, destination.key, destination.user, destination.passwordFile);
+    if (exact) {
+      return exact(from, to);
+    }
+    err.println(
+        "mirror: warning: the destination's revisions will differ from the source's, so a client that switches must list its keys again; a resumed watch would"
+            + " silently miss events. To keep the revisions, use --exact or a standby (--standby-of).");
     try (Remote reading = new Remote("source", from, err);
         Remote writing = new Remote("destination", to, err)) {
       Mirror mirror = new Mirror(reading, writing, Span.prefix(prefix), ByteString.copyFromUtf8(positionKey), untilCaughtUp, err, System::nanoTime);
@@ -111,14 +122,30 @@ public final class MirrorCommand implements Callable<Integer> {
     }
   }
 
+  private int exact(Cluster from, Cluster to) throws IOException, InterruptedException {
+    if (!prefix.isEmpty() || fromRevision != 0) {
+      err.println("mirror: --exact copies all keys and continues at the destination's revision, so it takes neither --prefix nor --from-revision");
+      return 2;
+    }
+    try {
+      long reached = new ExactMirror(from, to, untilCaughtUp, Path.of(System.getProperty("java.io.tmpdir")), err).run();
+      out.println("the destination is equal to the source at revision " + reached);
+      return 0;
+    } catch (DivergedException diverged) {
+      err.println("mirror: " + diverged.getMessage() + "; restore the destination from a snapshot of the source, and start the mirror again");
+      return 1;
+    }
+  }
+
   private static Cluster cluster(List<String> endpoints, Path caCertificate, Path certificate, Path key, String user, Path passwordFile) throws IOException {
     if ((certificate == null) != (key == null) || (user == null) != (passwordFile == null)) {
       throw new IOException("a certificate must be given with its key, and a user with a password file");
     }
     Credentials credentials = new Credentials.Nobody();
     if (user != null) {
-      String password = TextFile.password(passwordFile);
-      credentials = new Credentials.User(user, () -> password);
+      String first = TextFile.password(passwordFile);
+      // A regular file is read for each login, so that it can follow a changed password. A pipe can be read only once.
+      credentials = new Credentials.User(user, () -> Files.isRegularFile(passwordFile) ? TextFile.password(passwordFile) : first);
     }
     try {
       return Cluster.of(endpoints, ClientTlsFiles.of(caCertificate, certificate, key, false), credentials);

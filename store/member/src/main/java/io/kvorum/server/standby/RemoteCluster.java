@@ -1,0 +1,304 @@
+package io.kvorum.server.standby;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Channel;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.BlockingClientCall;
+import io.kvorum.client.Address;
+import io.kvorum.client.Calls;
+import io.kvorum.client.Cluster;
+import io.kvorum.client.Connection;
+import io.kvorum.client.EtcdError;
+import io.kvorum.client.Headers;
+import io.kvorum.protocol.etcdserverpb.AuthGrpc;
+import io.kvorum.protocol.etcdserverpb.AuthStatusRequest;
+import io.kvorum.protocol.etcdserverpb.AuthStatusResponse;
+import io.kvorum.protocol.etcdserverpb.HashKVRequest;
+import io.kvorum.protocol.etcdserverpb.HashKVResponse;
+import io.kvorum.protocol.etcdserverpb.KVGrpc;
+import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
+import io.kvorum.protocol.etcdserverpb.LeaseLeasesRequest;
+import io.kvorum.protocol.etcdserverpb.LeaseStatus;
+import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveRequest;
+import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveResponse;
+import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
+import io.kvorum.protocol.etcdserverpb.RangeRequest;
+import io.kvorum.protocol.etcdserverpb.RangeResponse;
+import io.kvorum.protocol.etcdserverpb.ResponseHeader;
+import io.kvorum.protocol.etcdserverpb.SnapshotRequest;
+import io.kvorum.protocol.etcdserverpb.SnapshotResponse;
+import io.kvorum.protocol.mvccpb.KeyValue;
+import io.kvorum.server.base.PrivateFiles;
+import io.kvorum.server.migrate.Progress;
+import io.kvorum.server.migrate.SnapshotReader;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * A connection to one member of another cluster, which is etcd or Kvorum. All calls go to the same
+ * member, so a local read sees at least what an earlier linearizable one saw. They fail with {@link
+ * StatusRuntimeException}, also if that member has no leader. Thread-safe.
+ */
+public final class RemoteCluster implements KeyHistory, AutoCloseable {
+  private static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[1]);
+  private static final Duration CALL_TIME = Duration.ofSeconds(10);
+  private static final Duration HASH_TIME = Duration.ofMinutes(10);
+  private static final long SNAPSHOT_STALL_SECONDS = 60;
+  private static final int MESSAGE_BYTES_MAX = 128 << 20;
+  private static final int PAGE_KEYS_MAX = 2_000;
+  private static final int PAGE_BYTES = 4 << 20;
+  private static final int LEASE_QUERIES_MAX = 256;
+
+  private final Address address;
+  private final Connection connection;
+  private volatile int pageKeys = 16;
+
+  private RemoteCluster(Address address, Connection connection) {
+    this.address = address;
+    this.connection = connection;
+  }
+
+  /**
+   * Prepares a connection. Nothing is sent yet.
+   *
+   * @param turn chooses the endpoint; count it up after a failure
+   */
+  public static RemoteCluster of(Cluster cluster, int turn) throws IOException {
+    Address address = cluster.members().get(Math.floorMod(turn, cluster.members().size()));
+    ManagedChannel channel =
+        address
+            .connect(cluster.tls())
+            .maxInboundMessageSize(MESSAGE_BYTES_MAX)
+            .keepAliveTime(CALL_TIME.toSeconds(), TimeUnit.SECONDS)
+            .keepAliveTimeout(CALL_TIME.toSeconds(), TimeUnit.SECONDS)
+            .build();
+    return new RemoteCluster(address, new Connection(channel, cluster.credentials(), CALL_TIME));
+  }
+
+  public Address address() {
+    return address;
+  }
+
+  /** Makes a call whose first response is the result. */
+  public <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
+    return call(method, request, CALL_TIME);
+  }
+
+  private <Q, R> R call(MethodDescriptor<Q, R> method, Q request, Duration time) {
+    return use(
+        channel ->
+            Calls.join(Calls.unary(channel, method, request, time.toNanos(), MESSAGE_BYTES_MAX)));
+  }
+
+  /** As {@link Connection#call}. */
+  public <T> T use(Function<Channel, T> call) {
+    return connection.call(channel -> call.apply(Headers.withLeader(channel)));
+  }
+
+  /** Returns the cluster's id and its revision, from a linearizable read. */
+  public ResponseHeader header() {
+    return call(KVGrpc.getRangeMethod(), probe(0)).getHeader();
+  }
+
+  private static RangeRequest probe(long revision) {
+    return RangeRequest.newBuilder()
+        .setKey(FIRST_KEY)
+        .setCountOnly(true)
+        .setRevision(revision)
+        .build();
+  }
+
+  /**
+   * Returns whether authentication is enabled and the revision of the users and roles, without a
+   * header.
+   */
+  public AuthStatusResponse authStatus() {
+    AuthStatusResponse status =
+        call(AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance());
+    return authStatus(status.getEnabled(), status.getAuthRevision());
+  }
+
+  /** Returns a value that equals {@link #authStatus()} of a cluster in this state. */
+  public static AuthStatusResponse authStatus(boolean enabled, long revision) {
+    return AuthStatusResponse.newBuilder()
+        .setEnabled(enabled)
+        .setAuthRevision(Math.max(1, revision))
+        .build();
+  }
+
+  /**
+   * Returns the compacted revision if it is above {@code known}, and otherwise {@code known}.
+   * Unlike HashKV, this reads no history.
+   */
+  public long compactedAbove(long known) {
+    try {
+      call(KVGrpc.getRangeMethod(), probe(Math.max(1, known)));
+      return known;
+    } catch (StatusRuntimeException failed) {
+      if (!EtcdError.COMPACTED.is(failed.getStatus())) {
+        throw failed;
+      }
+    }
+    try (EventStream events = EventStream.open(this, 1)) {
+      events.next(CALL_TIME);
+      return known;
+    } catch (EventStream.CompactedException compacted) {
+      return compacted.revision();
+    }
+  }
+
+  public Set<Long> leaseIds() {
+    return call(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance())
+        .getLeasesList()
+        .stream()
+        .map(LeaseStatus::getID)
+        .collect(Collectors.toSet());
+  }
+
+  /** Returns the granted TTL in seconds of each of these leases that exists. */
+  public Map<Long, Long> grantedTtls(Collection<Long> ids) {
+    Map<Long, Long> ttls = new HashMap<>();
+    List<Long> all = List.copyOf(ids);
+    for (int from = 0; from < all.size(); from += LEASE_QUERIES_MAX) {
+      List<Long> some = all.subList(from, Math.min(all.size(), from + LEASE_QUERIES_MAX));
+      use(
+              channel ->
+                  some.stream().map(id -> timeToLive(channel, id)).toList().stream()
+                      .map(Calls::join)
+                      .toList())
+          .stream()
+          .filter(lease -> lease.getGrantedTTL() > 0)
+          .forEach(lease -> ttls.put(lease.getID(), lease.getGrantedTTL()));
+    }
+    return ttls;
+  }
+
+  private static CompletableFuture<LeaseTimeToLiveResponse> timeToLive(Channel channel, long id) {
+    return Calls.unary(
+        channel,
+        LeaseGrpc.getLeaseTimeToLiveMethod(),
+        LeaseTimeToLiveRequest.newBuilder().setID(id).build(),
+        CALL_TIME.toNanos());
+  }
+
+  @Override
+  public HashKVResponse hash(long revision) {
+    return call(
+        MaintenanceGrpc.getHashKVMethod(),
+        HashKVRequest.newBuilder().setRevision(revision).build(),
+        HASH_TIME);
+  }
+
+  @Override
+  public List<KeyValue> page(ByteString from, long revision) {
+    while (true) {
+      RangeRequest request =
+          RangeRequest.newBuilder()
+              .setKey(from)
+              .setRangeEnd(FIRST_KEY)
+              .setRevision(revision)
+              .setLimit(pageKeys)
+              .build();
+      try {
+        RangeResponse page = call(KVGrpc.getRangeMethod(), request, HASH_TIME);
+        pageKeys =
+            Math.clamp(
+                request.getLimit() * PAGE_BYTES / Math.max(1, page.getSerializedSize()),
+                1,
+                PAGE_KEYS_MAX);
+        return page.getKvsList();
+      } catch (StatusRuntimeException failed) {
+        if (failed.getStatus().getCode() != Status.Code.RESOURCE_EXHAUSTED
+            || request.getLimit() == 1) {
+          throw failed;
+        }
+        pageKeys = 1;
+      }
+    }
+  }
+
+  /**
+   * Downloads a snapshot. Its file disappears when the result is closed, or with this process.
+   *
+   * @param spareBytes how much space must stay free in the directory
+   */
+  public SnapshotReader snapshot(Path directory, long spareBytes) throws IOException {
+    PrivateFiles.makeDirectories(directory);
+    Path file = Files.createTempFile(directory, "snapshot-", ".db");
+    try {
+      use(channel -> download(channel, file, spareBytes));
+      return SnapshotReader.open(file);
+    } catch (UncheckedIOException failed) {
+      throw failed.getCause();
+    } finally {
+      Files.deleteIfExists(file);
+    }
+  }
+
+  private static Path download(Channel channel, Path file, long spareBytes) {
+    BlockingClientCall<?, SnapshotResponse> call =
+        MaintenanceGrpc.newBlockingV2Stub(channel).snapshot(SnapshotRequest.getDefaultInstance());
+    try (OutputStream out = Files.newOutputStream(file)) {
+      SnapshotResponse part = call.read(SNAPSHOT_STALL_SECONDS, TimeUnit.SECONDS);
+      long neededBytes = spareBytes + (part == null ? 0 : part.getRemainingBytes());
+      if (Files.getFileStore(file).getUsableSpace() < neededBytes) {
+        throw new IOException(
+            "the snapshot needs "
+                + Progress.size((double) neededBytes)
+                + " of free space in "
+                + file.getParent());
+      }
+      for (; part != null; part = call.read(SNAPSHOT_STALL_SECONDS, TimeUnit.SECONDS)) {
+        part.getBlob().writeTo(out);
+      }
+      return file;
+    } catch (StatusException failed) {
+      throw failed.getStatus().asRuntimeException();
+    } catch (TimeoutException stalled) {
+      throw Status.UNAVAILABLE.withDescription("the snapshot has stalled").asRuntimeException();
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
+      throw Status.CANCELLED.withDescription("interrupted").asRuntimeException();
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
+    } finally {
+      call.cancel("the download has ended", null);
+    }
+  }
+
+  /** Returns what went wrong, in words for a user. */
+  public static String reason(Exception failure) {
+    if (!(failure instanceof StatusRuntimeException refused)) {
+      return Objects.requireNonNullElse(failure.getMessage(), failure.toString());
+    }
+    Throwable cause = refused.getStatus().getCause();
+    return Calls.reason(refused.getStatus())
+        + (cause == null || cause.getMessage() == null
+            ? ""
+            : " (" + cause.getMessage().lines().findFirst().orElse("") + ")");
+  }
+
+  @Override
+  public void close() {
+    connection.close();
+  }
+}

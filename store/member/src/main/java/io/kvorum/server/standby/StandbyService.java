@@ -1,0 +1,232 @@
+package io.kvorum.server.standby;
+
+import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.kvorum.client.Cluster;
+import io.kvorum.client.EtcdError;
+import io.kvorum.protocol.etcdserverpb.ResponseHeader;
+import io.kvorum.protocol.internal.StandbyPromotion;
+import io.kvorum.protocol.internal.StandbyRequest;
+import io.kvorum.protocol.internal.StandbyStart;
+import io.kvorum.protocol.internal.StoredStandby;
+import io.kvorum.protocol.v1.FollowRequest;
+import io.kvorum.protocol.v1.FollowResponse;
+import io.kvorum.protocol.v1.PromoteRequest;
+import io.kvorum.protocol.v1.PromoteResponse;
+import io.kvorum.protocol.v1.StandbyGrpc;
+import io.kvorum.protocol.v1.StandbyStatusRequest;
+import io.kvorum.protocol.v1.StandbyStatusResponse;
+import io.kvorum.server.logging.Log;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
+
+/**
+ * Serves {@code kvorum.v1.Standby}. A member runs one change of the state at a time, on a thread of
+ * its own.
+ */
+public final class StandbyService extends StandbyGrpc.StandbyImplBase {
+  private static final Log LOG = Log.of(StandbyService.class);
+  private static final long QUIET_MILLIS_DEFAULT = 1_000;
+  private static final long QUIET_MILLIS_MAX = 600_000;
+
+  private final StandbySupervisor standby;
+  private final LocalCluster local;
+  private final Executor threads;
+  private final Semaphore running = new Semaphore(1);
+
+  @FunctionalInterface
+  private interface Task {
+    void run() throws IOException, InterruptedException;
+  }
+
+  /** Uses at most one thread of the executor at a time. */
+  public StandbyService(StandbySupervisor standby, Executor threads) {
+    this.standby = standby;
+    this.local = standby.local();
+    this.threads = threads;
+  }
+
+  @Override
+  public void status(StandbyStatusRequest request, StreamObserver<StandbyStatusResponse> observer) {
+    observer.onNext(
+        StandbyStatusResponse.newBuilder()
+            .setHeader(local.kernel().header())
+            .setStatus(standby.status())
+            .build());
+    observer.onCompleted();
+  }
+
+  @Override
+  public void promote(PromoteRequest request, StreamObserver<PromoteResponse> observer) {
+    if (request.getQuietMillis() < 0 || request.getQuietMillis() > QUIET_MILLIS_MAX) {
+      observer.onError(
+          Status.INVALID_ARGUMENT
+              .withDescription("kvorum: the quiet time must be at most ten minutes")
+              .asRuntimeException());
+      return;
+    }
+    Context call = Context.current();
+    run(
+        "the cluster was not promoted",
+        () -> promote(request, call),
+        observer,
+        () ->
+            PromoteResponse.newBuilder()
+                .setHeader(local.kernel().header())
+                .setStatus(standby.status())
+                .build());
+  }
+
+  private void promote(PromoteRequest request, Context call)
+      throws IOException, InterruptedException {
+    StoredStandby state = local.state();
+    if (state.getPromotedRevision() != 0) {
+      return;
+    }
+    if (!standby.isStandby()) {
+      throw new IOException("it is not a standby");
+    }
+    if (standby.isSeeding()) {
+      throw new IOException(
+          "it has not finished loading a snapshot of its source, so it has no consistent data");
+    }
+    if (request.getForce()) {
+      local.propose(
+          StandbyRequest.newBuilder().setPromote(StandbyPromotion.newBuilder().setForce(true)));
+    } else if (!state.getDivergence().isEmpty()) {
+      throw new DivergedException(state.getDivergence());
+    } else {
+      Duration quietTime =
+          Duration.ofMillis(
+              request.getQuietMillis() == 0 ? QUIET_MILLIS_DEFAULT : request.getQuietMillis());
+      try (RemoteCluster source = connect()) {
+        new Promoter(local, source, standby.lag()).promote(quietTime, call::isCancelled);
+      }
+    }
+    LOG.info(
+        "promoted the standby, which accepts writes from now on",
+        "revision",
+        local.state().getPromotedRevision(),
+        "forced",
+        request.getForce());
+  }
+
+  @Override
+  public void follow(FollowRequest request, StreamObserver<FollowResponse> observer) {
+    run(
+        "the cluster does not follow the source",
+        this::follow,
+        observer,
+        () ->
+            FollowResponse.newBuilder()
+                .setHeader(local.kernel().header())
+                .setStatus(standby.status())
+                .build());
+  }
+
+  private void follow() throws IOException {
+    if (standby.isStandby() && local.state().getDivergence().isEmpty()) {
+      return;
+    }
+    if (!standby.isSupported()) {
+      throw new IOException(StandbySupervisor.NOT_SUPPORTED);
+    }
+    try (RemoteCluster source = connect()) {
+      long revision = local.revision();
+      ResponseHeader header = source.header();
+      KeyFollower.requireNotBehind(header.getRevision(), revision);
+      // An incomplete seed has no state to compare. The next snapshot is checked against it
+      // instead.
+      if (!local.state().getSeeding()) {
+        if (source.compactedAbove(revision) > revision) {
+          throw new IOException(
+              "the source has compacted revision "
+                  + revision
+                  + ", so the data cannot be compared; start with an empty cluster");
+        }
+        KeyHistory.compare(source, local.history(), revision);
+      }
+      local.propose(
+          StandbyRequest.newBuilder()
+              .setStart(
+                  StandbyStart.newBuilder()
+                      .setRevision(revision)
+                      .setSourceCluster(header.getClusterId())));
+    }
+  }
+
+  /** Returns a connection to the first endpoint that responds. */
+  private RemoteCluster connect() throws IOException {
+    Cluster cluster =
+        standby.source().orElseThrow(() -> new IOException("this member has no --standby-of"));
+    List<String> failures = new ArrayList<>();
+    for (int turn = 0; turn < cluster.members().size(); turn++) {
+      RemoteCluster source = RemoteCluster.of(cluster, turn);
+      try {
+        source.header();
+        return source;
+      } catch (StatusRuntimeException failed) {
+        source.close();
+        failures.add(source.address() + ": " + RemoteCluster.reason(failed));
+      }
+    }
+    throw new IOException("the source does not respond (" + String.join("; ", failures) + ")");
+  }
+
+  private <R> void run(
+      String failure, Task task, StreamObserver<R> observer, Supplier<R> response) {
+    if (!running.tryAcquire()) {
+      observer.onError(
+          Status.UNAVAILABLE
+              .withDescription(
+                  "kvorum: this member is already changing the standby's state; try again")
+              .asRuntimeException());
+      return;
+    }
+    // Without a handler, the response to a cancelled call would throw.
+    ((ServerCallStreamObserver<R>) observer).setOnCancelHandler(() -> {});
+    try {
+      threads.execute(
+          () -> {
+            Status status = attempt(failure, task);
+            if (status.isOk()) {
+              observer.onNext(response.get());
+              observer.onCompleted();
+            } else {
+              observer.onError(status.asRuntimeException());
+            }
+          });
+    } catch (RejectedExecutionException stopping) {
+      running.release();
+      observer.onError(EtcdError.SERVER_STOPPED.exception());
+    }
+  }
+
+  private Status attempt(String failure, Task task) {
+    try {
+      local.catchUp();
+      task.run();
+      return Status.OK;
+    } catch (IOException refused) {
+      return Status.FAILED_PRECONDITION.withDescription(
+          "kvorum: " + failure + ": " + refused.getMessage());
+    } catch (RuntimeException failed) {
+      return Status.UNAVAILABLE.withDescription(
+          "kvorum: the request failed and may be repeated: " + RemoteCluster.reason(failed));
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+      return EtcdError.SERVER_STOPPED.status();
+    } finally {
+      running.release();
+    }
+  }
+}

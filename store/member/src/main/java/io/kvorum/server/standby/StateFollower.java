@@ -1,0 +1,173 @@
+package io.kvorum.server.standby;
+
+import io.grpc.StatusRuntimeException;
+import io.kvorum.client.EtcdError;
+import io.kvorum.protocol.etcdserverpb.AuthStatusResponse;
+import io.kvorum.protocol.etcdserverpb.ResponseHeader;
+import io.kvorum.protocol.internal.StandbyNote;
+import io.kvorum.protocol.internal.StandbyRequest;
+import io.kvorum.protocol.internal.StoredStandby;
+import io.kvorum.server.migrate.SnapshotReader;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Copies what no watch reports: leases without keys, compactions, users and roles. It also compares
+ * the data.
+ */
+final class StateFollower {
+  private static final Duration ROUND_TIME = Duration.ofSeconds(1);
+
+  /** AuthStatus goes through the source's Raft log, so it is asked less often. */
+  private static final int ROUNDS_PER_AUTH_CHECK = 5;
+
+  /**
+   * Listing many leases costs the source time, so a round pauses this many times as long as that
+   * took.
+   */
+  private static final int PAUSE_FACTOR = 10;
+
+  private static final Duration PAUSE_MAX = Duration.ofSeconds(30);
+
+  /**
+   * A lease may be revoked and granted again with another TTL, so each round asks for the TTL of
+   * this many known ones.
+   */
+  private static final int TTLS_PER_ROUND = 32;
+
+  private static final int TTLS_AT_PROMOTION = 1_024;
+
+  private final LocalCluster local;
+  private final RemoteCluster source;
+  private long lastLeaseChecked = Long.MIN_VALUE;
+
+  StateFollower(LocalCluster local, RemoteCluster source) {
+    this.local = local;
+    this.source = source;
+  }
+
+  /**
+   * Runs on the leader, and ends only with an exception.
+   *
+   * @param schedule says when to compare; it outlives this connection
+   */
+  void run(ComparisonSchedule schedule, Runnable worked) throws IOException, InterruptedException {
+    for (long round = 0; ; round++) {
+      Duration pause = ROUND_TIME;
+      if (isFollowed()) {
+        long began = System.nanoTime();
+        syncLeases(TTLS_PER_ROUND);
+        pause =
+            Duration.ofNanos(
+                Math.clamp(
+                    (System.nanoTime() - began) * PAUSE_FACTOR,
+                    ROUND_TIME.toNanos(),
+                    PAUSE_MAX.toNanos()));
+        syncCompaction();
+        if (round % ROUNDS_PER_AUTH_CHECK == 0) {
+          syncAuth();
+        }
+        if (schedule.isDue(local.state().getSeeds()) && verify()) {
+          schedule.done(local.state().getSeeds());
+        }
+      }
+      worked.run();
+      Thread.sleep(pause);
+    }
+  }
+
+  /**
+   * Whether the source is the one that {@link KeyFollower} has accepted. Nothing is taken from any
+   * other cluster.
+   */
+  private boolean isFollowed() {
+    StoredStandby state = local.state();
+    long revision = local.revision();
+    ResponseHeader header = source.header();
+    return !state.getSeeding()
+        && header.getClusterId() == state.getSourceCluster()
+        && header.getRevision() >= revision;
+  }
+
+  private boolean verify() throws DivergedException {
+    long revision = local.revision();
+    StoredStandby before = local.state();
+    if (before.getSeeding()) {
+      return false;
+    }
+    try {
+      // This read makes the source's member apply that revision.
+      source.header();
+      KeyHistory.compare(source, local.history(), revision);
+    } catch (StatusRuntimeException failed) {
+      if (EtcdError.COMPACTED.is(failed.getStatus())) {
+        return false;
+      }
+      throw failed;
+    }
+    if (before.getVerifiedRevision() != revision) {
+      local.note(StandbyNote.newBuilder().setVerifiedRevision(revision));
+    }
+    return true;
+  }
+
+  /** Brings the leases up to date for a promotion. */
+  void syncLeases() {
+    syncLeases(TTLS_AT_PROMOTION);
+  }
+
+  private void syncLeases(int knownTtls) {
+    // In this order, a lease that is only here cannot be one that was granted a moment ago.
+    Map<Long, Long> ours = local.lessor().ttls();
+    source.header();
+    Set<Long> theirs = source.leaseIds();
+    List<Long> gone =
+        ours.keySet().stream()
+            .filter(id -> !theirs.contains(id) && local.lessor().keyCount(id) == 0)
+            .toList();
+    List<Long> known =
+        theirs.stream()
+            .filter(id -> ours.containsKey(id) && id > lastLeaseChecked)
+            .sorted()
+            .limit(knownTtls)
+            .toList();
+    lastLeaseChecked = known.size() < knownTtls ? Long.MIN_VALUE : known.getLast();
+    Map<Long, Long> ttls =
+        source.grantedTtls(
+            Stream.concat(known.stream(), theirs.stream().filter(id -> !ours.containsKey(id)))
+                .toList());
+    ttls.entrySet().removeIf(lease -> lease.getValue().equals(ours.get(lease.getKey())));
+    local.changeLeases(ttls, gone);
+  }
+
+  void syncCompaction() {
+    long ours = local.kernel().store().compactRevision();
+    long theirs = source.compactedAbove(ours);
+    if (theirs > ours && theirs <= local.revision()) {
+      try {
+        local.propose(StandbyRequest.newBuilder().setCompact(theirs));
+      } catch (StatusRuntimeException refused) {
+        // A promotion on another member may have done it first.
+        if (local.kernel().store().compactRevision() < theirs) {
+          throw refused;
+        }
+      }
+    }
+  }
+
+  /** Only a snapshot has the password hashes, so each change of users or roles costs one. */
+  void syncAuth() throws IOException {
+    AuthStatusResponse ours = local.authStatus();
+    if (!source.authStatus().equals(ours)) {
+      try (SnapshotReader snapshot = local.snapshotOf(source)) {
+        if (local.authStatus().equals(ours)) {
+          local.replaceAuth(snapshot.auth());
+        }
+      }
+    }
+  }
+}
