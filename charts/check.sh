@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # check.sh [write]   lints the chart, compares what it renders with golden/, its CRDs with crds/, and the bundle for `kubectl apply` with what it gives now.
+# store-tests/check.sh does the same for the chart kvorum-store.
 # With "write" it writes them anew, for the reviewer to read. Needs helm (HELM, else on PATH).
 set -euo pipefail
 cd "$(dirname "$0")"
@@ -119,4 +120,5 @@ done
 	render --no-hooks --skip-tests | sed '/helm.sh\/chart:/d; s/managed-by: Helm$/managed-by: kubectl/'
 } >"$t/bundle"
 compare bundle.yaml "$t/bundle"
+store-tests/check.sh "$mode" || failed=1
 exit $failed

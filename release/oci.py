@@ -156,9 +156,10 @@ def flat(yaml: str) -> dict[str, object]:
 
 def chart(packed: Path) -> bytes:
     with tarfile.open(packed) as tar:
-        about = tar.extractfile("kvorum/Chart.yaml")
+        name = tar.getnames()[0].split("/")[0] + "/Chart.yaml"
+        about = tar.extractfile(name)
         if about is None:
-            raise SystemExit(f"oci.py: {packed} has no kvorum/Chart.yaml")
+            raise SystemExit(f"oci.py: {packed} has no {name}")
         metadata = flat(about.read().decode())
     config, layer = text(metadata), packed.read_bytes()
     manifest: Json = {

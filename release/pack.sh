@@ -140,6 +140,12 @@ if command -v "${HELM:-helm}" >/dev/null; then
 	"$here/oci.py" bundle "$t/kvorum-olm-bundle-$version" "kvorum/kvorum-operator-bundle:v$version" "$out/kvorum-olm-bundle-$version.oci.tar"
 fi
 
+# The chart without the operator.
+cp -r "$tree/charts/kvorum-store" "$t/kvorum-store"
+sed -i "s/^version: .*/version: $version/; s/^appVersion: .*/appVersion: $version/" "$t/kvorum-store/Chart.yaml"
+archive "$out/kvorum-store-chart-$version.tgz" "$t/kvorum-store"
+"$here/oci.py" chart "$out/kvorum-store-chart-$version.tgz" "$out/kvorum-store-chart-$version.oci.tar"
+
 # Images for both architectures, each under one name.
 if [ -e "$staged/both/kvorum-store.tar" ]; then
 	# The native build takes the store's usual name and tag. So the chart names the same image for every release, and no running cluster's image changes.

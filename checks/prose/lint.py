@@ -22,6 +22,8 @@ CHECKED = [
     "charts/kvorum/values.yaml",
     "charts/kvorum/values.schema.json",
     "charts/kvorum/templates/*",
+    "charts/kvorum-store/values.yaml",
+    "charts/kvorum-store/templates/*",
     "operator/*src/main/*.java",
     "operator/*src/main/*/console/*.js",
     "store/*/src/main/*/FlagTable.java",

@@ -392,6 +392,16 @@ def chart(place: Place) -> str:
     return "linted, rendered and installed"
 
 
+def store_chart(place: Place) -> str:
+    packed = place.file("kvorum-store-chart-*.tgz")
+    rendered = call(place.helm, "template", "shop", packed, "--set", "auth.token.type=simple")
+    expect(rendered, f'/kvorum:{place.version}"', "the store's image")
+    layers = layout(place, place.file("kvorum-store-chart-*.oci.tar"))
+    if layers != [hashlib.sha256(packed.read_bytes()).hexdigest()]:
+        raise Wrong("the store's chart for registries differs from the packed one")
+    return "rendered"
+
+
 def bundle(place: Place) -> str:
     """The OLM bundle agrees with itself: folder and image, kinds, images and account. No OLM runs it here."""
     folder, unpacked, name = place.folder("bundle"), place.folder("bundle-image"), "kvorum-olm-bundle-*.oci.tar"
@@ -645,7 +655,7 @@ def main() -> int:
         if not version:
             parser.error(f"{given.release} has no release notes that say its version")
         place = Place(release, version[1], work, given.etcdctl.resolve(), given.helm, given.install_into)
-        steps = [checksums, archive, native_archive, first_minute, package, plugin, chart, bundle, discovery]
+        steps = [checksums, archive, native_archive, first_minute, package, plugin, chart, store_chart, bundle, discovery]
         if not given.quick:
             steps += [notes, images, image, emulated, installed]
         results = [run(step.__name__, lambda step=step: step(place)) for step in steps]  # type: ignore[misc]

@@ -1,0 +1,4 @@
+{{- range .Values.extraDeploy }}
+---
+{{ include "kvorum-store.render" (list $ .) }}
+{{- end }}
