@@ -8,6 +8,8 @@ var scenarios = []scenario{
 	{"definitions", 0, definitions},
 	{"pod", 1, pod},
 	{"members", 3, members},
+	{"store-chart", 1, storeChart},
+	{"store-chart-move", 1, storeChartMove},
 	{"install", 1, install},
 	{"helm-test", 1, helmTest},
 	{"authentication", 1, authentication},
