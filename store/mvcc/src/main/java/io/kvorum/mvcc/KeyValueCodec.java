@@ -20,8 +20,7 @@ public final class KeyValueCodec {
 
   /** Encodes a live pair. A negative lease takes ten bytes, as in protobuf. */
   public static byte[] put(byte[] key, long createRevision, long modRevision, long version, byte[] value, long lease) {
-    int numbers = numberSize(createRevision) + numberSize(modRevision) + numberSize(version) + numberSize(lease);
-    byte[] out = new byte[bytesSize(key) + numbers + bytesSize(value)];
+    byte[] out = new byte[putSize(key.length, createRevision, modRevision, version, value.length, lease)];
     int at = writeBytes(out, 0, KEY_TAG, key);
     at = writeNumber(out, at, CREATE_TAG, createRevision);
     at = writeNumber(out, at, MOD_TAG, modRevision);
@@ -31,9 +30,14 @@ public final class KeyValueCodec {
     return out;
   }
 
+  /** The length of what {@link #put} returns. */
+  public static int putSize(int keyBytes, long createRevision, long modRevision, long version, int valueBytes, long lease) {
+    return bytesSize(keyBytes) + numberSize(createRevision) + numberSize(modRevision) + numberSize(version) + bytesSize(valueBytes) + numberSize(lease);
+  }
+
   /** Encodes a deletion: key and mod_revision only. */
   public static byte[] tombstone(byte[] key, long modRevision) {
-    byte[] out = new byte[bytesSize(key) + numberSize(modRevision)];
+    byte[] out = new byte[bytesSize(key.length) + numberSize(modRevision)];
     int at = writeBytes(out, 0, KEY_TAG, key);
     writeNumber(out, at, MOD_TAG, modRevision);
     return out;
@@ -88,8 +92,8 @@ public final class KeyValueCodec {
     return position;
   }
 
-  private static int bytesSize(byte[] value) {
-    return value.length == 0 ? 0 : 1 + varintSize(value.length) + value.length;
+  private static int bytesSize(int length) {
+    return length == 0 ? 0 : 1 + varintSize(length) + length;
   }
 
   private static int numberSize(long value) {

@@ -37,6 +37,9 @@ public interface ReadView extends AutoCloseable {
    */
   Record getAt(byte[] key, long revision);
 
+  /** The sizes of the keys, which stay valid after {@link #close}. They may include the first part of a very large batch above {@link #revision}. */
+  KeySizes sizes();
+
   /**
    * Visits the changes from revision {@code main.sub} on, in revision order, until the visitor returns false. The records stay valid as long as this view.
    *

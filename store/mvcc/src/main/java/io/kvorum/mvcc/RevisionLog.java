@@ -52,7 +52,7 @@ public interface RevisionLog extends AutoCloseable {
     default void verifySideFiles() {}
 
     /**
-     * All (key, main, sub, tombstone, lease), for building the index: in unsigned key order over the whole log (a merge of the segments' sorted side
+     * All (key, main, sub, tombstone, lease, length), for building the index: in unsigned key order over the whole log (a merge of the segments' sorted side
      * files) and in revision order within a key, so that the tree is built bottom-up. Does not touch the records themselves.
      */
     void forEachKey(KeyVisitor visitor);
@@ -71,7 +71,7 @@ public interface RevisionLog extends AutoCloseable {
   /** Sees one stored revision of a key. */
   @FunctionalInterface
   interface KeyVisitor {
-    void visit(byte[] key, long main, int sub, boolean tombstone, long lease);
+    void visit(byte[] key, long main, int sub, boolean tombstone, long lease, int recordBytes);
   }
 
   /**

@@ -51,6 +51,9 @@ public interface WriteTxn {
   /** Newest live record, own changes included, or null. Valid until {@link #end}. */
   Record get(byte[] key);
 
+  /** As {@link KeySizes#of}, own changes included. Keys and live bytes are equal on all members; the history depends on the progress of a compaction. */
+  RangeSize size(byte[] from, byte[] to);
+
   /**
    * Ends the transaction. Its changes become visible to readers with the next {@link MvccStore#publish}.
    *

@@ -1,9 +1,11 @@
 package io.kvorum.server.apply;
 
 import io.kvorum.mvcc.Change;
+import io.kvorum.mvcc.KeySizes;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.RangeResult;
+import io.kvorum.mvcc.RangeSize;
 import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.Record;
 import io.kvorum.mvcc.RevisionException;
@@ -248,6 +250,11 @@ public final class ModelStore implements MvccStore {
       throw new UnsupportedOperationException("this model makes its own changes");
     }
 
+    @Override
+    public RangeSize size(byte[] from, byte[] to) {
+      throw new UnsupportedOperationException("this model has no sizes");
+    }
+
     private Change add(ModelRecord record, ModelRecord previous) {
       keys.computeIfAbsent(record.key(), any -> new ArrayList<>()).add(record);
       log.add(record);
@@ -317,6 +324,11 @@ public final class ModelStore implements MvccStore {
     @Override
     public long revision() {
       return at;
+    }
+
+    @Override
+    public KeySizes sizes() {
+      throw new UnsupportedOperationException("this model has no sizes");
     }
 
     @Override

@@ -22,6 +22,7 @@ public final class IndexBuilder {
   private long main;
   private int sub;
   private boolean tombstone;
+  private int recordBytes;
   private long liveKeyBytes;
   private int longestKeyBytes;
 
@@ -40,16 +41,16 @@ public final class IndexBuilder {
    * @return whether this is a revision of the same key as the one before
    * @throws IllegalArgumentException out of order
    */
-  public boolean add(byte[] nextKey, long nextMain, int nextSub, boolean nextTombstone) {
+  public boolean add(byte[] nextKey, long nextMain, int nextSub, boolean nextTombstone, int nextRecordBytes) {
     int order = key == null ? -1 : key == nextKey ? 0 : Arrays.compareUnsigned(key, nextKey);
     if (order > 0 || order == 0 && (nextMain < main || nextMain == main && nextSub <= sub)) {
       throw new IllegalArgumentException("key or revision out of order at revision " + nextMain + "." + nextSub);
     }
     if (order == 0) {
       if (revisions == null) {
-        revisions = History.empty().append(main, sub, tombstone);
+        revisions = History.empty().append(main, sub, tombstone, recordBytes);
       }
-      revisions = revisions.append(nextMain, nextSub, nextTombstone);
+      revisions = revisions.append(nextMain, nextSub, nextTombstone, nextRecordBytes);
     } else {
       flush();
       key = nextKey;
@@ -57,6 +58,7 @@ public final class IndexBuilder {
     main = nextMain;
     sub = nextSub;
     tombstone = nextTombstone;
+    recordBytes = nextRecordBytes;
     return order == 0;
   }
 
@@ -95,7 +97,7 @@ public final class IndexBuilder {
       if (tombstone && main < floor) {
         sink.dropped(main, sub);
       } else {
-        byte[] list = RevisionList.single(main, sub, tombstone);
+        byte[] list = RevisionList.single(main, sub, tombstone, recordBytes);
         room();
         leafBuilder.add(key, list, 0, list.length, null);
         lastPacked = key;

@@ -1,5 +1,6 @@
 package io.kvorum.mvcc.index;
 
+import io.kvorum.mvcc.KeySizes;
 import java.util.Arrays;
 
 /**
@@ -45,6 +46,11 @@ public final class IndexView {
   /** Number of keys in a range that are live at a revision. */
   public long count(byte[] from, byte[] to, long revision) {
     return new Counter(revision).count(this, from, to);
+  }
+
+  /** The sizes of the newest state that this index holds. */
+  public KeySizes sizes() {
+    return new IndexSizes(this);
   }
 
   /** Estimates the heap that the index takes; visits every leaf. */

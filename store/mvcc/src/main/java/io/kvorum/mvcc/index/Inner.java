@@ -22,6 +22,11 @@ final class Inner extends Node {
   private final int[] live;
   private final long[] newest;
 
+  /** Of all children. A sum for each child would have to be copied with every batch. */
+  private long liveBytes;
+
+  private long storedBytes;
+
   private Inner(long edit, Node[] children, byte[][] separators, int shared, long[] heads, int[] live, long[] newest) {
     this.edit = edit;
     this.children = children;
@@ -53,7 +58,11 @@ final class Inner extends Node {
       newest[i] = child.newest();
       heads[i] = i == 0 ? 0 : Bytes.head(keys[i], shared);
     }
-    return new Inner(edit, children.toArray(new Node[0]), keys, shared, heads, live, newest);
+    Inner node = new Inner(edit, children.toArray(new Node[0]), keys, shared, heads, live, newest);
+    for (Node child : children) {
+      node.addBytes(child.liveBytes(), child.storedBytes());
+    }
+    return node;
   }
 
   int size() {
@@ -83,6 +92,16 @@ final class Inner extends Node {
       sum += count;
     }
     return sum;
+  }
+
+  @Override
+  long liveBytes() {
+    return liveBytes;
+  }
+
+  @Override
+  long storedBytes() {
+    return storedBytes;
   }
 
   @Override
@@ -128,7 +147,15 @@ final class Inner extends Node {
     if (edit == current) {
       return this;
     }
-    return new Inner(current, children.clone(), separators, shared, heads, live.clone(), newest.clone());
+    Inner copy = new Inner(current, children.clone(), separators, shared, heads, live.clone(), newest.clone());
+    copy.addBytes(liveBytes, storedBytes);
+    return copy;
+  }
+
+  /** Only on an editable node. */
+  void addBytes(long liveDelta, long storedDelta) {
+    liveBytes += liveDelta;
+    storedBytes += storedDelta;
   }
 
   /** Puts a changed child in place; only on an editable node. */

@@ -72,16 +72,17 @@ public final class KeyIndex {
   /**
    * Gives the key that was last sought a newer revision. Its revisions must ascend.
    *
+   * @param recordBytes the length of the revision's record
    * @throws IllegalStateException if nothing was sought since the last change
    */
-  public void add(long main, int sub, boolean tombstone) {
+  public void add(long main, int sub, boolean tombstone, int recordBytes) {
     if (leaf == null) {
       throw new IllegalStateException("no key was sought");
     }
     Leaf next =
         position >= 0
-            ? leaf.withRevision(position, main, sub, tombstone)
-            : leaf.withKey(-position - 1, soughtKey, main, sub, tombstone);
+            ? leaf.withRevision(position, main, sub, tombstone, recordBytes)
+            : leaf.withKey(-position - 1, soughtKey, main, sub, tombstone, recordBytes);
     int delta = (int) (next.live() - leaf.live());
     live += delta;
     liveKeyBytes += (long) delta * soughtKey.length;
@@ -91,7 +92,7 @@ public final class KeyIndex {
       boolean appended = -position - 1 == leaf.size();
       split(next, appended);
     } else {
-      replace(height - 1, next, delta, main);
+      replace(height - 1, next, leaf, delta, main);
     }
     leaf = null;
     soughtKey = null;
@@ -110,11 +111,14 @@ public final class KeyIndex {
   }
 
   /** Puts a node below the path's given level, and corrects that and all levels above. */
-  private void replace(int fromLevel, Node child, int delta, long main) {
+  private void replace(int fromLevel, Node child, Node replaced, int delta, long main) {
+    long liveBytes = child.liveBytes() - replaced.liveBytes();
+    long storedBytes = child.storedBytes() - replaced.storedBytes();
     Node below = child;
     for (int level = fromLevel; level >= 0; level--) {
       Inner node = path[level].editable(edit);
       node.set(slots[level], below, delta, main);
+      node.addBytes(liveBytes, storedBytes);
       below = node;
     }
     root = below;
@@ -136,7 +140,7 @@ public final class KeyIndex {
       if (grown.size() <= Inner.FANOUT) {
         // Counts above change by what the pair has more than the one child had.
         int delta = (int) (grown.live() - path[level].live());
-        replace(level - 1, grown, delta, grown.newest());
+        replace(level - 1, grown, path[level], delta, grown.newest());
         return;
       }
       int middle = slots[level] == grown.size() - 2 ? grown.size() - 2 : grown.size() / 2;

@@ -14,13 +14,13 @@ final class Leaf extends Node {
   static final int MAX_KEYS = 64;
   static final int MAX_BYTES = 12 << 10;
 
-  /** A long and an int, in arrays that are two thirds full on average. */
-  static final int SPILLED_REVISION_BYTES = 18;
+  /** A long and two ints, in arrays that are two thirds full on average. */
+  static final int SPILLED_REVISION_BYTES = 24;
 
-  private static final int OVERHEAD_BYTES = 200;
+  private static final int OVERHEAD_BYTES = 216;
   private static final int KEY_OVERHEAD_BYTES = Long.BYTES + Character.BYTES;
 
-  static final Leaf EMPTY = new Leaf(Bytes.EMPTY, new long[0], new Ends(new char[0], null), Bytes.EMPTY, null, 0, 0, true);
+  static final Leaf EMPTY = new Leaf(Bytes.EMPTY, new long[0], new Ends(new char[0], null), Bytes.EMPTY, null, new Sums(0, 0, 0), 0, true);
 
   private final byte[] prefix;
   private final long[] heads;
@@ -33,25 +33,31 @@ final class Leaf extends Node {
   private final History[] spill;
 
   private final int live;
+  private final long liveBytes;
+  private final long storedBytes;
   private final boolean plain;
   private final long newest;
 
   /**
-   * @param live how many keys' newest revision is a put
    * @param newest highest main revision
    * @param plain each key has exactly one revision, a put: nothing here can ever be compacted
    */
-  Leaf(byte[] prefix, long[] heads, Ends ends, byte[] data, History[] spill, int live, long newest, boolean plain) {
+  Leaf(byte[] prefix, long[] heads, Ends ends, byte[] data, History[] spill, Sums sums, long newest, boolean plain) {
     this.prefix = prefix;
     this.heads = heads;
     this.ends = ends.narrow;
     this.wideEnds = ends.wide;
     this.data = data;
     this.spill = spill;
-    this.live = live;
+    this.live = sums.live;
+    this.liveBytes = sums.liveBytes;
+    this.storedBytes = sums.storedBytes;
     this.newest = newest;
     this.plain = plain;
   }
+
+  /** As {@link Node} defines them. */
+  record Sums(int live, long liveBytes, long storedBytes) {}
 
   /** Ends of entries, in two bytes each where the data is short enough. */
   record Ends(char[] narrow, int[] wide) {
@@ -74,6 +80,16 @@ final class Leaf extends Node {
   @Override
   long live() {
     return live;
+  }
+
+  @Override
+  long liveBytes() {
+    return liveBytes;
+  }
+
+  @Override
+  long storedBytes() {
+    return storedBytes;
   }
 
   @Override
@@ -181,30 +197,36 @@ final class Leaf extends Node {
   }
 
   /** A copy in which the key at a position has one newer revision. */
-  Leaf withRevision(int i, long main, int sub, boolean tombstone) {
-    int nextLive = live - (liveNewest(i) ? 1 : 0) + (tombstone ? 0 : 1);
+  Leaf withRevision(int i, long main, int sub, boolean tombstone, int recordBytes) {
+    RevisionCursor cursor = new RevisionCursor();
+    revisions(i, cursor);
+    cursor.next();
+    Sums sums = cursor.tombstone() ? sumsWith(0, 0, tombstone, recordBytes) : sumsWith(1, cursor.length(), tombstone, recordBytes);
     int listStart = listStart(i);
     if (spill != null && spill[i] != null) {
       History[] nextSpill = spill.clone();
-      nextSpill[i] = spill[i].append(main, sub, tombstone);
-      return new Leaf(prefix, heads, new Ends(ends, wideEnds), data, nextSpill, nextLive, main, false);
+      nextSpill[i] = spill[i].append(main, sub, tombstone, recordBytes);
+      return new Leaf(prefix, heads, new Ends(ends, wideEnds), data, nextSpill, sums, main, false);
     }
-    byte[] list = RevisionList.prepend(data, listStart, end(i), main, sub, tombstone);
+    byte[] list = RevisionList.prepend(data, listStart, end(i), main, sub, tombstone, recordBytes);
     History[] nextSpill = spill;
     if (list.length > RevisionList.MAX_PACKED_BYTES) {
-      RevisionCursor cursor = new RevisionCursor();
       cursor.packed(list, 0, list.length);
       nextSpill = spill == null ? new History[heads.length] : spill.clone();
       nextSpill[i] = History.of(cursor);
       list = Bytes.EMPTY;
     }
     byte[] nextData = splice(listStart, end(i), list);
-    return new Leaf(prefix, heads, shifted(i, nextData.length - data.length), nextData, nextSpill, nextLive, main, false);
+    return new Leaf(prefix, heads, shifted(i, nextData.length - data.length), nextData, nextSpill, sums, main, false);
+  }
+
+  private Sums sumsWith(int replacedKeys, int replacedBytes, boolean tombstone, int recordBytes) {
+    return new Sums(live - replacedKeys + (tombstone ? 0 : 1), liveBytes - replacedBytes + (tombstone ? 0 : recordBytes), storedBytes + recordBytes);
   }
 
   /** A copy with one more key, at the position where it belongs. */
-  Leaf withKey(int i, byte[] key, long main, int sub, boolean tombstone) {
-    byte[] list = RevisionList.single(main, sub, tombstone);
+  Leaf withKey(int i, byte[] key, long main, int sub, boolean tombstone, int recordBytes) {
+    byte[] list = RevisionList.single(main, sub, tombstone, recordBytes);
     int shared = prefix.length;
     if (heads.length == 0 || Arrays.mismatch(key, 0, Math.min(key.length, shared), prefix, 0, shared) >= 0) {
       LeafBuilder builder = new LeafBuilder();
@@ -233,7 +255,7 @@ final class Leaf extends Node {
     int start = start(i);
     byte[] nextData = splice(start, start, entry);
     return new Leaf(
-        prefix, nextHeads, inserted(i, start, entry.length), nextData, nextSpill, live + (tombstone ? 0 : 1), Math.max(newest, main), plain && !tombstone);
+        prefix, nextHeads, inserted(i, start, entry.length), nextData, nextSpill, sumsWith(0, 0, tombstone, recordBytes), Math.max(newest, main), plain && !tombstone);
   }
 
   /** A copy without what a compaction makes dead: this object when there is nothing, null when no key is left. */

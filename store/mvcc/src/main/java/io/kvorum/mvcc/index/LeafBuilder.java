@@ -86,6 +86,8 @@ final class LeafBuilder {
     }
     byte[] data = new byte[total];
     int live = 0;
+    long liveBytes = 0;
+    long storedBytes = 0;
     long newest = 0;
     boolean plain = true;
     int at = 0;
@@ -101,11 +103,13 @@ final class LeafBuilder {
       cursor.next();
       live += cursor.tombstone() ? 0 : 1;
       newest = Math.max(newest, cursor.main());
-      plain &= !cursor.tombstone() && !cursor.next();
+      liveBytes += cursor.tombstone() ? 0 : cursor.length();
+      plain &= !cursor.tombstone() && (spill[i] == null ? cursor.position() == ends[i] : spill[i].size() == 1);
+      storedBytes += cursor.totalLength();
       at = ends[i];
       listStart = listEnds[i];
     }
-    Leaf leaf = new Leaf(prefix, heads, Leaf.Ends.of(ends), data, spills ? Arrays.copyOf(spill, size) : null, live, newest, plain);
+    Leaf leaf = new Leaf(prefix, heads, Leaf.Ends.of(ends), data, spills ? Arrays.copyOf(spill, size) : null, new Leaf.Sums(live, liveBytes, storedBytes), newest, plain);
     clear();
     return leaf;
   }

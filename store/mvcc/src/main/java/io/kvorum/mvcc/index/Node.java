@@ -5,6 +5,12 @@ abstract sealed class Node permits Leaf, Inner {
   /** Live keys in the subtree. */
   abstract long live();
 
+  /** Bytes of the newest records of those keys. */
+  abstract long liveBytes();
+
+  /** Bytes of all records that the subtree names. */
+  abstract long storedBytes();
+
   /** Highest main revision in the subtree, or above it after a compaction took it out. */
   abstract long newest();
 }

@@ -2,11 +2,14 @@ package io.kvorum.mvcc.index;
 
 /**
  * Walks the revisions of one key from the newest to the oldest, and holds the one it stands at. Reusable; used by one thread. A packed list is, newest
- * first: varint(main or distance to the next newer main, shifted by 2 | tombstone 2 | has-sub 1), then varint(sub) if it has one.
+ * first: varint(main or distance to the next newer main, shifted by 3 | has-length 4 | tombstone 2 | has-sub 1), then varint(sub) if it has one,
+ * then varint(length of the record) unless it equals that of the next newer revision.
  */
 public final class RevisionCursor {
   static final int HAS_SUB = 1;
   static final int TOMBSTONE = 2;
+  static final int HAS_LENGTH = 4;
+  static final int FLAG_BITS = 3;
 
   private byte[] data;
   private int at;
@@ -17,6 +20,7 @@ public final class RevisionCursor {
   private long main;
   private int sub;
   private boolean tombstone;
+  private int length;
 
   /** Stands before the newest revision of a packed list. */
   void packed(byte[] list, int from, int to) {
@@ -42,16 +46,18 @@ public final class RevisionCursor {
       main = history.main(slot);
       sub = history.sub(slot);
       tombstone = history.tombstone(slot);
+      length = history.length(slot);
       return true;
     }
     if (at >= end) {
       return false;
     }
     long word = varint();
-    main = first ? word >>> 2 : main - (word >>> 2);
+    main = first ? word >>> FLAG_BITS : main - (word >>> FLAG_BITS);
     first = false;
     tombstone = (word & TOMBSTONE) != 0;
     sub = (word & HAS_SUB) != 0 ? (int) varint() : 0;
+    length = (word & HAS_LENGTH) != 0 ? (int) varint() : length;
     return true;
   }
 
@@ -103,6 +109,23 @@ public final class RevisionCursor {
 
   public boolean tombstone() {
     return tombstone;
+  }
+
+  /** Bytes of the revision's record. */
+  int length() {
+    return length;
+  }
+
+  /** Bytes of the records of all the key's revisions. The cursor must stand at the newest one, and is used up. */
+  long totalLength() {
+    if (history != null) {
+      return history.totalLength();
+    }
+    long total = length;
+    while (next()) {
+      total += length;
+    }
+    return total;
   }
 
   /** Position behind the revision just read, in a packed list. */

@@ -68,7 +68,7 @@ final class KeyMerge {
     void show(RevisionLog.KeyVisitor visitor) {
       for (int i = 0; i < cursor.positions(); i++) {
         int at = cursor.position(i);
-        visitor.visit(key, table.main(at), table.sub(at), table.tombstone(at), table.lease(at));
+        visitor.visit(key, table.main(at), table.sub(at), table.tombstone(at), table.lease(at), table.length(at));
       }
     }
   }

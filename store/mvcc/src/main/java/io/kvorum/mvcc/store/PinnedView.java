@@ -1,5 +1,6 @@
 package io.kvorum.mvcc.store;
 
+import io.kvorum.mvcc.KeySizes;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.RangeResult;
 import io.kvorum.mvcc.ReadView;
@@ -55,6 +56,11 @@ final class PinnedView implements ReadView {
   public Record getAt(byte[] key, long revision) {
     Reader.check(revision, view.floor(), view.revision());
     return reader.get(key, revision);
+  }
+
+  @Override
+  public KeySizes sizes() {
+    return view.index().sizes();
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.KeyValueCodec;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.RangeResult;
+import io.kvorum.mvcc.RangeSize;
 import io.kvorum.mvcc.Record;
 import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.mvcc.index.KeyIndex;
@@ -138,7 +139,7 @@ final class Transaction implements WriteTxn {
       store.abandon();
       throw e;
     }
-    index.add(change.main(), change.sub(), change.delete());
+    index.add(change.main(), change.sub(), change.delete(), change.encoded().length);
     changes++;
     store.added(change.encoded().length);
     if ((change.lease() == 0) != (change.previousLease() == 0)) {
@@ -153,7 +154,7 @@ final class Transaction implements WriteTxn {
     checkCopy(change.main());
     index.seek(change.key(), cursor);
     records.append(change.main(), change.sub(), change.key(), change.encoded(), change.delete(), change.lease());
-    index.add(change.main(), change.sub(), change.delete());
+    index.add(change.main(), change.sub(), change.delete(), change.encoded().length);
     store.added(change.encoded().length);
     if ((change.lease() == 0) != (change.previousLease() == 0)) {
       store.leasedKeysChanged(change.lease() == 0 ? -LeasedKeys.heapBytes(change.key()) : LeasedKeys.heapBytes(change.key()));
@@ -204,6 +205,12 @@ final class Transaction implements WriteTxn {
   public Record get(byte[] key) {
     checkOpen();
     return reader().get(key, Reader.NEWEST);
+  }
+
+  @Override
+  public RangeSize size(byte[] from, byte[] to) {
+    checkOpen();
+    return index.current().sizes().of(from, to);
   }
 
   @Override

@@ -153,7 +153,7 @@ public final class VersionedStore implements MvccStore {
       IndexBuilder builder = new IndexBuilder(floor, measured);
       LeasedKeys keys = new LeasedKeys();
       view.forEachKey(
-          (key, main, sub, tombstone, lease) -> keys.add(key, builder.add(key, main, sub, tombstone), tombstone, lease));
+          (key, main, sub, tombstone, lease, recordBytes) -> keys.add(key, builder.add(key, main, sub, tombstone, recordBytes), tombstone, lease));
       index = builder.build();
       leased = keys.done();
     } catch (IllegalArgumentException e) {

@@ -19,7 +19,7 @@ class CounterTest {
   void millionKeysAreCountedAlongTheEdges() {
     IndexBuilder builder = new IndexBuilder(-1, DropSink.NONE);
     for (int i = 0; i < KEYS; i++) {
-      builder.add(key(i), i + 2, 0, false);
+      builder.add(key(i), i + 2, 0, false, 100);
     }
     KeyIndex index = builder.build();
     IndexView view = index.publish();
@@ -39,7 +39,7 @@ class CounterTest {
     RevisionCursor cursor = new RevisionCursor();
     for (int i = 0; i < 10; i++) {
       index.seek(key(i * 90_000), cursor);
-      index.add(newest + 1 + i, 0, true);
+      index.add(newest + 1 + i, 0, true, 10);
     }
     IndexView later = index.publish();
     Counter past = new Counter(newest);

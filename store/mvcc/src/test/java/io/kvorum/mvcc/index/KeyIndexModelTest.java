@@ -3,6 +3,8 @@ package io.kvorum.mvcc.index;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.mvcc.KeySizes;
+import io.kvorum.mvcc.RangeSize;
 import io.kvorum.mvcc.index.IndexModel.Version;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -123,7 +125,7 @@ class KeyIndexModelTest {
         boolean found = index.seek(key, cursor) && cursor.next();
         assertThat(found).as(name).isEqualTo(before != null);
         boolean delete = before != null && !before.tombstone() && random.nextInt(3) == 0;
-        index.add(main, sub, delete);
+        index.add(main, sub, delete, recordBytes(main, sub));
         model.add(key, main, sub, delete);
       }
     }
@@ -161,9 +163,35 @@ class KeyIndexModelTest {
 
     private void rebuild() {
       IndexBuilder builder = new IndexBuilder(floor, DropSink.NONE);
-      model.keys.forEach((key, versions) -> versions.forEach(v -> builder.add(key.clone(), v.main(), v.sub(), v.tombstone())));
+      model.keys.forEach((key, versions) -> versions.forEach(v -> builder.add(key.clone(), v.main(), v.sub(), v.tombstone(), recordBytes(v.main(), v.sub()))));
       index = builder.build();
       TreeInvariants.check(index.current());
+    }
+
+    /** Runs of equal lengths, which the packed list stores once, and lengths of one to three bytes. */
+    private static int recordBytes(long main, int sub) {
+      return main % 400 < 200 ? 300 : (int) ((main * 7_919 + sub) % 20_000);
+    }
+
+    private void compareSizes(KeySizes sizes, IndexModel expected, byte[] from, byte[] to) {
+      List<byte[]> within = new ArrayList<>();
+      List<RangeSize> each = new ArrayList<>();
+      expected.keys.forEach(
+          (key, versions) -> {
+            if ((from == null || Arrays.compareUnsigned(from, key) <= 0) && (to == null || Arrays.compareUnsigned(key, to) < 0)) {
+              Version last = versions.getLast();
+              long live = last.tombstone() ? 0 : recordBytes(last.main(), last.sub());
+              within.add(key);
+              each.add(new RangeSize(last.tombstone() ? 0 : 1, live, versions.stream().mapToLong(v -> recordBytes(v.main(), v.sub())).sum() - live));
+            }
+          });
+      assertThat(sizes.of(from, to)).as(name).isEqualTo(each.stream().reduce(RangeSize.EMPTY, RangeSize::plus));
+      assertThat(sizes.lastKey(from, to)).as(name).isEqualTo(within.isEmpty() ? null : within.getLast());
+      List<RangeSize> walked = new ArrayList<>();
+      for (KeySizes.Cursor walk = sizes.keys(from, to); walk.next(); ) {
+        walked.add(walk.size());
+      }
+      assertThat(walked).as(name).isEqualTo(each);
     }
 
     private void readBoth(IndexView view, IndexModel expected, long newest) {
@@ -173,6 +201,7 @@ class KeyIndexModelTest {
         byte[] to = random.nextInt(4) == 0 ? null : keys.key(random);
         List<byte[]> live = expected.live(from, to, revision);
         assertThat(view.count(from, to, revision)).as("%s count at %s of %s", name, revision, newest).isEqualTo(live.size());
+        compareSizes(view.sizes(), expected, from, to);
         Scan scan = view.scan(from, to);
         for (byte[] key : live) {
           assertThat(scan.nextLive(revision, cursor)).as(name).isTrue();
@@ -197,7 +226,7 @@ class KeyIndexModelTest {
   void bottomUpEqualsOneByOne(int size) {
     IndexBuilder builder = new IndexBuilder(-1, DropSink.NONE);
     for (int i = 0; i < size; i++) {
-      builder.add("/k/%08d".formatted(i).getBytes(StandardCharsets.UTF_8), i + 2, 0, false);
+      builder.add("/k/%08d".formatted(i).getBytes(StandardCharsets.UTF_8), i + 2, 0, false, 100);
     }
     IndexView built = builder.build().publish();
     assertThat(TreeInvariants.check(built)).isEqualTo(size);
@@ -208,9 +237,9 @@ class KeyIndexModelTest {
   @Test
   void builderRefusesDisorder() {
     IndexBuilder builder = new IndexBuilder(-1, DropSink.NONE);
-    builder.add(new byte[] {2}, 2, 0, false);
-    assertThatThrownBy(() -> builder.add(new byte[] {1}, 3, 0, false)).isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> builder.add(new byte[] {2}, 2, 0, false)).isInstanceOf(IllegalArgumentException.class);
+    builder.add(new byte[] {2}, 2, 0, false, 100);
+    assertThatThrownBy(() -> builder.add(new byte[] {1}, 3, 0, false, 100)).isInstanceOf(IllegalArgumentException.class);
+    assertThatThrownBy(() -> builder.add(new byte[] {2}, 2, 0, false, 100)).isInstanceOf(IllegalArgumentException.class);
   }
 
   @Test
@@ -221,7 +250,7 @@ class KeyIndexModelTest {
     for (int round = 0; round < 2; round++) {
       for (int i = 0; i < 20_000; i++) {
         index.seek("key%08d".formatted(i).getBytes(StandardCharsets.UTF_8), cursor);
-        index.add(++main, 0, round == 1);
+        index.add(++main, 0, round == 1, 100);
       }
     }
     IndexView before = index.publish();
@@ -242,7 +271,7 @@ class KeyIndexModelTest {
     int size = 300_000;
     IndexBuilder builder = new IndexBuilder(-1, DropSink.NONE);
     for (int i = 0; i < size; i++) {
-      builder.add("key%08d".formatted(i).getBytes(StandardCharsets.UTF_8), i + 2, 0, false);
+      builder.add("key%08d".formatted(i).getBytes(StandardCharsets.UTF_8), i + 2, 0, false, 100);
     }
     KeyIndex index = builder.build();
     RevisionCursor cursor = new RevisionCursor();
@@ -250,7 +279,7 @@ class KeyIndexModelTest {
     for (int i = 0; i < size; i++) {
       if (i % 50 != 7) {
         index.seek("key%08d".formatted(i).getBytes(StandardCharsets.UTF_8), cursor);
-        index.add(++main, 0, true);
+        index.add(++main, 0, true, 10);
       }
     }
     byte[] next = null;

@@ -29,14 +29,20 @@ final class TreeInvariants {
       case Inner inner -> {
         assertThat(height).isPositive();
         assertThat(inner.size()).isBetween(1, Inner.FANOUT);
+        long liveBytes = 0;
+        long storedBytes = 0;
         for (int i = 0; i < inner.size(); i++) {
           Node child = inner.child(i);
+          liveBytes += child.liveBytes();
+          storedBytes += child.storedBytes();
           assertThat((long) inner.liveOf(i)).isEqualTo(child.live());
           assertThat(inner.newestOf(i)).isGreaterThanOrEqualTo(child.newest());
           byte[] childLow = i == 0 ? low : inner.separator(i);
           byte[] childHigh = i == inner.size() - 1 ? high : inner.separator(i + 1);
           walk(child, height - 1, childLow, childHigh);
         }
+        assertThat(inner.liveBytes()).isEqualTo(liveBytes);
+        assertThat(inner.storedBytes()).isEqualTo(storedBytes);
       }
     }
   }

@@ -132,7 +132,7 @@ final class History {
     Map<byte[], List<String>> expected = new TreeMap<>(Arrays::compareUnsigned);
     rows.forEach(row -> expected.computeIfAbsent(row.key(), key -> new ArrayList<>()).add(describe(row.key(), row.main(), row.sub(), row.tombstone(), row.lease())));
     List<String> found = new ArrayList<>();
-    view.forEachKey((key, main, sub, tombstone, lease) -> found.add(describe(key, main, sub, tombstone, lease)));
+    view.forEachKey((key, main, sub, tombstone, lease, recordBytes) -> found.add(describe(key, main, sub, tombstone, lease)));
     assertThat(found).isEqualTo(expected.values().stream().flatMap(List::stream).toList());
   }
 

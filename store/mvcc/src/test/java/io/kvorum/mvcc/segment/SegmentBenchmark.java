@@ -48,7 +48,7 @@ public final class SegmentBenchmark {
         long opened = System.nanoTime();
         long[] keys = {0};
         try (RevisionLog.View view = log.view()) {
-          view.forEachKey((key, revision, sub, tombstone, lease) -> keys[0]++);
+          view.forEachKey((key, revision, sub, tombstone, lease, recordBytes) -> keys[0]++);
         }
         System.out.printf(
             "open: %.1f ms, all %d keys in order: %.1f ms, %.0f MiB%n",

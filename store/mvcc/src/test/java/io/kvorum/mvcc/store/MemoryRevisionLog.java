@@ -126,7 +126,7 @@ final class MemoryRevisionLog implements RevisionLog {
           });
       for (Position position : positions) {
         Stored stored = held.get(position);
-        visitor.visit(stored.key, position.main, position.sub, stored.tombstone, stored.lease);
+        visitor.visit(stored.key, position.main, position.sub, stored.tombstone, stored.lease, stored.encoded.length);
       }
     }
 

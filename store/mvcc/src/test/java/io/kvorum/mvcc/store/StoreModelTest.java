@@ -200,6 +200,9 @@ class StoreModelTest {
         durable = model.copy();
       }
       store.physicalCompaction().orTimeout(WAIT_SECONDS, TimeUnit.SECONDS).join();
+      try (ReadView view = store.view()) {
+        assertThat(view.sizes().of(null, null).totalBytes()).as("seed %s", seed).isEqualTo(store.sizeInUseBytes());
+      }
       assertThat(store.sizeInUseBytes()).as("seed %s", seed).isEqualTo(model.rows.stream().mapToLong(row -> row.encoded().length).sum());
       if (random.nextInt(4) == 0) {
         store.defragment().orTimeout(WAIT_SECONDS, TimeUnit.SECONDS).join();
