@@ -11,11 +11,13 @@ public record RangeSize(long keys, long liveBytes, long historyBytes) {
   public static final RangeSize EMPTY = new RangeSize(0, 0, 0);
 
   public RangeSize plus(RangeSize other) {
-    return new RangeSize(keys + other.keys, liveBytes + other.liveBytes, historyBytes + other.historyBytes);
+    return new RangeSize(
+        keys + other.keys, liveBytes + other.liveBytes, historyBytes + other.historyBytes);
   }
 
   public RangeSize minus(RangeSize other) {
-    return new RangeSize(keys - other.keys, liveBytes - other.liveBytes, historyBytes - other.historyBytes);
+    return new RangeSize(
+        keys - other.keys, liveBytes - other.liveBytes, historyBytes - other.historyBytes);
   }
 
   public long totalBytes() {

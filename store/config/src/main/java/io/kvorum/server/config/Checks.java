@@ -30,6 +30,7 @@ final class Checks {
   private static final int SAMPLES_MAX = 1_000_000;
 
   /** Well below the time after which the operator gives a member that is not ready a new pod. */
+  private static final int USAGE_PREFIXES_MAX = 1_000;
   private static final Duration WARM_UP_MAX = Duration.ofMinutes(2);
 
   /** Of Linux, without the zero behind it. */
@@ -287,6 +288,9 @@ final class Checks {
     long samples = values.bool("enable-distributed-tracing") ? values.number("distributed-tracing-sampling-rate") : 0;
     if (samples < 0 || samples > SAMPLES_MAX) {
       throw new ConfigException("distributed tracing configurition is not valid: (tracing sampling rate must be " + (samples < 0 ? "positive" : "less than " + SAMPLES_MAX) + ")");
+    }
+    if (values.strings("usage-metrics-prefixes").size() > USAGE_PREFIXES_MAX) {
+      throw new ConfigException("--usage-metrics-prefixes may list at most " + USAGE_PREFIXES_MAX + " prefixes");
     }
     String metrics = values.text("metrics");
     if (!metrics.equals("basic") && !metrics.equals("extensive")) {

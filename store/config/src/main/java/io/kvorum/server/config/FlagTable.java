@@ -182,6 +182,7 @@ public final class FlagTable {
   private void operation() {
     add(MONITORING, "enable-pprof", BOOL, "false", NO_EFFECT, "Serve profiling data of the Go runtime.");
     add(MONITORING, "metrics", STRING, "basic", ACTIVE, "Level of detail of metrics: basic or extensive.");
+    add(MONITORING, "usage-metrics-prefixes", STRINGS, "", ACTIVE, "Comma-separated key prefixes whose keys and bytes are exported as metrics (at most 1000).");
     add(MONITORING, "listen-metrics-urls", URLS, "", ACTIVE, "List of URLs to listen on for the /metrics and /health endpoints.");
     add(LOGGING, "logger", STRING, "zap", ACTIVE, "Logger of etcd; only 'zap' is accepted.");
     add(LOGGING, "log-outputs", STRINGS, "default", ACTIVE, "Where to log, comma-separated: 'default', 'stderr', 'stdout', 'systemd/journal' or file paths.");

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.stream.Stream;
 
 /**
  * All that a server is told by its user, checked.
@@ -48,6 +49,11 @@ public record ServerConfig(
     Options options) {
   public StandbyConfig standby() {
     return StandbyConfig.of(options.given());
+  }
+
+  /** The prefixes that have usage metrics even without a quota. */
+  public List<String> usageMetricsPrefixes() {
+    return Stream.of(options.given().getOrDefault("usage-metrics-prefixes", "").split(",")).filter(prefix -> !prefix.isEmpty()).distinct().toList();
   }
 
   /** Zero for none. */

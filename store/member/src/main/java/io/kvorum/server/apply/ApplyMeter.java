@@ -85,10 +85,10 @@ public final class ApplyMeter implements MetricSource {
   void applied(RequestKind kind, LogRequest request, Result result, long nanos) {
     OperationTimes.Outcomes outcomes = applied.of(kind, request);
     if (outcomes != null) {
-      outcomes.record(!(result instanceof Result.Refusal), nanos);
+      outcomes.record(!(result instanceof Result.Refusal || result instanceof Result.Rejection), nanos);
     }
     if (nanos > slowNanos) {
-      String error = result instanceof Result.Refusal(var reason) ? reason.text() : "";
+      String error = result instanceof Result.Refusal(var reason) ? reason.text() : result instanceof Result.Rejection(var status) ? status.getDescription() : "";
       slow(nanos, "", describe(kind, request), error);
     }
   }

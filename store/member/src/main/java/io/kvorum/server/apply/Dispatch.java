@@ -16,17 +16,19 @@ final class Dispatch {
   private final List<Gate> gates;
   private final KeyApplier keys;
   private final LeaseApplier leases;
+  private final Quotas quotas;
   private final Alarms alarms;
   private final MemberState members;
   private final AuthRules auth;
   private final StandbyApplier standby;
   private final Writes writes;
 
-  Dispatch(List<Gate> gates, KeyApplier keys, LeaseApplier leases, Alarms alarms, MemberState members, AuthRules auth, StandbyApplier standby, Writes writes) {
+  Dispatch(List<Gate> gates, KeyApplier keys, LeaseApplier leases, Quotas quotas, Alarms alarms, MemberState members, AuthRules auth, StandbyApplier standby, Writes writes) {
     this.standby = standby;
     this.gates = gates;
     this.keys = keys;
     this.leases = leases;
+    this.quotas = quotas;
     this.alarms = alarms;
     this.members = members;
     this.auth = auth;
@@ -72,6 +74,7 @@ final class Dispatch {
       }
       case FEATURE_LEVEL_SET -> featureLevel(index, request.getFeatureLevelSet(), heard);
       case STANDBY -> standby.apply(index, request.getStandby());
+      case QUOTA_CHANGE -> quotas.apply(index, request.getQuotaChange());
       case AUTH -> auth(index, request, heard);
       case UNKNOWN -> throw new EntryException(index, "this version does not know the request with fields " + request.getUnknownFields().asMap().keySet() + "; upgrade this member");
     };

@@ -17,18 +17,21 @@ import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.protocol.internal.PutWithLease;
 import io.kvorum.protocol.v1.PutWithLeaseResponse;
 import java.util.List;
+import java.util.Optional;
 
 /** Puts, deletions, transactions and compactions. What is answered is built only where somebody waits; what changes never depends on that. */
 final class KeyApplier {
   private final Writes writes;
   private final LeaseState leases;
+  private final Quotas quotas;
   private final ApplyMeter meter;
   private final ResponseBudget responses;
 
-  KeyApplier(Writes writes, LeaseState leases, ApplyMeter meter, ResponseBudget responses) {
+  KeyApplier(Writes writes, LeaseState leases, Quotas quotas, ApplyMeter meter, ResponseBudget responses) {
     this.responses = responses;
     this.writes = writes;
     this.leases = leases;
+    this.quotas = quotas;
     this.meter = meter;
   }
 
@@ -42,19 +45,26 @@ final class KeyApplier {
       writes.end(txn);
       return new Result.Refusal(EtcdError.KEY_NOT_FOUND);
     }
+    Optional<Result> overQuota = quotas.rejection(txn, request, heard);
+    if (overQuota.isPresent()) {
+      writes.end(txn);
+      return overQuota.get();
+    }
     WriteResponseBuilder draft = draft(heard);
     PutResponse response = put(txn, writes.revision(), request, draft);
     writes.end(txn);
     return draft.result(response, writes.revision());
   }
 
-  /** Grants a lease and puts a key under it; what can be refused is the lease, before anything has changed. */
+  /** Grants a lease and puts a key under it; quotas and the lease can refuse, before anything has changed. */
   Result putWithLease(PutWithLease request, boolean heard) {
-    EtcdError refusal = leases.grant(request.getGrant());
-    if (refusal != null) {
-      return new Result.Refusal(refusal);
-    }
     WriteTxn txn = writes.begin();
+    Optional<Result> refusal =
+        quotas.rejection(txn, request.getPut(), heard).or(() -> Optional.ofNullable(leases.grant(request.getGrant())).map(Result.Refusal::new));
+    if (refusal.isPresent()) {
+      writes.end(txn);
+      return refusal.get();
+    }
     WriteResponseBuilder draft = draft(heard);
     PutResponse put = put(txn, writes.revision(), request.getPut(), draft);
     writes.end(txn);
@@ -83,6 +93,11 @@ final class KeyApplier {
     if (refusal != null) {
       writes.end(txn);
       return new Result.Refusal(refusal);
+    }
+    Optional<Result> overQuota = quotas.rejection(txn, path, heard);
+    if (overQuota.isPresent()) {
+      writes.end(txn);
+      return overQuota.get();
     }
     WriteResponseBuilder draft = draft(heard);
     var response = path.run(op -> run(txn, reader, before, op, draft)).setHeader(header(txn.revision()));

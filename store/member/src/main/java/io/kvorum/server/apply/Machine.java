@@ -73,6 +73,7 @@ public final class Machine implements StateMachine {
       switch (result) {
         case Result.Answer answer -> call.succeeded(answer.message());
         case Result.Refusal refusal -> call.refused(refusal.reason());
+        case Result.Rejection rejection -> call.rejected(rejection.reason());
         case Result.ResponseDropped dropped -> call.responseDropped(MemoryErrors.afterWrite(dropped.revision()));
       }
     }
@@ -82,6 +83,7 @@ public final class Machine implements StateMachine {
   private final WaitingCalls calls;
   private final List<ChangeListener> listeners;
   private final Writes writes;
+  private final Quotas quotas;
   private final Dispatch dispatch;
   private final StandbyApplier standby;
   private final ApplyMeter meter;
@@ -111,12 +113,14 @@ public final class Machine implements StateMachine {
     this.calls = calls;
     this.listeners = List.copyOf(listeners);
     this.writes = new Writes(parts.store(), parts.leases());
+    this.quotas = new Quotas(writes, parts.members());
     this.standby = new StandbyApplier(parts, writes);
     this.dispatch =
         new Dispatch(
             List.of(new AlarmGate(parts.alarms()), new AuthGate(parts.auth(), parts.leases()), new StandbyGate(parts.standby())),
-            new KeyApplier(writes, parts.leases(), meter, ResponseBudget.ofProcess()),
+            new KeyApplier(writes, parts.leases(), quotas, meter, ResponseBudget.ofProcess()),
             new LeaseApplier(writes, parts.leases(), meter, this.listeners),
+            quotas,
             parts.alarms(),
             parts.members(),
             parts.auth(),
@@ -136,6 +140,7 @@ public final class Machine implements StateMachine {
     for (MachinePart part : parts.all()) {
       part.restore(state);
     }
+    quotas.restore(state);
     parts.leases().rebuildAttachments(parts.store());
     writes.reset();
     standby.announce();
@@ -253,8 +258,13 @@ public final class Machine implements StateMachine {
     return save(parts.all());
   }
 
-  private static MachineState save(List<MachinePart> saved) {
+  public Quotas quotas() {
+    return quotas;
+  }
+
+  private MachineState save(List<MachinePart> saved) {
     MachineState.Builder state = MachineState.newBuilder();
+    quotas.save(state);
     for (MachinePart part : saved) {
       part.save(state);
     }

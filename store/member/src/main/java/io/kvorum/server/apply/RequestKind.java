@@ -20,6 +20,7 @@ public enum RequestKind {
   FEATURE_LEVEL_SET,
   /** Something that a standby has from its source, or a change of its state. */
   STANDBY,
+  QUOTA_CHANGE,
   /** Anything about users, roles and log-ins. */
   AUTH,
   /** Nothing that this software knows. */
@@ -76,6 +77,9 @@ public enum RequestKind {
     }
     if (request.hasFeatureLevelSet()) {
       return FEATURE_LEVEL_SET;
+    }
+    if (request.hasQuotaChange()) {
+      return QUOTA_CHANGE;
     }
     return isAuth(request) ? AUTH : UNKNOWN;
   }

@@ -1,6 +1,7 @@
 package io.kvorum.server.apply;
 
 import com.google.protobuf.Message;
+import io.grpc.Status;
 import io.kvorum.client.EtcdError;
 
 /** What became of one request. */
@@ -23,4 +24,7 @@ sealed interface Result {
 
   /** It had no effect. */
   record Refusal(EtcdError reason) implements Result {}
+
+  /** It had no effect, for a reason that etcd has no error for. */
+  record Rejection(Status reason) implements Result {}
 }

@@ -24,6 +24,7 @@ public final class StandbyGate implements Gate {
           MEMBER_ATTRIBUTES_SET,
           DOWNGRADE_SET,
           FEATURE_LEVEL_SET,
+          QUOTA_CHANGE,
           STANDBY,
           UNKNOWN ->
           false;

@@ -24,6 +24,9 @@ public interface WaitingCalls {
 
     void refused(EtcdError reason);
 
+    /** As {@link #refused}, for a reason that etcd has no error for. */
+    void rejected(Status reason);
+
     /** The request was applied, but there is no response to it. */
     void responseDropped(Status reason);
   }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.kvorum.client.EtcdError;
+import io.kvorum.mvcc.KeySpan;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.server.apply.LeaseKeys;
@@ -75,6 +76,15 @@ public final class Access {
   /** READ on a range; take the view of the store before. */
   public EtcdError read(Caller caller, ByteString key, ByteString rangeEnd) {
     return keys(caller).read(key, rangeEnd);
+  }
+
+  /** The keys that the caller may read, sorted and disjoint; none if it is no user. Take the view of the store before. */
+  public List<KeySpan> readable(Caller caller) {
+    AuthView view = state.view();
+    if (view.user(caller) != null) {
+      return List.of();
+    }
+    return view.admin(caller) == null ? List.of(KeySpan.ALL) : view.permissions(caller.name()).read().spans();
   }
 
   /** READ on every one of these keys; with none of them, being a user. */

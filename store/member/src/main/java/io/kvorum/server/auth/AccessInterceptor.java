@@ -55,7 +55,7 @@ public final class AccessInterceptor implements ServerInterceptor {
   private static final String COMPACT = "etcdserverpb.KV/Compact";
 
   private static final Set<String> FOR_USERS =
-      Set.of("etcdserverpb.Cluster/MemberList", "etcdserverpb.Maintenance/Status", "etcdserverpb.Maintenance/Alarm");
+      Set.of("etcdserverpb.Cluster/MemberList", "etcdserverpb.Maintenance/Status", "etcdserverpb.Maintenance/Alarm", "kvorum.v1.Usage/Tree", "kvorum.v1.Quotas/List");
 
   private static final String LOG_IN = "etcdserverpb.Auth/Authenticate";
 

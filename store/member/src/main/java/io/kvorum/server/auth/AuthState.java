@@ -74,7 +74,7 @@ public final class AuthState implements AuthRules, MetricSource {
       case PUT -> keys.put(request.getPut(), leases);
       case TXN -> keys.txn(request.getTxn(), leases);
       case DELETE_RANGE -> keys.delete(request.getDeleteRange());
-      case COMPACTION -> now.admin(caller);
+      case COMPACTION, QUOTA_CHANGE -> now.admin(caller);
       case LEASE_GRANT -> now.user(caller);
       // The lease is new, so there are no other keys that would go with it.
       case PUT_WITH_LEASE -> keys.put(request.getPutWithLease().getPut(), LeaseKeys.NONE);

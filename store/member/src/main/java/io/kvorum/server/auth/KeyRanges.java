@@ -1,10 +1,12 @@
 package io.kvorum.server.auth;
 
+import io.kvorum.mvcc.KeySpan;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 
 /** A set of keys as sorted, disjoint, merged intervals, so that a range is covered exactly when one interval covers it. Immutable. */
 final class KeyRanges {
@@ -55,6 +57,10 @@ final class KeyRanges {
 
   int size() {
     return starts.length;
+  }
+
+  List<KeySpan> spans() {
+    return IntStream.range(0, starts.length).mapToObj(i -> new KeySpan(starts[i], ends[i])).toList();
   }
 
   boolean contains(byte[] key) {

@@ -211,6 +211,11 @@ public final class PendingCalls implements WaitingCalls {
 
     @Override
     public void responseDropped(Status reason) {
+      rejected(reason);
+    }
+
+    @Override
+    public void rejected(Status reason) {
       if (taken(true)) {
         tell(() -> completion.failed(reason.asRuntimeException()));
       }

@@ -60,6 +60,9 @@ import io.kvorum.server.standby.StandbyInterceptor;
 import io.kvorum.server.standby.StandbyProposals;
 import io.kvorum.server.standby.StandbyService;
 import io.kvorum.server.standby.StandbySupervisor;
+import io.kvorum.server.usage.QuotasService;
+import io.kvorum.server.usage.UsageMetrics;
+import io.kvorum.server.usage.UsageService;
 import io.kvorum.server.watch.WatchService;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
@@ -168,6 +171,8 @@ final class Services {
             new MaintenanceService(
                     clients, replica.members(), replica.alarms(), node, hash, snapshots(node), () -> current.get().maintenance().configuredQuotaBytes(), grpcHealth)
                 .bindService(),
+            new UsageService(kernel, access, threads.usage()).bindService(),
+            new QuotasService(clients, access, replica.machine().quotas(), replica.members()::view, threads.readers()).bindService(),
             admin(own),
             new StandbyService(standby, threads.programs()).bindService(),
             backups(own, random).bindService(),
@@ -190,6 +195,7 @@ final class Services {
             new CertificateExpiry(own.certificates), new ProcessMetrics()));
     OutboundBudget outbound = new OutboundBudget(Math.max(OUTBOUND_BYTES_LEAST, Runtime.getRuntime().maxMemory() / OUTBOUND_SHARE), MemoryShares.ofProcess().networkBufferBytes(), System::nanoTime);
     all.add(outbound);
+    all.add(new UsageMetrics(kernel.store(), replica.machine().quotas(), () -> current.get().usageMetricsPrefixes()));
     InboundBudget inbound = new InboundBudget(Math.max(INBOUND_BYTES_LEAST, Runtime.getRuntime().maxMemory() / INBOUND_SHARE), System::nanoTime);
     all.add(inbound);
     all.add(telemetry.metrics());

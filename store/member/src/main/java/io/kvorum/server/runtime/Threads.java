@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
  * @param timer short tasks in time; hands over what takes longer
  * @param readers linearizable reads of ranges
  * @param workers what reads everything: hashes
+ * @param usage walks the key index for usage by prefix
  * @param senders one for each snapshot that is being sent; no more than four at a time
  * @param passwords hashing, signing
  * @param leases the lease keeper's work, in order
@@ -24,6 +25,7 @@ record Threads(
     ScheduledThreadPoolExecutor timer,
     ExecutorService readers,
     ExecutorService workers,
+    ExecutorService usage,
     ExecutorService senders,
     ExecutorService passwords,
     ExecutorService leases,
@@ -42,6 +44,7 @@ record Threads(
     timer.setRemoveOnCancelPolicy(true);
     return new Threads(
         timer, pool("reader", Math.max(1, cores), READS_WAITING_MAX), pool("worker", 1, WORK_WAITING_MAX),
+        pool("usage", 1, WORK_WAITING_MAX),
         new ThreadPoolExecutor(0, SENDERS_MAX, SENDER_REST_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), named("snapshot")),
         pool("passwords", Math.max(1, cores / 2), LOG_INS_WAITING_MAX), pool("leases", 1, LEASE_TASKS_MAX),
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("program-", 0).factory()));
@@ -60,6 +63,7 @@ record Threads(
     timer.shutdownNow();
     readers.shutdown();
     workers.shutdownNow();
+    usage.shutdownNow();
     senders.shutdownNow();
     passwords.shutdownNow();
     leases.shutdownNow();

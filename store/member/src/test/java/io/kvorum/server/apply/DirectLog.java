@@ -65,6 +65,11 @@ public final class DirectLog implements Proposals, WaitingCalls {
     }
 
     @Override
+    public void rejected(Status reason) {
+      completion.failed(reason.asRuntimeException());
+    }
+
+    @Override
     public void responseDropped(Status reason) {
       completion.failed(reason.asRuntimeException());
     }

@@ -183,6 +183,11 @@ final class LeaseRig implements Proposals, WaitingCalls, LinearizableReads {
     }
 
     @Override
+    public void rejected(Status reason) {
+      completion.failed(reason.asRuntimeException());
+    }
+
+    @Override
     public void responseDropped(Status reason) {
       completion.failed(reason.asRuntimeException());
     }

@@ -21,6 +21,8 @@ import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.protocol.etcdserverpb.WatchGrpc;
 import io.kvorum.protocol.v1.LeasesGrpc;
+import io.kvorum.protocol.v1.QuotasGrpc;
+import io.kvorum.protocol.v1.UsageGrpc;
 import io.kvorum.protocol.v3electionpb.ElectionGrpc;
 import io.kvorum.protocol.v3lockpb.LockGrpc;
 import io.kvorum.server.front.HttpHandler;
@@ -66,6 +68,8 @@ public final class Gateway implements HttpHandler {
         WatchGrpc.getServiceDescriptor(),
         LeaseGrpc.getServiceDescriptor(),
         LeasesGrpc.getServiceDescriptor(),
+        UsageGrpc.getServiceDescriptor(),
+        QuotasGrpc.getServiceDescriptor(),
         ClusterGrpc.getServiceDescriptor(),
         MaintenanceGrpc.getServiceDescriptor(),
         AuthGrpc.getServiceDescriptor(),

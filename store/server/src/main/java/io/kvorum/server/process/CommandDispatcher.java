@@ -11,9 +11,13 @@ import io.kvorum.server.cli.DelCommand;
 import io.kvorum.server.cli.GetCommand;
 import io.kvorum.server.cli.PromoteCommand;
 import io.kvorum.server.cli.PutCommand;
+import io.kvorum.server.cli.QuotaDeleteCommand;
+import io.kvorum.server.cli.QuotaListCommand;
+import io.kvorum.server.cli.QuotaSetCommand;
 import io.kvorum.server.cli.ReloadCommand;
 import io.kvorum.server.cli.StandbyCommand;
 import io.kvorum.server.cli.StatusCommand;
+import io.kvorum.server.cli.UsageCommand;
 import io.kvorum.server.cli.WatchCommand;
 import io.kvorum.server.config.Flag;
 import io.kvorum.server.config.FlagTable;
@@ -44,7 +48,11 @@ import picocli.CommandLine.UnmatchedArgumentException;
 final class CommandDispatcher {
   private static final int USAGE = 2;
   private static final Set<String> CLIENT_COMMANDS =
-      Set.of("put", "get", "del", "watch", "status", "reload", "standby", "promote");
+      Set.of("put", "get", "del", "watch", "status", "usage", "quota", "reload", "standby", "promote");
+
+  /** The second words of the commands that have two. */
+  private static final Map<String, List<String>> SUBCOMMANDS =
+      Map.of("backup", List.of("list", "delete"), "quota", List.of("list", "set", "delete"));
 
   private final String name;
   private final CommandContext shell;
@@ -82,7 +90,12 @@ final class CommandDispatcher {
       return arguments;
     }
     List<String> reordered = new ArrayList<>(arguments);
-    reordered.addFirst(reordered.remove(index));
+    String command = reordered.remove(index);
+    if (index < reordered.size()
+        && SUBCOMMANDS.getOrDefault(command, List.of()).contains(reordered.get(index))) {
+      reordered.addFirst(reordered.remove(index));
+    }
+    reordered.addFirst(command);
     return reordered;
   }
 
@@ -119,8 +132,7 @@ final class CommandDispatcher {
                   + subcommand
                   + " also works in front of Kvorum.");
       default -> {
-        int words =
-            subcommand.equals("backup") && Set.of("list", "delete").contains(second) ? 2 : 1;
+        int words = SUBCOMMANDS.getOrDefault(subcommand, List.of()).contains(second) ? 2 : 1;
         String command = String.join(" ", arguments.subList(0, words));
         yield parser(command)
             .map(line -> execute(line, command, arguments.subList(words, arguments.size())))
@@ -146,6 +158,10 @@ final class CommandDispatcher {
           case "del" -> new DelCommand(shell).commandLine();
           case "watch" -> new WatchCommand(shell).commandLine();
           case "status" -> new StatusCommand(shell).commandLine();
+          case "usage" -> new UsageCommand(shell).commandLine();
+          case "quota", "quota list" -> new QuotaListCommand(shell).commandLine();
+          case "quota set" -> new QuotaSetCommand(shell).commandLine();
+          case "quota delete" -> new QuotaDeleteCommand(shell).commandLine();
           case "reload" -> new ReloadCommand(shell).commandLine();
           case "standby" -> new StandbyCommand(shell).commandLine();
           case "promote" -> new PromoteCommand(shell).commandLine();
@@ -208,9 +224,12 @@ final class CommandDispatcher {
           entry.name(),
           parser(entry.name()).orElseGet(() -> new CommandLine(CommandSpec.create())));
     }
-    for (String word : List.of("list", "delete")) {
-      program.subcommands().get("backup").addSubcommand(word, parser("backup " + word).get());
-    }
+    SUBCOMMANDS.forEach(
+        (first, words) -> {
+          for (String word : words) {
+            program.subcommands().get(first).addSubcommand(word, parser(first + " " + word).get());
+          }
+        });
     // The script works in both shells.
     return print(AutoComplete.bash(name, new CommandLine(program)));
   }
@@ -226,7 +245,7 @@ final class CommandDispatcher {
     line.setErr(new PrintWriter(shell.err(), true, StandardCharsets.UTF_8));
     line.setExecutionExceptionHandler(
         (failure, ignored, parsed) -> fail(called + ": " + failure.getMessage()));
-    if (CLIENT_COMMANDS.contains(command)) {
+    if (CLIENT_COMMANDS.contains(command.split(" ", 2)[0])) {
       line.setParameterExceptionHandler(
           (mistake, ignored) -> {
             shell.err().println(called + ": " + mistake.getMessage());

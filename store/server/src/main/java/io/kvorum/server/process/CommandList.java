@@ -69,6 +69,8 @@ final class CommandList {
                   new Entry("del", "Delete a key or a range of keys"),
                   new Entry("watch", "Print changes as they happen"),
                   new Entry("status", "Show the members' roles, sizes and alarms"),
+                  new Entry("usage", "Show which prefixes fill the store"),
+                  new Entry("quota", "List the quotas by prefix; also: quota set, quota delete"),
                   new Entry("reload", "Make members read their configuration file again"),
                   new Entry("agent", "Run a sidecar proxy for an application"))),
           new Group(

@@ -35,7 +35,9 @@ import io.kvorum.protocol.reflection.ServerReflectionGrpc;
 import io.kvorum.protocol.v1.AdminGrpc;
 import io.kvorum.protocol.v1.BackupGrpc;
 import io.kvorum.protocol.v1.LeasesGrpc;
+import io.kvorum.protocol.v1.QuotasGrpc;
 import io.kvorum.protocol.v1.StandbyGrpc;
+import io.kvorum.protocol.v1.UsageGrpc;
 import io.kvorum.protocol.v3electionpb.ElectionGrpc;
 import io.kvorum.protocol.v3lockpb.LockGrpc;
 import io.kvorum.server.runtime.LoneMember;
@@ -114,6 +116,7 @@ class PermissionSweepTest {
   private static Map<String, MethodDescriptor<Message, Message>> clientMethods() {
     return methods(
         KVGrpc.getServiceDescriptor(), WatchGrpc.getServiceDescriptor(), LeaseGrpc.getServiceDescriptor(), ClusterGrpc.getServiceDescriptor(),
+        UsageGrpc.getServiceDescriptor(), QuotasGrpc.getServiceDescriptor(),
         MaintenanceGrpc.getServiceDescriptor(), AuthGrpc.getServiceDescriptor(), LockGrpc.getServiceDescriptor(), ElectionGrpc.getServiceDescriptor(),
         HealthGrpc.getServiceDescriptor(), AdminGrpc.getServiceDescriptor(), BackupGrpc.getServiceDescriptor(), LeasesGrpc.getServiceDescriptor(),
         StandbyGrpc.getServiceDescriptor(),

@@ -24,7 +24,9 @@ import io.kvorum.protocol.reflection.ServerReflectionGrpc;
 import io.kvorum.protocol.v1.AdminGrpc;
 import io.kvorum.protocol.v1.BackupGrpc;
 import io.kvorum.protocol.v1.LeasesGrpc;
+import io.kvorum.protocol.v1.QuotasGrpc;
 import io.kvorum.protocol.v1.StandbyGrpc;
+import io.kvorum.protocol.v1.UsageGrpc;
 import io.kvorum.protocol.v3electionpb.ElectionGrpc;
 import io.kvorum.protocol.v3lockpb.LockGrpc;
 import java.net.URI;
@@ -107,6 +109,8 @@ final class RpcSweep implements AutoCloseable {
             KVGrpc.getServiceDescriptor(),
             WatchGrpc.getServiceDescriptor(),
             LeaseGrpc.getServiceDescriptor(),
+            UsageGrpc.getServiceDescriptor(),
+            QuotasGrpc.getServiceDescriptor(),
             ClusterGrpc.getServiceDescriptor(),
             MaintenanceGrpc.getServiceDescriptor(),
             AuthGrpc.getServiceDescriptor(),

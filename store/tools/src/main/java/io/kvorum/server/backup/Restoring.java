@@ -19,6 +19,7 @@ import io.kvorum.server.backup.repository.Kind;
 import io.kvorum.server.backup.repository.PublishedBackup;
 import io.kvorum.server.backup.repository.Repository;
 import io.kvorum.server.backup.repository.Target;
+import io.kvorum.server.base.FeatureLevel;
 import io.kvorum.server.base.FileTrees;
 import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.cluster.Genesis;
@@ -244,11 +245,14 @@ public final class Restoring {
     return revision;
   }
 
-  /** Leases, users, roles and alarms stay; an alarm is the new member's of the same name, or the first one's. Members, versions and the place in the log are the new cluster's. */
+  /** Leases, users, roles, quotas and alarms stay; an alarm is the new member's of the same name, or the first one's. Members, versions and the place in the log are the new cluster's. */
   private static MachineState newIdentity(MachineState old, Genesis genesis) {
     MachineState.Builder state = MachineState.newBuilder();
     new Members(genesis).save(state);
     state.setAuth(old.getAuth()).addAllLeases(old.getLeasesList());
+    if (old.getQuotasCount() > 0) {
+      state.addAllQuotas(old.getQuotasList()).setFeatureLevel(FeatureLevel.STANDBY_AND_QUOTAS);
+    }
     Map<Long, String> names = old.getMembersList().stream().collect(Collectors.toMap(StoredMember::getId, StoredMember::getName));
     Map<String, Long> ids = genesis.founders().stream().collect(Collectors.toMap(member -> member.name(), member -> member.id(), (a, b) -> a));
     old.getAlarmsList().stream()

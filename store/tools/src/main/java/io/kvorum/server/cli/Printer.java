@@ -9,6 +9,7 @@ import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.kvorum.protocol.mvccpb.KeyValue;
+import io.kvorum.server.quota.PrefixText;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -55,6 +56,14 @@ final class Printer {
       bytes.writeTo(out);
       out.write('\n');
     }
+  }
+
+  /** Returns a key or prefix as a cell of a table, without line breaks or control characters. */
+  String prefix(ByteString name) {
+    if (name.isEmpty()) {
+      return "(all keys)";
+    }
+    return hex ? ESCAPES.formatHex(name.toByteArray()) : PrefixText.of(name);
   }
 
   /**

@@ -10,7 +10,6 @@ import io.kvorum.protocol.etcdserverpb.StatusRequest;
 import io.kvorum.protocol.etcdserverpb.StatusResponse;
 import io.kvorum.server.migrate.Progress;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -73,17 +72,9 @@ public final class StatusCommand extends EachMemberCommand {
   private static void printTable(
       Printer printer, List<Reply<StatusResponse>> replies, List<Member> members)
       throws IOException {
-    List<List<String>> rows = new ArrayList<>(List.of(HEADINGS));
-    replies.forEach(reply -> rows.add(row(reply, members)));
-    for (List<String> row : rows) {
-      StringBuilder line = new StringBuilder();
-      for (int i = 0; i < row.size(); i++) {
-        int column = i;
-        int width = rows.stream().mapToInt(other -> other.get(column).length()).max().orElse(0);
-        line.append(row.get(i)).repeat(' ', width + 2 - row.get(i).length());
-      }
-      printer.line(line.toString().stripTrailing());
-    }
+    Table table = new Table(0, HEADINGS);
+    replies.forEach(reply -> table.add(row(reply, members)));
+    table.print(printer);
   }
 
   private static List<String> row(Reply<StatusResponse> reply, List<Member> members) {
