@@ -237,7 +237,12 @@ final class AuditInterceptor implements ServerInterceptor, MetricSource {
               .text("via", origin.protocol());
       outcome.addTo(event, status);
       List<Fields> operations = KeyOperations.of(asked, result, revoked, event);
-      log.add(event.object("details", RequestDetails.of(asked, result)), operations);
+      event.object("details", RequestDetails.of(asked, result));
+      if (outcome == Outcome.REFUSED) {
+        log.addRefusal(event, operations);
+      } else {
+        log.add(event, operations);
+      }
     }
 
     private static String loggedIn(AuthenticateRequest login, Outcome outcome) {

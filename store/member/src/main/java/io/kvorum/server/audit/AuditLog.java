@@ -21,7 +21,7 @@ import java.util.function.LongSupplier;
  *   <li>A line that cannot be written is tried again every {@value #RETRY_MILLIS} ms. Later events
  *       wait in the queue, as they do while a write hangs.
  *   <li>An event that does not fit into the queue is dropped and counted. An empty queue takes an
- *       event of any size, which the request size limits.
+ *       event of any size, which the request size limits. Refusals fit only into its first half.
  *   <li>When the output works again, a line says how many events were dropped.
  *   <li>Closing writes what is queued, for at most {@link #CLOSE_WAIT}.
  * </ol>
@@ -76,10 +76,19 @@ final class AuditLog implements MetricSource, AutoCloseable {
   }
 
   void add(Fields fields, List<Fields> operations) {
+    add(fields, operations, queueBytesMax);
+  }
+
+  /** Anyone can cause refusals, so they must not take the room of changes that have happened. */
+  void addRefusal(Fields fields, List<Fields> operations) {
+    add(fields, operations, queueBytesMax / 2);
+  }
+
+  private void add(Fields fields, List<Fields> operations, long limitBytes) {
     AuditEvent event = new AuditEvent(Instant.now(), fields, operations);
     long bytes = event.heapBytes();
     synchronized (this) {
-      if (closed || (queuedBytes > 0 && queuedBytes + bytes > queueBytesMax)) {
+      if (closed || (queuedBytes > 0 && queuedBytes + bytes > limitBytes)) {
         dropped = dropped + 1;
       } else {
         queuedBytes = queuedBytes + bytes;

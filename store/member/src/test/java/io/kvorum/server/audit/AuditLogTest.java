@@ -125,6 +125,26 @@ class AuditLogTest {
   }
 
   @Test
+  void aFloodOfRefusalsLeavesRoomForChanges() throws Exception {
+    CompletableFuture<Void> released = new CompletableFuture<>();
+    AuditOutput hung =
+        line -> {
+          released.join();
+          written.add(parse(line));
+        };
+    try (AuditLog log = AuditLog.start("m0", hung, 10_000, nanos::get)) {
+      for (int i = 0; i < 1_000; i++) {
+        log.addRefusal(event("Authenticate"), List.of());
+      }
+      assertThat(log.isFailing()).isFalse();
+      log.add(event("UserChangePassword"), List.of());
+      released.complete(null);
+      Await.until("the queue empties", () -> metrics(log).contains("_queue_bytes 0\n"));
+      assertThat(methods()).contains("Authenticate", "UserChangePassword");
+    }
+  }
+
+  @Test
   void eventsWaitInOrderWhileTheDiskIsFull() throws Exception {
     AtomicBoolean full = new AtomicBoolean(true);
     AuditOutput disk =
