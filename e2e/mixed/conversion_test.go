@@ -25,7 +25,7 @@ import (
 const notConverted = "cannot convert the data directory of etcd"
 
 // observe describes what must be the same before and after a conversion. Revision 0 is the newest.
-func observe(t *testing.T, m *local.Member, revision int64) string {
+func observe(t testing.TB, m *local.Member, revision int64) string {
 	t.Helper()
 	client := login(t, "root", m)
 	// A linearizable read makes the member catch up.

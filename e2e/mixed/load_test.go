@@ -19,7 +19,7 @@ import (
 const longTTL = 3600
 
 // retried repeats a call that may fail while members start or elect a leader.
-func retried[T any](t *testing.T, call func(context.Context) (T, error)) T {
+func retried[T any](t testing.TB, call func(context.Context) (T, error)) T {
 	t.Helper()
 	for deadline := time.Now().Add(limit); ; time.Sleep(20 * time.Millisecond) {
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
@@ -35,7 +35,7 @@ func retried[T any](t *testing.T, call func(context.Context) (T, error)) T {
 }
 
 // login connects as a user whose password is its name. It also works while authentication is off.
-func login(t *testing.T, user string, members ...*local.Member) *clientv3.Client {
+func login(t testing.TB, user string, members ...*local.Member) *clientv3.Client {
 	t.Helper()
 	config := clientv3.Config{Username: user, Password: user, DialTimeout: limit, Logger: zap.NewNop()}
 	for _, m := range members {

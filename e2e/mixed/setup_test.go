@@ -26,7 +26,7 @@ const limit = 90 * time.Second
 
 func etcd() string { return filepath.Join(*peers, "etcd") }
 
-func must(t *testing.T, err error) {
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -34,7 +34,7 @@ func must(t *testing.T, err error) {
 }
 
 // newCluster prepares members that can each be started as either program.
-func newCluster(t *testing.T, members int) *local.Cluster {
+func newCluster(t testing.TB, members int) *local.Cluster {
 	t.Helper()
 	if *server == "" || *peers == "" {
 		t.Fatal("-server and -peers are required")
@@ -50,7 +50,7 @@ func newCluster(t *testing.T, members int) *local.Cluster {
 }
 
 // start runs members as the program, each with an empty log file.
-func start(t *testing.T, c *local.Cluster, program string, members ...*local.Member) {
+func start(t testing.TB, c *local.Cluster, program string, members ...*local.Member) {
 	t.Helper()
 	c.Program = program
 	for _, m := range members {
@@ -59,7 +59,7 @@ func start(t *testing.T, c *local.Cluster, program string, members ...*local.Mem
 	}
 }
 
-func serve(t *testing.T, c *local.Cluster, program string, members ...*local.Member) {
+func serve(t testing.TB, c *local.Cluster, program string, members ...*local.Member) {
 	t.Helper()
 	start(t, c, program, members...)
 	for _, m := range members {
@@ -68,13 +68,13 @@ func serve(t *testing.T, c *local.Cluster, program string, members ...*local.Mem
 }
 
 // refused starts a member, which must exit with an error and log all the phrases.
-func refused(t *testing.T, c *local.Cluster, program string, m *local.Member, phrases ...string) {
+func refused(t testing.TB, c *local.Cluster, program string, m *local.Member, phrases ...string) {
 	t.Helper()
 	start(t, c, program, m)
 	awaitFailure(t, m, phrases...)
 }
 
-func awaitFailure(t *testing.T, m *local.Member, phrases ...string) {
+func awaitFailure(t testing.TB, m *local.Member, phrases ...string) {
 	t.Helper()
 	await(t, m, "the exit", func() bool {
 		if m.Running() && m.AwaitHealthy(50*time.Millisecond) == nil {
@@ -97,12 +97,12 @@ func logged(m *local.Member, phrase string) bool {
 	return strings.Contains(string(log), phrase)
 }
 
-func awaitLogged(t *testing.T, m *local.Member, phrase string) {
+func awaitLogged(t testing.TB, m *local.Member, phrase string) {
 	t.Helper()
 	await(t, m, phrase, func() bool { return logged(m, phrase) })
 }
 
-func await(t *testing.T, m *local.Member, what string, condition func() bool) {
+func await(t testing.TB, m *local.Member, what string, condition func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(limit); !condition(); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(deadline) {
@@ -111,7 +111,7 @@ func await(t *testing.T, m *local.Member, what string, condition func() bool) {
 	}
 }
 
-func run(t *testing.T, program string, args ...string) string {
+func run(t testing.TB, program string, args ...string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
@@ -122,13 +122,13 @@ func run(t *testing.T, program string, args ...string) string {
 	return string(out)
 }
 
-func etcdctl(t *testing.T, m *local.Member, args ...string) string {
+func etcdctl(t testing.TB, m *local.Member, args ...string) string {
 	t.Helper()
 	common := []string{"--endpoints", m.Client, "--command-timeout=30s", "--dial-timeout=30s"}
 	return run(t, filepath.Join(*peers, "etcdctl"), append(common, args...)...)
 }
 
-func hasKey(t *testing.T, m *local.Member) {
+func hasKey(t testing.TB, m *local.Member) {
 	t.Helper()
 	if got := etcdctl(t, m, "get", "key"); got != "key\nvalue\n" {
 		t.Fatalf("%s has %q instead of the key", m.Name, got)
@@ -141,7 +141,7 @@ func identity(c *local.Cluster, m *local.Member) []string {
 		"--initial-cluster", c.Initial(), "--initial-cluster-token", filepath.Base(c.Dir)}
 }
 
-func wipe(t *testing.T, m *local.Member) {
+func wipe(t testing.TB, m *local.Member) {
 	t.Helper()
 	m.Kill()
 	must(t, os.RemoveAll(m.Dir))

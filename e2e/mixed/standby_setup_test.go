@@ -2,6 +2,7 @@ package mixed
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -14,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"kvorum.io/e2e/local"
@@ -30,7 +32,7 @@ func endpoints(members ...*local.Member) string {
 }
 
 // rootLogin gives the flags with this prefix that log in as root.
-func rootLogin(t *testing.T, prefix string) []string {
+func rootLogin(t testing.TB, prefix string) []string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "password")
 	must(t, os.WriteFile(file, []byte("root\n"), 0o600))
@@ -38,7 +40,7 @@ func rootLogin(t *testing.T, prefix string) []string {
 }
 
 // running starts a new cluster with cheap password hashes.
-func running(t *testing.T, program string, members int, flags ...string) *local.Cluster {
+func running(t testing.TB, program string, members int, flags ...string) *local.Cluster {
 	t.Helper()
 	c := newCluster(t, members)
 	c.Extra = append(flags, "--bcrypt-cost=4")
@@ -46,13 +48,13 @@ func running(t *testing.T, program string, members int, flags ...string) *local.
 	return c
 }
 
-func standbyOf(t *testing.T, members int, source ...*local.Member) *local.Cluster {
+func standbyOf(t testing.TB, members int, source *local.Member, flags ...string) *local.Cluster {
 	t.Helper()
-	return running(t, *server, members, append(rootLogin(t, "--standby"), "--standby-of", endpoints(source...), "--standby-compare-interval=2s")...)
+	return running(t, *server, members, slices.Concat(rootLogin(t, "--standby"), []string{"--standby-of", source.Client, "--standby-compare-interval=2s"}, flags)...)
 }
 
 // command runs a client command of Kvorum as root, and returns its output and whether it succeeded.
-func command(t *testing.T, m *local.Member, args ...string) (string, bool) {
+func command(t testing.TB, m *local.Member, args ...string) (string, bool) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
@@ -60,14 +62,14 @@ func command(t *testing.T, m *local.Member, args ...string) (string, bool) {
 	return string(out), err == nil
 }
 
-func commandFails(t *testing.T, m *local.Member, phrase string, args ...string) {
+func commandFails(t testing.TB, m *local.Member, phrase string, args ...string) {
 	t.Helper()
 	if out, ok := command(t, m, args...); ok || !strings.Contains(out, phrase) {
 		t.Fatalf("%s did not fail with %q: %s", args, phrase, out)
 	}
 }
 
-func commandPrints(t *testing.T, m *local.Member, phrase string, args ...string) {
+func commandPrints(t testing.TB, m *local.Member, phrase string, args ...string) {
 	t.Helper()
 	if out, ok := command(t, m, args...); !ok || !strings.Contains(out, phrase) {
 		t.Fatalf("%s did not print %q: %s", args, phrase, out)
@@ -75,7 +77,7 @@ func commandPrints(t *testing.T, m *local.Member, phrase string, args ...string)
 }
 
 // promote repeats the command while requests that the clients sent before they were cut off still arrive.
-func promote(t *testing.T, m *local.Member) {
+func promote(t testing.TB, m *local.Member) {
 	t.Helper()
 	await(t, m, "the promotion", func() bool {
 		out, ok := command(t, m, "promote")
@@ -101,7 +103,7 @@ func metric(m *local.Member, name string) float64 {
 }
 
 // eventually is await for conditions that are costly to check.
-func eventually(t *testing.T, m *local.Member, what string, condition func() bool) {
+func eventually(t testing.TB, m *local.Member, what string, condition func() bool) {
 	t.Helper()
 	await(t, m, what, func() bool {
 		if condition() {
@@ -112,24 +114,24 @@ func eventually(t *testing.T, m *local.Member, what string, condition func() boo
 	})
 }
 
-func awaitState(t *testing.T, m *local.Member, state string) {
+func awaitState(t testing.TB, m *local.Member, state string) {
 	t.Helper()
 	eventually(t, m, "the state "+state, func() bool { return metric(m, `kvorum_standby_state{state="`+state+`"}`) == 1 })
 }
 
 // awaitVerified waits until the standby has found the source's hash at this revision or a later one.
-func awaitVerified(t *testing.T, m *local.Member, revision int64) {
+func awaitVerified(t testing.TB, m *local.Member, revision int64) {
 	t.Helper()
 	eventually(t, m, "equal hashes", func() bool { return int64(metric(m, "kvorum_standby_verified_revision")) >= revision })
 }
 
-func revisionOf(t *testing.T, client *clientv3.Client) int64 {
+func revisionOf(t testing.TB, client *clientv3.Client) int64 {
 	t.Helper()
 	return retried(t, func(ctx context.Context) (*clientv3.GetResponse, error) { return client.Get(ctx, "key") }).Header.Revision
 }
 
 // content describes the hash, the leases, the users and the roles of an idle cluster.
-func content(t *testing.T, m *local.Member) string {
+func content(t testing.TB, m *local.Member) string {
 	t.Helper()
 	lines := slices.DeleteFunc(strings.Split(observe(t, m, 0), "\n"), func(line string) bool {
 		return strings.HasPrefix(line, "cluster ") || strings.HasPrefix(line, "member ") || strings.HasPrefix(line, "auth revision ")
@@ -145,7 +147,7 @@ func content(t *testing.T, m *local.Member) string {
 	return strings.Join(lines, "\n")
 }
 
-func sameContent(t *testing.T, one, other *local.Member) {
+func sameContent(t testing.TB, one, other *local.Member) {
 	t.Helper()
 	if a, b := content(t, one), content(t, other); a != b {
 		t.Fatalf("the clusters differ:\n%s\n\nand\n\n%s", a, b)
@@ -153,7 +155,7 @@ func sameContent(t *testing.T, one, other *local.Member) {
 }
 
 // mirror prepares an exact mirror, which logs to the returned member's file.
-func mirror(t *testing.T, from, to *local.Cluster, flags ...string) (*exec.Cmd, *local.Member) {
+func mirror(t testing.TB, from, to *local.Cluster, flags ...string) (*exec.Cmd, *local.Member) {
 	t.Helper()
 	args := []string{"mirror", "--exact", "--source", endpoints(from.Members...), "--destination", endpoints(to.Members...)}
 	cmd := exec.CommandContext(t.Context(), *server, slices.Concat(args, rootLogin(t, "--source"), rootLogin(t, "--destination"), flags)...)
@@ -165,7 +167,7 @@ func mirror(t *testing.T, from, to *local.Cluster, flags ...string) (*exec.Cmd, 
 }
 
 // largeRevisions makes revisions that exceed a transaction and a log entry: a range is deleted, and a lease with scattered keys is revoked.
-func largeRevisions(t *testing.T, client *clientv3.Client, name string) {
+func largeRevisions(t testing.TB, client *clientv3.Client, name string) {
 	t.Helper()
 	lease := retried(t, func(ctx context.Context) (*clientv3.LeaseGrantResponse, error) { return client.Grant(ctx, longTTL) }).ID
 	prefix := "app/" + name + "/"
@@ -175,22 +177,36 @@ func largeRevisions(t *testing.T, client *clientv3.Client, name string) {
 			key := fmt.Sprintf("%s%d/%03d/%s", prefix, batch, n, strings.Repeat("k", 4000))
 			operations = append(operations, clientv3.OpPut(key, "", clientv3.WithLease(lease*clientv3.LeaseID(n%2))))
 		}
-		retried(t, func(ctx context.Context) (*clientv3.TxnResponse, error) { return client.Txn(ctx).Then(operations...).Commit() })
+		retried(t, func(ctx context.Context) (*clientv3.TxnResponse, error) {
+			return client.Txn(ctx).Then(operations...).Commit()
+		})
 	}
-	_, err := client.Revoke(t.Context(), lease)
-	must(t, err)
+	retried(t, func(ctx context.Context) (*clientv3.LeaseRevokeResponse, error) {
+		response, err := client.Revoke(ctx, lease)
+		return response, unless(rpctypes.ErrLeaseNotFound, err)
+	})
 	retried(t, func(ctx context.Context) (*clientv3.DeleteResponse, error) {
 		return client.Delete(ctx, prefix, clientv3.WithPrefix())
 	})
 }
 
-func compact(t *testing.T, client *clientv3.Client, revision int64) {
+func compact(t testing.TB, client *clientv3.Client, revision int64) {
 	t.Helper()
-	_, err := client.Compact(t.Context(), revision)
-	must(t, err)
+	retried(t, func(ctx context.Context) (*clientv3.CompactResponse, error) {
+		response, err := client.Compact(ctx, revision)
+		return response, unless(rpctypes.ErrCompacted, err)
+	})
 }
 
-func addUser(t *testing.T, m *local.Member, name string) {
+// unless drops the error that shows that an earlier attempt has succeeded.
+func unless(repeated, err error) error {
+	if errors.Is(err, repeated) {
+		return nil
+	}
+	return err
+}
+
+func addUser(t testing.TB, m *local.Member, name string) {
 	t.Helper()
 	etcdctl(t, m, "--user", "root:root", "user", "add", name+":"+name)
 	etcdctl(t, m, "--user", "root:root", "role", "add", name)

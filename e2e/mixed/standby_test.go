@@ -2,6 +2,7 @@ package mixed
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -116,7 +117,9 @@ func TestStandbyReplacesEtcdUnderLoadAndGoesBack(t *testing.T) {
 	l.finish(t, old.Members[0])
 	keys, _ = l.acknowledged()
 	holds(t, old.Members[0], keys)
-	if retried(t, func(ctx context.Context) (*clientv3.LeaseKeepAliveResponse, error) { return app.KeepAliveOnce(ctx, session) }).TTL != 120 {
+	if retried(t, func(ctx context.Context) (*clientv3.LeaseKeepAliveResponse, error) {
+		return app.KeepAliveOnce(ctx, session)
+	}).TTL != 120 {
 		t.Fatal("the session's lease has another TTL")
 	}
 }
@@ -275,4 +278,24 @@ func TestStandbyDataIsRefusedByAnEarlierRelease(t *testing.T) {
 		standby.Extra = nil
 		refused(t, standby, *previous, s, "has format 2")
 	}
+}
+
+func TestStandbyFollowsOverMutualTLSWithACertificateAsLogin(t *testing.T) {
+	old := newCluster(t, 1)
+	withPeerTLS(t, old)
+	o := old.Members[0]
+	port, err := local.FreePorts(1)
+	must(t, err)
+	secure := fmt.Sprint("https://127.0.0.1:", port)
+	cert, key := filepath.Join(old.Dir, "peer.crt"), filepath.Join(old.Dir, "peer.key")
+	old.Extra = append(old.Extra, "--listen-client-urls", o.Client+","+secure, "--cert-file", cert, "--key-file", key, "--trusted-ca-file", cert, "--client-cert-auth")
+	serve(t, old, etcd(), o)
+	etcdctl(t, o, "put", "key", "value")
+	etcdctl(t, o, "user", "add", "peer", "--no-password")
+	etcdctl(t, o, "user", "grant-role", "peer", "root")
+	enableAuth(t, o)
+
+	s := running(t, *server, 1, "--standby-of", secure, "--standby-cacert", cert, "--standby-cert", cert, "--standby-key", key).Members[0]
+	awaitVerified(t, s, 2)
+	sameContent(t, o, s)
 }

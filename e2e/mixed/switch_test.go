@@ -21,7 +21,7 @@ type addressSwitch struct {
 	turn    int
 }
 
-func newSwitch(t *testing.T, targets ...*local.Member) *addressSwitch {
+func newSwitch(t testing.TB, targets ...*local.Member) *addressSwitch {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)

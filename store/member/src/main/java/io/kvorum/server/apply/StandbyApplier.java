@@ -13,6 +13,7 @@ import io.kvorum.protocol.internal.StandbyNote;
 import io.kvorum.protocol.internal.StandbyPromotion;
 import io.kvorum.protocol.internal.StandbyRequest;
 import io.kvorum.protocol.internal.StandbyStart;
+import io.kvorum.protocol.internal.StoredAuth;
 import io.kvorum.protocol.internal.StoredStandby;
 import io.kvorum.server.base.FeatureLevel;
 import java.util.Collections;
@@ -84,7 +85,7 @@ final class StandbyApplier {
   private boolean start(StandbyStart start, StoredStandby.Builder next) {
     boolean empty = start.getSourceCluster() == 0;
     if (start.getRevision() != writes.revision()
-        || (empty && (next.getActive() || next.getPromotedRevision() != 0))) {
+        || (empty && !isUnused())) {
       return false;
     }
     parts.members().enterFeatureLevel(FeatureLevel.STANDBY_AND_QUOTAS);
@@ -93,6 +94,17 @@ final class StandbyApplier {
         .setSourceCluster(start.getSourceCluster());
     next.clearSession().clearStaged().clearDivergence().clearProblem().clearPromotedRevision();
     return true;
+  }
+
+  /** The leader checks this too, but it may not have applied all earlier entries then. */
+  private boolean isUnused() {
+    MachineState.Builder saved = MachineState.newBuilder();
+    List.of(state, parts.leases(), parts.auth()).forEach(part -> part.save(saved));
+    try {
+      return !saved.hasStandby() && saved.getLeasesCount() == 0 && StoredAuth.parseFrom(saved.getAuth()).getUsersCount() == 0;
+    } catch (InvalidProtocolBufferException impossible) {
+      throw new IllegalStateException("the users and roles cannot be read", impossible);
+    }
   }
 
   private static boolean claim(StandbyRequest request, StoredStandby.Builder next) {

@@ -26,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -55,7 +56,7 @@ public final class StandbySupervisor implements MetricSource, AutoCloseable {
   private final ScheduledExecutorService timer;
   private final LagMeter lag = new LagMeter(System.nanoTime());
   private final AtomicBoolean proposing = new AtomicBoolean();
-  private final CompletableFuture<Void> writable = new CompletableFuture<>();
+  private final List<CompletableFuture<Void>> waiting = new ArrayList<>();
   private volatile StandbyConfig settings;
   private volatile List<SourceWorker> lagWorkers = List.of();
   private List<SourceWorker> leaderWorkers = List.of();
@@ -121,8 +122,12 @@ public final class StandbySupervisor implements MetricSource, AutoCloseable {
    * Completes when this member first sees that the cluster is no standby. Call it once the member
    * is up to date.
    */
-  public CompletableFuture<Void> whenWritable() {
-    return isStandby() ? writable : CompletableFuture.completedFuture(null);
+  public synchronized CompletableFuture<Void> whenWritable() {
+    if (!isStandby()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    waiting.add(new CompletableFuture<>());
+    return waiting.getLast();
   }
 
   LocalCluster local() {
@@ -179,8 +184,9 @@ public final class StandbySupervisor implements MetricSource, AutoCloseable {
     RaftStatus raft = local.kernel().raft().get();
     lag.memberIsAt(System.nanoTime(), local.revision());
     logState();
-    if (state.getPromotedRevision() != 0) {
-      writable.complete(null);
+    if (!isStandby()) {
+      waiting.forEach(writable -> writable.complete(null));
+      waiting.clear();
     }
     if (raft.isLeader() && isPending() && isSupported()) {
       propose(StandbyRequest.newBuilder().setStart(StandbyStart.newBuilder().setRevision(1)));
@@ -320,8 +326,8 @@ public final class StandbySupervisor implements MetricSource, AutoCloseable {
           .setSourceRevision(sourceRevision == 0 ? 0 : Math.max(sourceRevision, revision))
           .setLagRevisions(Math.max(0, sourceRevision - revision))
           .setLagMillis(TimeUnit.NANOSECONDS.toMillis(now - lag.completeAt()));
-      String waiting = isPending() && !isSupported() ? NOT_SUPPORTED : "";
-      Stream.of(state.getDivergence(), state.getProblem(), problem(lagWorkers), waiting)
+      String unsupported = isPending() && !isSupported() ? NOT_SUPPORTED : "";
+      Stream.of(state.getDivergence(), state.getProblem(), problem(lagWorkers), unsupported)
           .filter(text -> !text.isEmpty())
           .findFirst()
           .ifPresent(status::setProblem);

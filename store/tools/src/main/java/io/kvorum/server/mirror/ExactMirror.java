@@ -83,7 +83,7 @@ final class ExactMirror {
           renewer.start();
           return follow(source, destination, new ExactLeases(source, destination, renewer));
         } catch (StatusRuntimeException failed) {
-          if (!Calls.isTemporary(failed.getStatus())
+          if (!isTemporary(failed.getStatus())
               || System.nanoTime() - workedAt > GIVE_UP_TIME.toNanos()) {
             throw new IOException(RemoteCluster.reason(failed), failed);
           }
@@ -94,6 +94,11 @@ final class ExactMirror {
         }
       }
     }
+  }
+
+  /** etcd reports some effects of an election, such as a dropped proposal, with the code UNKNOWN. */
+  private static boolean isTemporary(Status status) {
+    return Calls.isTemporary(status) || status.getCode() == Status.Code.UNKNOWN || status.getCode() == Status.Code.INTERNAL;
   }
 
   private void awaitPromotion(RemoteCluster source, RemoteCluster destination)
