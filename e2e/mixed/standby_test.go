@@ -162,12 +162,13 @@ func TestStandbyOfKvorumFailsOverAndBack(t *testing.T) {
 	refusesWrites(t, s, 1)
 
 	t.Log("the roles are swapped without a loss")
-	promote(t, s)
-	etcdctl(t, s, "put", "later", "value")
 	must(t, p.Stop(limit))
 	primary.Extra = []string{"--standby-of", s.Client, "--standby-compare-interval=1s"}
 	serve(t, primary, *server, p)
 	commandPrints(t, p, "following", "standby", "follow")
+	refusesWrites(t, p, 1)
+	promote(t, s)
+	etcdctl(t, s, "put", "later", "value")
 	awaitVerified(t, p, 3)
 
 	t.Log("a promoted cluster ignores its flag, also after a crash")

@@ -87,7 +87,7 @@ func newPlan(s settings) plan {
 			{name: "space", run: `go test ./space -count=1 -timeout 0 -server "$SERVER"`, needs: builtWithGo, requires: []requirement{root}, cores: 1, jvm: quick},
 		}},
 		{"mixed", extended, "Kvorum converts etcd's directories, and the two refuse to mix otherwise", []step{
-			{name: "mixed", run: `go test ./mixed -count=1 -timeout 30m -server "$SERVER" -peers "$PEERS_BIN"`, needs: builtWithEtcd, cores: 0.8, jvm: quick},
+			{name: "mixed", run: `go test ./mixed -count=1 -timeout 30m -server "$SERVER" -peers "$PEERS_BIN" -apiserver "${K8S_BIN:-$PWD/k8s/bin}/kube-apiserver"`, needs: builtWithPlane, cores: 0.8, jvm: quick},
 		}},
 		{"migration", compatibility, "snapshots and data directories go from etcd to Kvorum and back, also under load", migration(s)},
 		{"console", tools, "the console works in a browser", []step{
@@ -224,8 +224,13 @@ func migration(s settings) []step {
 		return step{name: name, run: `go test ./mixed -count=1 -run '^TestConversion(OfARestored|OfAKilled|Applies)' -server "$SERVER" -peers ` + peers,
 			needs: append([]string{etcd}, builtWithGo...), cores: 0.8, jvm: quick}
 	}
+	standby := func(name, peers, etcd string) step {
+		return step{name: name, run: `go test ./mixed -count=1 -run '^TestStandbyReplacesEtcd' -server "$SERVER" -peers ` + peers,
+			needs: append([]string{etcd}, builtWithGo...), cores: 1.2, jvm: recorded}
+	}
 	steps := onlyLong(s,
-		[]step{from("migration", `"$PEERS_BIN"`, "etcd"), convert("conversion", `"$PEERS_BIN"`, "etcd")},
+		[]step{from("migration", `"$PEERS_BIN"`, "etcd"), convert("conversion", `"$PEERS_BIN"`, "etcd"), standby("standby", `"$PEERS_BIN"`, "etcd")},
+		standby("standby-3.6", `"$PEERS_BIN/3.6"`, "older-etcd"), standby("standby-3.5", `"$PEERS_BIN/3.5"`, "etcd-3.5"),
 		from("migration-3.6", `"$PEERS_BIN/3.6"`, "older-etcd"),
 		convert("conversion-3.6", `"$PEERS_BIN/3.6"`, "older-etcd"), convert("conversion-3.5", `"$PEERS_BIN/3.5"`, "etcd-3.5"))
 	if s.program != "" {

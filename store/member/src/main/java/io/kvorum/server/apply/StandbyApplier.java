@@ -84,11 +84,11 @@ final class StandbyApplier {
 
   private boolean start(StandbyStart start, StoredStandby.Builder next) {
     boolean empty = start.getSourceCluster() == 0;
-    if (start.getRevision() != writes.revision()
-        || (empty && !isUnused())) {
+    if (start.getRevision() != writes.revision() || (empty && !isUnused())) {
       return false;
     }
     parts.members().enterFeatureLevel(FeatureLevel.STANDBY_AND_QUOTAS);
+    next.setStartRevision(empty ? 0 : start.getRevision());
     next.setActive(true)
         .setSeeding(empty || next.getSeeding())
         .setSourceCluster(start.getSourceCluster());
@@ -101,7 +101,9 @@ final class StandbyApplier {
     MachineState.Builder saved = MachineState.newBuilder();
     List.of(state, parts.leases(), parts.auth()).forEach(part -> part.save(saved));
     try {
-      return !saved.hasStandby() && saved.getLeasesCount() == 0 && StoredAuth.parseFrom(saved.getAuth()).getUsersCount() == 0;
+      return !saved.hasStandby()
+          && saved.getLeasesCount() == 0
+          && StoredAuth.parseFrom(saved.getAuth()).getUsersCount() == 0;
     } catch (InvalidProtocolBufferException impossible) {
       throw new IllegalStateException("the users and roles cannot be read", impossible);
     }

@@ -144,6 +144,9 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
       long revision = local.revision();
       ResponseHeader header = source.header();
       KeyFollower.requireNotBehind(header.getRevision(), revision);
+      if (source.authStatus().getAuthRevision() < local.authStatus().getAuthRevision()) {
+        throw new IOException("the source lacks changes of users or roles that this cluster has");
+      }
       // An incomplete seed has no state to compare. The next snapshot is checked against it
       // instead.
       if (!local.state().getSeeding()) {

@@ -60,7 +60,9 @@ final class StateFollower {
       Duration pause = ROUND_TIME;
       if (isFollowed()) {
         long began = System.nanoTime();
-        syncLeases(TTLS_PER_ROUND);
+        // In a switchover, the source is still this cluster's standby and may lack the newest
+        // leases.
+        syncLeases(TTLS_PER_ROUND, local.revision() > local.state().getStartRevision());
         pause =
             Duration.ofNanos(
                 Math.clamp(
@@ -117,17 +119,17 @@ final class StateFollower {
 
   /** Brings the leases up to date for a promotion. */
   void syncLeases() {
-    syncLeases(TTLS_AT_PROMOTION);
+    syncLeases(TTLS_AT_PROMOTION, true);
   }
 
-  private void syncLeases(int knownTtls) {
+  private void syncLeases(int knownTtls, boolean remove) {
     // In this order, a lease that is only here cannot be one that was granted a moment ago.
     Map<Long, Long> ours = local.lessor().ttls();
     source.header();
     Set<Long> theirs = source.leaseIds();
     List<Long> gone =
         ours.keySet().stream()
-            .filter(id -> !theirs.contains(id) && local.lessor().keyCount(id) == 0)
+            .filter(id -> remove && !theirs.contains(id) && local.lessor().keyCount(id) == 0)
             .toList();
     List<Long> known =
         theirs.stream()

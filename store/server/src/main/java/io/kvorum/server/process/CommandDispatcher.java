@@ -48,7 +48,8 @@ import picocli.CommandLine.UnmatchedArgumentException;
 final class CommandDispatcher {
   private static final int USAGE = 2;
   private static final Set<String> CLIENT_COMMANDS =
-      Set.of("put", "get", "del", "watch", "status", "usage", "quota", "reload", "standby", "promote");
+      Set.of(
+          "put", "get", "del", "watch", "status", "usage", "quota", "reload", "standby", "promote");
 
   /** The second words of the commands that have two. */
   private static final Map<String, List<String>> SUBCOMMANDS =

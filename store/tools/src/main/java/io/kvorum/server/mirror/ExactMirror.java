@@ -96,9 +96,13 @@ final class ExactMirror {
     }
   }
 
-  /** etcd reports some effects of an election, such as a dropped proposal, with the code UNKNOWN. */
+  /**
+   * etcd reports some effects of an election, such as a dropped proposal, with the code UNKNOWN.
+   */
   private static boolean isTemporary(Status status) {
-    return Calls.isTemporary(status) || status.getCode() == Status.Code.UNKNOWN || status.getCode() == Status.Code.INTERNAL;
+    return Calls.isTemporary(status)
+        || status.getCode() == Status.Code.UNKNOWN
+        || status.getCode() == Status.Code.INTERNAL;
   }
 
   private void awaitPromotion(RemoteCluster source, RemoteCluster destination)
