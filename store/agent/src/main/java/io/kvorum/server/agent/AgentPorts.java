@@ -94,7 +94,7 @@ final class AgentPorts implements AutoCloseable {
   }
 
   private void listen(Content content) throws IOException {
-    CallMeter meter = new CallMeter(content.services, false, CallMeter.NEVER_NANOS, report -> {});
+    CallMeter meter = new CallMeter(content.services, false);
     List<ServerInterceptor> interceptors = List.of(content.access, new AnswerLimits(), new OpenCallLimiter(MemoryShares.ofProcess().openCalls()));
     inside.start(content.services, interceptors, meter);
     HealthEndpoints health = new HealthEndpoints(content.health);

@@ -89,6 +89,7 @@ final class Checks {
     Discovery discovery = new DiscoveryChecks(values).discovery();
     timing();
     StandbyConfig.check(values);
+    admission();
     if (missingAdvertise || advertiseClient.isEmpty()) {
       throw new ConfigException("--advertise-client-urls is required when --listen-client-urls is set explicitly");
     }
@@ -220,6 +221,14 @@ final class Checks {
         String forms = flag.startsWith("initial") ? "\"host:port\"" : "in the format \"host:port\", \"unix:/path/to/socket\" or \"unixs:/path/to/socket\"";
         throw new ConfigException("--" + flag + " " + list + " must be " + forms + " (unexpected empty host (" + url + "))");
       }
+    }
+  }
+
+  private void admission() throws ConfigException {
+    try {
+      AdmissionConfig.of(Options.of(table, values));
+    } catch (IllegalArgumentException e) {
+      throw new ConfigException(e.getMessage());
     }
   }
 

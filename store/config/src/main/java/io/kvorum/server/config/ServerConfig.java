@@ -56,6 +56,11 @@ public record ServerConfig(
     return Stream.of(options.given().getOrDefault("usage-metrics-prefixes", "").split(",")).filter(prefix -> !prefix.isEmpty()).distinct().toList();
   }
 
+  /** Fair shares and rate limits; parsed at each call. */
+  public AdmissionConfig admission() {
+    return AdmissionConfig.of(options);
+  }
+
   /** Zero for none. */
   public Duration warmUpTime() {
     return GoSyntax.duration(options.given().getOrDefault("warm-up-time", "0s"));

@@ -69,6 +69,11 @@ public final class Access {
     return credentials.commonName == null ? Caller.NOBODY : Caller.of(credentials.commonName, view.revision());
   }
 
+  /** The user of a token; empty when the token is null or not valid. */
+  public String userOf(String token) {
+    return token == null ? "" : tokens.resolve(token, state.view().revision()).name();
+  }
+
   private KeyAccess keys(Caller caller) {
     return new KeyAccess(state.view(), caller);
   }

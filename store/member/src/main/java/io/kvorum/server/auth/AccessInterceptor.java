@@ -48,7 +48,7 @@ public final class AccessInterceptor implements ServerInterceptor {
 
   /** Decided by the service, by apply, by the services that it calls in the caller's name, or open to all. */
   private static final Set<String> ELSEWHERE =
-      Set.of("etcdserverpb.KV", "etcdserverpb.Watch", "etcdserverpb.Lease", "etcdserverpb.Auth", "kvorum.v1.Leases", "v3lockpb.Lock", "v3electionpb.Election", "grpc.health.v1.Health",
+      Set.of("etcdserverpb.KV", "etcdserverpb.Watch", "etcdserverpb.Lease", "etcdserverpb.Auth", "kvorum.v1.Leases", "kvorum.v1.Load", "v3lockpb.Lock", "v3electionpb.Election", "grpc.health.v1.Health",
           "grpc.reflection.v1.ServerReflection", "grpc.reflection.v1alpha.ServerReflection");
 
   /** Decided here although its service is not; apply decides it once more. */
@@ -182,7 +182,8 @@ public final class AccessInterceptor implements ServerInterceptor {
     }
   }
 
-  static String commonName(String subject) {
+  /** Null when the subject has none. */
+  public static String commonName(String subject) {
     try {
       List<Rdn> parts = new LdapName(subject).getRdns();
       for (int i = parts.size() - 1; i >= 0; i--) {

@@ -32,7 +32,7 @@ public final class CallRules implements ServerInterceptor, MetricSource {
       Set.of("etcdserverpb.Maintenance/Status", "etcdserverpb.Maintenance/Snapshot", "etcdserverpb.KV/Range");
 
   /** The administrative services are ours, and must reach every member. */
-  private static final Set<String> ADMINISTRATION = Set.of("kvorum.v1.Admin", "kvorum.v1.Backup");
+  private static final Set<String> ADMINISTRATION = Set.of("kvorum.v1.Admin", "kvorum.v1.Backup", "kvorum.v1.Load");
 
   private final Supplier<RaftStatus> raft;
   private final LeaderlessStreams streams;

@@ -94,8 +94,13 @@ public final class RangeReply implements AutoCloseable {
     memory.add(MemoryShares.decodedBytes(size(), pairs));
   }
 
+  /** Keys in the range; 0 for a piece that is not the last. */
+  public long count() {
+    return selection.count();
+  }
+
   /** Bytes of the encoding. */
-  long size() {
+  public long size() {
     return piece ? WireWriter.sizeOf(innerSize) : innerSize;
   }
 

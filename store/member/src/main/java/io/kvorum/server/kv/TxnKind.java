@@ -24,6 +24,22 @@ public enum TxnKind {
     return ops.ranges > 0 && ops.ranges == ops.serializable ? SERIALIZABLE_READ : LINEARIZABLE_READ;
   }
 
+  /** Whether it reads, compares or deletes a range of keys. */
+  public static boolean hasRanges(TxnRequest request) {
+    return !isSmall(request) || deletesRange(request.getSuccessList()) || deletesRange(request.getFailureList());
+  }
+
+  private static boolean deletesRange(List<RequestOp> ops) {
+    for (RequestOp op : ops) {
+      if (op.hasRequestTxn()
+          ? deletesRange(op.getRequestTxn().getSuccessList()) || deletesRange(op.getRequestTxn().getFailureList())
+          : !op.getRequestDeleteRange().getRangeEnd().isEmpty()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Whether it reads or compares single keys only: cheap enough to be answered on any thread. */
   static boolean isSmall(TxnRequest request) {
     for (Compare compare : request.getCompareList()) {

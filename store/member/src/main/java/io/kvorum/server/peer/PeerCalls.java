@@ -21,7 +21,10 @@ import io.kvorum.protocol.etcdserverpb.MemberPromoteResponse;
 import io.kvorum.protocol.internal.KeepLogRequest;
 import io.kvorum.protocol.internal.LeaseRenewals;
 import io.kvorum.protocol.internal.LeaseRenewed;
+import io.kvorum.protocol.internal.MemberLoad;
+import io.kvorum.protocol.internal.MemberLoadRequest;
 import io.kvorum.protocol.internal.PeerGrpc;
+import io.kvorum.protocol.internal.PeerLoadGrpc;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.Limits;
 import io.kvorum.server.cluster.PromoteForwarder;
@@ -68,6 +71,11 @@ public final class PeerCalls implements LeaseForwarder, PromoteForwarder, PeerHa
   @Override
   public void hash(long member, long revision, Completion<HashKVResponse> completion) {
     call(member, PeerGrpc.getHashKVMethod(), HashKVRequest.newBuilder().setRevision(revision).build(), completion);
+  }
+
+  /** Asks a member for its load. */
+  public void load(long member, MemberLoadRequest request, Completion<MemberLoad> completion) {
+    call(member, PeerLoadGrpc.getReportMethod(), request, completion);
   }
 
   /** Tells a member how far a chain of backups is; whether it heard it nobody knows. */

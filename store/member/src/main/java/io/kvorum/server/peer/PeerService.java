@@ -83,6 +83,11 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     members.listen(streams);
   }
 
+  /** Another service of the peer port behind the same check. */
+  public ServerServiceDefinition guard(ServerServiceDefinition service) {
+    return ServerInterceptors.intercept(service, gate);
+  }
+
   /** The service behind the check of who calls; to be added to the server of the peer port. */
   public ServerServiceDefinition definition() {
     return ServerInterceptors.intercept(this, gate);

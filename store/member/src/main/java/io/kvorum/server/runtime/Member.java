@@ -285,7 +285,7 @@ final class Member implements AutoCloseable {
     List<String> urls = config.listen().peerUrls();
     for (String url : ServerTls.addresses(urls)) {
       PortTls tls = ServerTls.of(url, urls, network.tls().peer());
-      peerPorts.add(GrpcPort.open(Urls.bindAddress(url), network.loops(), List.of(peers.definition()), List.of(), http, tls, bounds));
+      peerPorts.add(GrpcPort.open(Urls.bindAddress(url), network.loops(), List.of(peers.definition(), peers.guard(services.load.service().forPeers())), List.of(), http, tls, bounds));
     }
   }
 

@@ -110,6 +110,8 @@ final class Services {
   final Promotion promotion;
   final ContentHash hash;
   final StandbySupervisor standby;
+  final LoadControl load;
+  private final InboundBudget inbound = new InboundBudget(Math.max(INBOUND_BYTES_LEAST, Runtime.getRuntime().maxMemory() / INBOUND_SHARE), System::nanoTime);
 
   private BackupService backups;
   private Reloader reloader;
@@ -137,6 +139,7 @@ final class Services {
     this.localLeases = new LocalLeases(replica.lessor(), leases, kernel, threads.timer());
     this.promotion = new Promotion(kernel, replica.members(), rules, changes, calls, threads.timer());
     this.hash = new ContentHash(kernel, threads.workers());
+    this.load = LoadControl.start(current, kernel, access, replica, calls, threads, inbound);
     threads.timer().scheduleWithFixedDelay(tokens::sweep, SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
   }
 
@@ -175,6 +178,7 @@ final class Services {
             new QuotasService(clients, access, replica.machine().quotas(), replica.members()::view, threads.readers()).bindService(),
             admin(own),
             new StandbyService(standby, threads.programs()).bindService(),
+            load.service().bindService(),
             backups(own, random).bindService(),
             new LockService(local::channel, threads.programs()).bindService(),
             new ElectionService(local::channel, threads.programs()).bindService(),
@@ -184,9 +188,7 @@ final class Services {
     HealthEndpoints health = new HealthEndpoints(new MemberHealth(kernel, replica.members(), replica.alarms(), entrance::isOpen, node::stall)).checkProgress();
     MemberMetrics member = new MemberMetrics(kernel, replica.members(), config.featureGates(), replica.calls()::leaderChanges);
     CallRules callRules = new CallRules(node::status, streams);
-    CallMeter meter =
-        new CallMeter(services, config.http().extensiveMetrics(), config.maintenance().warningUnaryRequestDuration().toNanos(), SlowCallLog.INSTANCE);
-    current.listen(() -> meter.warnAfter(current.get().maintenance().warningUnaryRequestDuration().toNanos()));
+    CallMeter meter = new CallMeter(services, config.http().extensiveMetrics());
     List<MetricSource> all = new ArrayList<>(sources);
     all.addAll(
         List.of(
@@ -196,15 +198,15 @@ final class Services {
     OutboundBudget outbound = new OutboundBudget(Math.max(OUTBOUND_BYTES_LEAST, Runtime.getRuntime().maxMemory() / OUTBOUND_SHARE), MemoryShares.ofProcess().networkBufferBytes(), System::nanoTime);
     all.add(outbound);
     all.add(new UsageMetrics(kernel.store(), replica.machine().quotas(), () -> current.get().usageMetricsPrefixes()));
-    InboundBudget inbound = new InboundBudget(Math.max(INBOUND_BYTES_LEAST, Runtime.getRuntime().maxMemory() / INBOUND_SHARE), System::nanoTime);
     all.add(inbound);
     all.add(telemetry.metrics());
+    all.add(load.admission());
     ServerMetrics metrics = new ServerMetrics(all, node::status);
     AccessInterceptor permissions =
         new AccessInterceptor(access, () -> node.status().applied(), kernel.reads(), threads.timer(), kernel.limits().requestMillis(), config.auth().clientCertificates());
     HistoryHeader history = new HistoryHeader(() -> HistoryId.format(replica.members().history().id()));
     return new ClientPorts.Content(
-        services, telemetry.around(List.of(history, permissions, callRules, new StandbyInterceptor(standby), new AnswerLimits(), new OpenCallLimiter(MemoryShares.ofProcess().openCalls())), permissions), meter, outbound, inbound, local, new Gateway(local::channel, threads.programs(), kernel.limits().maxMessageBytes()), health, metrics,
+        services, telemetry.around(List.of(history, permissions, callRules, new StandbyInterceptor(standby), new AnswerLimits(), new OpenCallLimiter(MemoryShares.ofProcess().openCalls()), load.interceptor()), permissions), meter, outbound, inbound, local, new Gateway(local::channel, threads.programs(), kernel.limits().maxMessageBytes()), health, metrics,
         () -> replica.members().view().clusterVersion(), entrance);
   }
 

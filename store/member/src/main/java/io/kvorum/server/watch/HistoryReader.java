@@ -3,6 +3,7 @@ package io.kvorum.server.watch;
 import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.Record;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 
 /**
@@ -21,12 +22,16 @@ final class HistoryReader {
     this.large = new LargeRevisions(core, bounds);
   }
 
-  /** Returns false when no watcher that is behind can take anything now. */
-  boolean readSlice() {
+  /**
+   * Returns false when none of the watchers can take anything now.
+   *
+   * @param watchers some or all of those that are behind
+   */
+  boolean readSlice(Collection<Watcher> watchers) {
     long from = Long.MAX_VALUE;
     boolean withPrevious = false;
     List<Watcher> inLargeRevision = new ArrayList<>();
-    for (Watcher watcher : core.behind()) {
+    for (Watcher watcher : watchers) {
       if (watcher.part != null) {
         if (watcher.stream.readyFor(watcher)) {
           inLargeRevision.add(watcher);
@@ -55,9 +60,9 @@ final class HistoryReader {
       }
       HistorySlice slice = HistorySlice.read(view, from, bounds, withPrevious);
       if (slice.isLarge()) {
-        large.divide(view, slice.lastRevision(), waitingFor(from, slice.lastRevision()));
+        large.divide(view, slice.lastRevision(), waitingFor(watchers, from, slice.lastRevision()));
       } else {
-        serve(slice.records(), from, slice.lastRevision(), withPrevious, lazy);
+        serve(watchers, slice.records(), from, slice.lastRevision(), withPrevious, lazy);
       }
     }
     return true;
@@ -73,16 +78,16 @@ final class HistoryReader {
     }
   }
 
-  private List<Watcher> waitingFor(long from, long to) {
-    return core.behind().stream().filter(watcher -> watcher.part == null && watcher.next >= from && watcher.next <= to).toList();
+  private static List<Watcher> waitingFor(Collection<Watcher> watchers, long from, long to) {
+    return watchers.stream().filter(watcher -> watcher.state == Watcher.State.BEHIND && watcher.part == null && watcher.next >= from && watcher.next <= to).toList();
   }
 
   /** A stream may have become ready since the slice was chosen; its watchers take part only if they miss nothing before it, and if their previous pairs were counted. */
-  private void serve(List<Record> slice, long from, long to, boolean withPrevious, LazyView lazy) {
+  private void serve(Collection<Watcher> watchers, List<Record> slice, long from, long to, boolean withPrevious, LazyView lazy) {
     List<Watcher> cohort = new ArrayList<>();
-    for (Watcher watcher : core.behind()) {
+    for (Watcher watcher : watchers) {
       boolean counted = withPrevious || !watcher.options.previous();
-      if (watcher.part == null && counted && watcher.next >= from && watcher.next <= to && watcher.stream.keepsUp()) {
+      if (watcher.state == Watcher.State.BEHIND && watcher.part == null && counted && watcher.next >= from && watcher.next <= to && watcher.stream.keepsUp()) {
         cohort.add(watcher);
         if (cohort.size() == bounds.cohort()) {
           break;

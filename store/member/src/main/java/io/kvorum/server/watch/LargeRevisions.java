@@ -120,7 +120,7 @@ final class LargeRevisions {
             size.bytes());
     long began = core.now();
     watcher.stream.sendReserved(watcher, message, more);
-    core.sent(watcher, size.events(), began);
+    core.sent(watcher, size.events(), size.bytes(), began);
     part.first = size.last() + 1;
     part.next = null;
     if (!more) {

@@ -15,6 +15,12 @@ package io.kvorum.server.watch;
  */
 record WatchBounds(
     int streamResponses, long streamBytes, int sliceRevisions, long sliceBytes, int cohort, long fragmentBytes, int unmergedResponses, int revisionRecords, long revisionBytes) {
+  /** For a client that must leave time for others: short slices for few watchers at once. */
+  WatchBounds forShortTurns() {
+    return new WatchBounds(
+        streamResponses, streamBytes, sliceRevisions, Math.min(sliceBytes, 128 << 10), Math.min(cohort, 4), fragmentBytes, unmergedResponses, revisionRecords, revisionBytes);
+  }
+
   /** A slice stays below the 4 MiB that some clients accept by default, also with previous pairs. */
   static WatchBounds standard(long fragmentBytes) {
     return new WatchBounds(4_096, 1 << 20, 1_000, 1 << 20, 512, fragmentBytes, 128, 2_048, 2 << 20);

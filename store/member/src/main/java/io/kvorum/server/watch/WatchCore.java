@@ -42,9 +42,12 @@ final class WatchCore {
   private final Set<WatchStream> streams = new LinkedHashSet<>();
   private final Set<Watcher> behind = new LinkedHashSet<>();
   private final HistoryReader history;
+  private final HistoryReader shortHistory;
+  private final HistoryTurns turns = new HistoryTurns();
   private final List<Watcher> touched = new ArrayList<>();
   private long revision;
   private volatile boolean held;
+  private long sentBytes;
 
   // Of the revision that is being delivered.
   private long matches;
@@ -74,6 +77,7 @@ final class WatchCore {
     this.headers = headers;
     this.bounds = bounds;
     this.history = new HistoryReader(this, bounds);
+    this.shortHistory = new HistoryReader(this, bounds.forShortTurns());
     this.progressTimer = progressTimer;
     this.revision = store.revision();
   }
@@ -311,9 +315,11 @@ final class WatchCore {
     long began = times.now();
     List<EncodedEvent> pending = watcher.pending;
     byte[][] events = new byte[pending.size()][];
+    long bytes = head.length;
     for (int i = 0; i < events.length; i++) {
       EncodedEvent event = pending.get(i);
       events[i] = watcher.options.previous() ? event.withPrevious(view.get()) : event.plain();
+      bytes += events[i].length;
     }
     watcher.clearPending();
     boolean taken =
@@ -321,7 +327,7 @@ final class WatchCore {
             ? watcher.stream.offer(WatchMessage.fragments(head, watcher.id, events, bounds.fragmentBytes()))
             : watcher.stream.offerEvents(watcher, WatchMessage.events(head, watcher.id, events));
     if (taken) {
-      sent(watcher, events.length, began);
+      sent(watcher, events.length, bytes, began);
     }
     return taken;
   }
@@ -331,7 +337,9 @@ final class WatchCore {
   }
 
   /** Counts a response that a stream has taken. */
-  void sent(Watcher watcher, long events, long began) {
+  void sent(Watcher watcher, long events, long bytes, long began) {
+    watcher.stream.client.sent(watcher.key, bytes);
+    sentBytes += bytes;
     watcher.quiet = false;
     eventCount += events;
     times.sent(began, Math.toIntExact(events));
@@ -390,7 +398,7 @@ final class WatchCore {
 
   /** Reads one slice of history for the watchers that need it and can take it; returns whether there was anything to do. */
   boolean catchUp() {
-    return !behind.isEmpty() && !held && history.readSlice();
+    return !behind.isEmpty() && !held && history.readSlice(behind);
   }
 
   /** Keeps watchers from reading the history while it is incomplete. Any thread. */
@@ -400,6 +408,33 @@ final class WatchCore {
 
   boolean isHeld() {
     return held;
+  }
+
+  /**
+   * As {@link #catchUp}, but watchers that began in the past wait for their client's turn. Those that fell behind later never wait: at a share of the time they might never catch up.
+   */
+  boolean catchUpInTurns() {
+    if (held) {
+      return false;
+    }
+    boolean more = !behind.isEmpty() && history.readSlice(behind.stream().filter(watcher -> !watcher.replaying).toList());
+    long began = times.now();
+    WatchClient client = turns.next(behind, began);
+    if (client == null) {
+      return more;
+    }
+    long bytesBefore = sentBytes;
+    List<Watcher> own = behind.stream().filter(watcher -> watcher.replaying && watcher.stream.client.identity().equals(client.identity())).toList();
+    more |= (client.sharePercent() < 100 ? shortHistory : history).readSlice(own);
+    long now = times.now();
+    // The event loop needs about a nanosecond for each byte.
+    turns.charge(client, now, now - began + sentBytes - bytesBefore);
+    return more;
+  }
+
+  /** After {@link #catchUpInTurns} found nothing to do: how long until a client may go on. */
+  long nanosUntilTurn() {
+    return held ? Long.MAX_VALUE : turns.restNanos();
   }
 
   /** The store starts over with another history, whose revisions may be lower. Watchers are cancelled as compacted, so that their clients read again instead of resuming. */
@@ -436,6 +471,7 @@ final class WatchCore {
         behindCount = behind.size();
       }
       watcher.state = Watcher.State.SYNCED;
+      watcher.replaying = false;
       index.add(watcher);
     } else {
       setBehind(watcher);

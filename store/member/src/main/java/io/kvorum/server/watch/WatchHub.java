@@ -6,6 +6,7 @@ import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
+import io.kvorum.protocol.v1.LaggingWatcher;
 import io.kvorum.server.apply.ChangeListener;
 import io.kvorum.server.base.Kernel;
 import io.kvorum.server.base.Limits;
@@ -14,6 +15,7 @@ import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -56,6 +58,7 @@ public final class WatchHub implements ChangeListener, MetricSource, AutoCloseab
   private volatile long lostRevision;
   private volatile boolean parked;
   private volatile boolean running;
+  private volatile boolean sharesHistory;
 
   /**
    * Ready to hear of changes; delivers once {@link #start}ed.
@@ -176,6 +179,19 @@ public final class WatchHub implements ChangeListener, MetricSource, AutoCloseab
         });
   }
 
+  /** Whether clients take turns to read history; see {@link HistoryTurns}. */
+  public void shareHistory(boolean enabled) {
+    sharesHistory = enabled;
+    submit(() -> {});
+  }
+
+  /** The watchers that are furthest behind, of one user or, when that is empty, of all. */
+  public CompletableFuture<List<LaggingWatcher>> lagging(String user, int limit) {
+    return core.behindCount() == 0
+        ? CompletableFuture.completedFuture(List.of())
+        : CompletableFuture.supplyAsync(() -> LaggingWatchers.of(core, user, limit), this::submit);
+  }
+
   /** Watchers, cancelled ones that still hold their id included. */
   public int watchers() {
     return core.watcherCount();
@@ -215,7 +231,7 @@ public final class WatchHub implements ChangeListener, MetricSource, AutoCloseab
   }
 
   WatchStream open(WatchSink sink) {
-    WatchStream stream = new WatchStream(sink, bounds, memory);
+    WatchStream stream = new WatchStream(sink, bounds, memory, WatchClient.CURRENT.get());
     submit(() -> core.open(stream));
     return stream;
   }
@@ -306,10 +322,11 @@ public final class WatchHub implements ChangeListener, MetricSource, AutoCloseab
     }
     long now = nanoClock.getAsLong();
     memory.retry(now);
-    boolean more = core.catchUp();
+    boolean inTurns = sharesHistory;
+    boolean more = inTurns ? core.catchUpInTurns() : core.catchUp();
     long wait = Math.min(core.tick(now), memory.nanosUntilRetry());
     if (!more && queue.isEmpty()) {
-      park(wait);
+      park(inTurns ? Math.min(wait, core.nanosUntilTurn()) : wait);
     }
   }
 

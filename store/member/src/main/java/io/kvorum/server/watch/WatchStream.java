@@ -16,6 +16,8 @@ import java.util.Map;
 final class WatchStream {
   static final int REQUEST_WINDOW = 16;
 
+  final WatchClient client;
+
   private final WatchSink sink;
   private final WatchBounds bounds;
   private final WatchMemory memory;
@@ -41,6 +43,11 @@ final class WatchStream {
   boolean progressTimed;
 
   WatchStream(WatchSink sink, WatchBounds bounds, WatchMemory memory) {
+    this(sink, bounds, memory, WatchClient.UNKNOWN);
+  }
+
+  WatchStream(WatchSink sink, WatchBounds bounds, WatchMemory memory, WatchClient client) {
+    this.client = client;
     this.memory = memory;
     this.sink = sink;
     this.bounds = bounds;

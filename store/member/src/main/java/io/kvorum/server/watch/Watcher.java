@@ -51,6 +51,9 @@ final class Watcher {
 
   int slot;
 
+  /** It began in the past and has not caught up yet. */
+  boolean replaying = true;
+
   /** Served elsewhere, from beginning to end; not one of the core's. */
   boolean relayed;
 

@@ -42,7 +42,7 @@ class MethodKindTest {
     List<String> methods = declaredMethods();
     assertThat(methods).contains("etcdserverpb.KV/Put", "kvorum.v1.Standby/Promote");
     assertThat(methods)
-        .filteredOn(method -> !method.contains(".Peer/") && MethodKind.of(method).isEmpty())
+        .filteredOn(method -> !method.contains("internal.Peer") && MethodKind.of(method).isEmpty())
         .as("add these to MethodKind, and what they change to RequestDetails")
         .isEmpty();
   }

@@ -28,12 +28,26 @@ public final class InboundBudget implements MetricSource {
   private final LongAdder refused = new LongAdder();
 
   private volatile UpstreamLimit upstreamLimit;
+  private volatile boolean takesTurns;
 
   private record UpstreamLimit(int messageBytes, long at) {}
 
   public InboundBudget(long totalBytes, LongSupplier nanoTime) {
     this.totalBytes = totalBytes;
     this.nanoTime = nanoTime;
+  }
+
+  public long totalBytes() {
+    return totalBytes;
+  }
+
+  /** Sets whether busy connections give way to others; see {@link ClientConnection}. */
+  public void takeTurns(boolean enabled) {
+    takesTurns = enabled;
+  }
+
+  boolean takesTurns() {
+    return takesTurns;
   }
 
   /** Rejects larger requests for one minute, because the upstream server would reject them. */

@@ -206,6 +206,9 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
         attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, secured.engine().getSession());
       }
       if (inbound != null) {
+        ClientConnection connection = new ClientConnection(inbound::takesTurns);
+        context.pipeline().addFirst(connection);
+        attributes.set(ClientConnection.KEY, connection);
         grpc.decoder().frameListener(GrpcRequestLimits.before(grpc.decoder().frameListener(), grpc.connection(), inbound, bounds.maxMessageBytes(), refusals));
       }
       if (http != null) {

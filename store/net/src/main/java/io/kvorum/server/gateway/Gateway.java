@@ -21,6 +21,7 @@ import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.protocol.etcdserverpb.WatchGrpc;
 import io.kvorum.protocol.v1.LeasesGrpc;
+import io.kvorum.protocol.v1.LoadGrpc;
 import io.kvorum.protocol.v1.QuotasGrpc;
 import io.kvorum.protocol.v1.UsageGrpc;
 import io.kvorum.protocol.v3electionpb.ElectionGrpc;
@@ -70,6 +71,7 @@ public final class Gateway implements HttpHandler {
         LeasesGrpc.getServiceDescriptor(),
         UsageGrpc.getServiceDescriptor(),
         QuotasGrpc.getServiceDescriptor(),
+        LoadGrpc.getServiceDescriptor(),
         ClusterGrpc.getServiceDescriptor(),
         MaintenanceGrpc.getServiceDescriptor(),
         AuthGrpc.getServiceDescriptor(),

@@ -1,7 +1,5 @@
 package io.kvorum.server.metrics;
 
-import io.grpc.Attributes;
-import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
@@ -19,9 +17,6 @@ import java.util.concurrent.atomic.LongAdder;
  * streams. A call costs one look-up, one small object and some striped additions.
  */
 public final class CallMeter extends ServerStreamTracer.Factory implements MetricSource {
-  /** For {@code slowNanos}: no call is slow. */
-  public static final long NEVER_NANOS = Long.MAX_VALUE;
-
   private static final double[] SECONDS = {0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10};
   private static final Map<String, String> STREAMS = Map.of("etcdserverpb.Watch/Watch", "watch", "etcdserverpb.Lease/LeaseKeepAlive", "lease-keepalive");
 
@@ -33,42 +28,16 @@ public final class CallMeter extends ServerStreamTracer.Factory implements Metri
   private final LongAdder sentBytes = new LongAdder();
   private final LabelledCounter streamFailures = new LabelledCounter();
   private final boolean extensive;
-  private volatile long slowNanos;
-  private final SlowCalls slow;
-
-  /** Hears of unary calls that took long; on any thread. */
-  @FunctionalInterface
-  public interface SlowCalls {
-    void slow(CallReport report);
-  }
-
-  /**
-   * A unary call that has ended.
-   *
-   * @param method full name
-   * @param remote address of the caller
-   * @param requestBytes of its message, 0 from inside this process
-   * @param responseBytes of the answer, 0 from inside this process
-   */
-  public record CallReport(String method, String remote, Status status, long nanos, long requestBytes, long responseBytes) {}
 
   /**
    * @param services whose calls are counted
    * @param extensive how long calls take as well: {@code grpc_server_handling_seconds}
-   * @param slowNanos unary calls that take longer are told to {@code slow}
    */
-  public CallMeter(List<ServerServiceDefinition> services, boolean extensive, long slowNanos, SlowCalls slow) {
+  public CallMeter(List<ServerServiceDefinition> services, boolean extensive) {
     this.extensive = extensive;
-    this.slowNanos = slowNanos;
-    this.slow = slow;
     for (ServerServiceDefinition service : services) {
       service.getMethods().forEach(method -> methods.put(method.getMethodDescriptor().getFullMethodName(), new Method(method.getMethodDescriptor(), extensive)));
     }
-  }
-
-  /** Unary calls that take longer are told from now on; any thread. */
-  public void warnAfter(long nanos) {
-    slowNanos = nanos;
   }
 
   /** Also records how long calls of a method take in this histogram, those that succeed. */
@@ -128,19 +97,12 @@ public final class CallMeter extends ServerStreamTracer.Factory implements Metri
 
   private final class Call extends ServerStreamTracer {
     private final Method method;
-    private final long began = System.nanoTime();
-    private Attributes attributes = Attributes.EMPTY;
-    private long requestBytes;
-    private long responseBytes;
+    private final long began;
 
     Call(Method method) {
       this.method = method;
+      this.began = method.seconds == null && method.also == null ? 0 : System.nanoTime();
       method.started.increment();
-    }
-
-    @Override
-    public void serverCallStarted(ServerCallInfo<?, ?> call) {
-      attributes = call.getAttributes();
     }
 
     @Override
@@ -148,7 +110,6 @@ public final class CallMeter extends ServerStreamTracer.Factory implements Metri
       method.received.increment();
       long size = bytes >= 0 ? bytes : wireBytes;
       if (size > 0) {
-        requestBytes += size;
         receivedBytes.add(size);
       }
     }
@@ -157,7 +118,6 @@ public final class CallMeter extends ServerStreamTracer.Factory implements Metri
     public void outboundMessageSent(int number, long wireBytes, long bytes) {
       method.sent.increment();
       if (bytes > 0) {
-        responseBytes += bytes;
         sentBytes.add(bytes);
       }
     }
@@ -165,19 +125,13 @@ public final class CallMeter extends ServerStreamTracer.Factory implements Metri
     @Override
     public void streamClosed(Status status) {
       method.handled[status.getCode().value()].increment();
-      long nanos = System.nanoTime() - began;
       if (method.seconds != null) {
-        method.seconds.record(nanos);
+        method.seconds.record(System.nanoTime() - began);
       }
       if (method.also != null && status.isOk()) {
-        method.also.record(nanos);
+        method.also.record(System.nanoTime() - began);
       }
-      if (method.unary) {
-        if (nanos > slowNanos) {
-          String remote = String.valueOf(attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
-          slow.slow(new CallReport(method.descriptor.getFullMethodName(), remote, status, nanos, requestBytes, responseBytes));
-        }
-      } else if (!status.isOk() && status.getCode() != Status.Code.CANCELLED) {
+      if (!method.unary && !status.isOk() && status.getCode() != Status.Code.CANCELLED) {
         String stream = STREAMS.get(method.descriptor.getFullMethodName());
         if (stream != null) {
           streamFailures.increment(stream);

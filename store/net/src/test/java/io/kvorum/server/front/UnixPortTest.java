@@ -20,7 +20,6 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -60,7 +59,6 @@ class UnixPortTest {
   void one_socket_serves_grpc_and_http_and_a_left_over_file_makes_way() throws Exception {
     Path file = directory.resolve("client.sock");
     UnixDomainSocketAddress address = UnixDomainSocketAddress.of(file);
-    List<CallMeter.CallReport> reports = new ArrayList<>();
     try (EventLoops loops = EventLoops.single("unix")) {
       HttpRoutes routes = new HttpRoutes().get("/hello", request -> HttpResponse.ok(HttpResponse.PLAIN, "hello"));
       for (int round = 0; round < 2; round++) {
@@ -69,7 +67,7 @@ class UnixPortTest {
           java.nio.channels.ServerSocketChannel.open(java.net.StandardProtocolFamily.UNIX).bind(address).close();
           assertThat(file).exists();
         }
-        CallMeter meter = new CallMeter(List.of(new Keys().bindService()), false, -1, reports::add);
+        CallMeter meter = new CallMeter(List.of(new Keys().bindService()), false);
         try (GrpcPort port = GrpcPort.open(address, loops, List.of(new Keys().bindService()), List.of(), meter, routes, PortTls.NONE, BOUNDS, null)) {
           ManagedChannel channel =
               NettyChannelBuilder.forAddress(new DomainSocketAddress(file.toString()))

@@ -15,11 +15,10 @@ class CallMeterTest {
   private static final String PUT = "etcdserverpb.KV/Put";
   private static final String WATCH = "etcdserverpb.Watch/Watch";
 
-  private final List<CallMeter.CallReport> slow = new ArrayList<>();
 
-  private CallMeter meter(boolean extensive, long slowNanos) {
+  private CallMeter meter(boolean extensive) {
     return new CallMeter(
-        List.of(KVGrpc.bindService(new KVGrpc.AsyncService() {}), WatchGrpc.bindService(new WatchGrpc.AsyncService() {})), extensive, slowNanos, slow::add);
+        List.of(KVGrpc.bindService(new KVGrpc.AsyncService() {}), WatchGrpc.bindService(new WatchGrpc.AsyncService() {})), extensive);
   }
 
   private static void call(CallMeter meter, String method, Status status) {
@@ -37,7 +36,7 @@ class CallMeterTest {
 
   @Test
   void every_method_and_code_is_there_before_the_first_call() {
-    assertThat(text(meter(false, CallMeter.NEVER_NANOS)))
+    assertThat(text(meter(false)))
         .contains("grpc_server_handled_total{grpc_code=\"DeadlineExceeded\",grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"} 0\n")
         .contains("grpc_server_handled_total{grpc_code=\"Canceled\",grpc_method=\"Watch\",grpc_service=\"etcdserverpb.Watch\",grpc_type=\"bidi_stream\"} 0\n")
         .doesNotContain("grpc_server_handling_seconds");
@@ -45,7 +44,7 @@ class CallMeterTest {
 
   @Test
   void a_call_is_counted_with_its_outcome_and_bytes() {
-    CallMeter meter = meter(true, CallMeter.NEVER_NANOS);
+    CallMeter meter = meter(true);
     call(meter, PUT, Status.OK);
     call(meter, PUT, Status.OUT_OF_RANGE);
     call(meter, "etcdserverpb.KV/None", Status.UNIMPLEMENTED);
@@ -56,22 +55,11 @@ class CallMeterTest {
         .contains("etcd_network_client_grpc_received_bytes_total 40\n")
         .contains("etcd_network_client_grpc_sent_bytes_total 14\n")
         .contains("grpc_server_handling_seconds_count{grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"} 2\n");
-    assertThat(slow).isEmpty();
-  }
-
-  @Test
-  void a_unary_call_over_the_bound_is_reported_and_a_stream_is_not() {
-    CallMeter meter = meter(false, -1);
-    call(meter, PUT, Status.OK);
-    call(meter, WATCH, Status.OK);
-    assertThat(slow).hasSize(1);
-    assertThat(slow.getFirst().method()).isEqualTo(PUT);
-    assertThat(slow.getFirst().requestBytes()).isEqualTo(20);
   }
 
   @Test
   void a_stream_that_fails_is_counted_but_not_one_that_its_client_ends() {
-    CallMeter meter = meter(false, CallMeter.NEVER_NANOS);
+    CallMeter meter = meter(false);
     call(meter, WATCH, Status.CANCELLED);
     assertThat(text(meter)).doesNotContain("stream_failures");
     call(meter, WATCH, Status.UNAVAILABLE);
@@ -81,7 +69,7 @@ class CallMeterTest {
   @Test
   void calls_under_way_are_those_that_did_not_end() {
     Histogram durations = new Histogram(0.1, 2);
-    CallMeter meter = meter(false, CallMeter.NEVER_NANOS).alsoIn(PUT, durations);
+    CallMeter meter = meter(false).alsoIn(PUT, durations);
     ServerStreamTracer open = meter.newServerStreamTracer(PUT, new Metadata());
     call(meter, PUT, Status.INTERNAL);
     assertThat(meter.underWay(PUT)).isEqualTo(1);

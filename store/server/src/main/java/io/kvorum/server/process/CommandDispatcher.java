@@ -17,6 +17,7 @@ import io.kvorum.server.cli.QuotaSetCommand;
 import io.kvorum.server.cli.ReloadCommand;
 import io.kvorum.server.cli.StandbyCommand;
 import io.kvorum.server.cli.StatusCommand;
+import io.kvorum.server.cli.TopCommand;
 import io.kvorum.server.cli.UsageCommand;
 import io.kvorum.server.cli.WatchCommand;
 import io.kvorum.server.config.Flag;
@@ -49,7 +50,7 @@ final class CommandDispatcher {
   private static final int USAGE = 2;
   private static final Set<String> CLIENT_COMMANDS =
       Set.of(
-          "put", "get", "del", "watch", "status", "usage", "quota", "reload", "standby", "promote");
+          "put", "get", "del", "watch", "status", "usage", "quota", "top", "reload", "standby", "promote");
 
   /** The second words of the commands that have two. */
   private static final Map<String, List<String>> SUBCOMMANDS =
@@ -163,6 +164,7 @@ final class CommandDispatcher {
           case "quota", "quota list" -> new QuotaListCommand(shell).commandLine();
           case "quota set" -> new QuotaSetCommand(shell).commandLine();
           case "quota delete" -> new QuotaDeleteCommand(shell).commandLine();
+          case "top" -> new TopCommand(shell).commandLine();
           case "reload" -> new ReloadCommand(shell).commandLine();
           case "standby" -> new StandbyCommand(shell).commandLine();
           case "promote" -> new PromoteCommand(shell).commandLine();

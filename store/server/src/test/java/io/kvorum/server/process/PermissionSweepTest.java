@@ -31,10 +31,12 @@ import io.kvorum.protocol.etcdserverpb.WatchGrpc;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.protocol.health.HealthGrpc;
 import io.kvorum.protocol.internal.PeerGrpc;
+import io.kvorum.protocol.internal.PeerLoadGrpc;
 import io.kvorum.protocol.reflection.ServerReflectionGrpc;
 import io.kvorum.protocol.v1.AdminGrpc;
 import io.kvorum.protocol.v1.BackupGrpc;
 import io.kvorum.protocol.v1.LeasesGrpc;
+import io.kvorum.protocol.v1.LoadGrpc;
 import io.kvorum.protocol.v1.QuotasGrpc;
 import io.kvorum.protocol.v1.StandbyGrpc;
 import io.kvorum.protocol.v1.UsageGrpc;
@@ -120,6 +122,7 @@ class PermissionSweepTest {
         MaintenanceGrpc.getServiceDescriptor(), AuthGrpc.getServiceDescriptor(), LockGrpc.getServiceDescriptor(), ElectionGrpc.getServiceDescriptor(),
         HealthGrpc.getServiceDescriptor(), AdminGrpc.getServiceDescriptor(), BackupGrpc.getServiceDescriptor(), LeasesGrpc.getServiceDescriptor(),
         StandbyGrpc.getServiceDescriptor(),
+        LoadGrpc.getServiceDescriptor(),
         ServerReflectionGrpc.getServiceDescriptor(), io.kvorum.protocol.reflection.alpha.ServerReflectionGrpc.getServiceDescriptor());
   }
 
@@ -274,7 +277,7 @@ class PermissionSweepTest {
       for (MethodDescriptor<Message, Message> method : clientMethods().values()) {
         assertThat(call(channel, method, request(method, "{}"), headers("root"))).as(method.getFullMethodName()).startsWith("12 ");
       }
-      for (MethodDescriptor<Message, Message> method : methods(PeerGrpc.getServiceDescriptor()).values()) {
+      for (MethodDescriptor<Message, Message> method : methods(PeerGrpc.getServiceDescriptor(), PeerLoadGrpc.getServiceDescriptor()).values()) {
         // A member that joins has no id yet when it asks who the members are.
         String wanted = method.getFullMethodName().endsWith("/Members") ? "OK" : "3 peer metadata is missing";
         assertThat(call(channel, method, request(method, "{}"), headers("root"))).as(method.getFullMethodName()).isEqualTo(wanted);

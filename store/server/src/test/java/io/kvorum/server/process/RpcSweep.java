@@ -24,6 +24,7 @@ import io.kvorum.protocol.reflection.ServerReflectionGrpc;
 import io.kvorum.protocol.v1.AdminGrpc;
 import io.kvorum.protocol.v1.BackupGrpc;
 import io.kvorum.protocol.v1.LeasesGrpc;
+import io.kvorum.protocol.v1.LoadGrpc;
 import io.kvorum.protocol.v1.QuotasGrpc;
 import io.kvorum.protocol.v1.StandbyGrpc;
 import io.kvorum.protocol.v1.UsageGrpc;
@@ -121,6 +122,7 @@ final class RpcSweep implements AutoCloseable {
             StandbyGrpc.getServiceDescriptor(),
             BackupGrpc.getServiceDescriptor(),
             LeasesGrpc.getServiceDescriptor(),
+            LoadGrpc.getServiceDescriptor(),
             ServerReflectionGrpc.getServiceDescriptor(),
             io.kvorum.protocol.reflection.alpha.ServerReflectionGrpc.getServiceDescriptor())
         .forEach(this::learn);

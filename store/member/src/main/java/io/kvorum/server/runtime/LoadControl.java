@@ -1,0 +1,70 @@
+package io.kvorum.server.runtime;
+
+import io.kvorum.server.auth.Access;
+import io.kvorum.server.base.Kernel;
+import io.kvorum.server.config.AdmissionConfig;
+import io.kvorum.server.config.CurrentConfig;
+import io.kvorum.server.front.InboundBudget;
+import io.kvorum.server.load.Admission;
+import io.kvorum.server.load.LoadInterceptor;
+import io.kvorum.server.load.LoadService;
+import io.kvorum.server.load.LoadTable;
+import io.kvorum.server.load.SlowRequests;
+import io.kvorum.server.peer.PeerCalls;
+import java.util.concurrent.TimeUnit;
+
+/** The parts that count and admit the calls of clients, wired to the current configuration. */
+record LoadControl(LoadInterceptor interceptor, Admission admission, LoadService service) {
+  /** One client's waiting requests may hold this part of the memory for requests. */
+  private static final int WAITING_SHARE = 4;
+
+  static LoadControl start(
+      CurrentConfig current,
+      Kernel kernel,
+      Access access,
+      Replica replica,
+      PeerCalls peers,
+      Threads threads,
+      InboundBudget inbound) {
+    LoadTable table = new LoadTable(System::nanoTime);
+    var unused =
+        threads
+            .timer()
+            .scheduleWithFixedDelay(
+                table::rotate,
+                LoadTable.INTERVAL_SECONDS,
+                LoadTable.INTERVAL_SECONDS,
+                TimeUnit.SECONDS);
+    SlowRequests slow = new SlowRequests();
+    Admission admission =
+        new Admission(
+            Runtime.getRuntime().availableProcessors(),
+            inbound.totalBytes() / WAITING_SHARE,
+            kernel.limits().requestMillis(),
+            threads.timer(),
+            threads.readers(),
+            threads.programs());
+    Runnable configure =
+        () -> {
+          AdmissionConfig config = current.get().admission();
+          slow.warnAfter(current.get().maintenance().warningUnaryRequestDuration());
+          admission.configure(config);
+          inbound.takeTurns(config.fairShares());
+          replica.watches().shareHistory(config.fairShares());
+        };
+    configure.run();
+    current.listen(configure);
+    LoadInterceptor interceptor = new LoadInterceptor(access, table, slow, admission);
+    return new LoadControl(
+        interceptor,
+        admission,
+        new LoadService(
+            kernel,
+            access,
+            replica.members(),
+            peers,
+            replica.watches(),
+            interceptor,
+            threads.programs()));
+  }
+}

@@ -1,0 +1,43 @@
+package io.kvorum.server.watch;
+
+import io.grpc.Context;
+import io.kvorum.protocol.v1.LoadClient;
+
+/** The client behind a watch stream. Only the watch thread calls it. */
+public interface WatchClient {
+  /** A client that nobody accounts for. */
+  WatchClient UNKNOWN =
+      new WatchClient() {
+        @Override
+        public Object identity() {
+          return "";
+        }
+
+        @Override
+        public LoadClient describe() {
+          return LoadClient.getDefaultInstance();
+        }
+
+        @Override
+        public void sent(byte[] key, long bytes) {}
+
+        @Override
+        public int sharePercent() {
+          return 100;
+        }
+      };
+
+  /** Holds the client in the context of a Watch call. */
+  Context.Key<WatchClient> CURRENT = Context.keyWithDefault("watch client", UNKNOWN);
+
+  /** Returns a value that is equal for all streams of the same client. */
+  Object identity();
+
+  LoadClient describe();
+
+  /** Counts bytes of events for the watcher of a key or of a range that starts at the key. */
+  void sent(byte[] key, long bytes);
+
+  /** The share of time that the client may spend on history at the moment, from 1 to 100. */
+  int sharePercent();
+}
