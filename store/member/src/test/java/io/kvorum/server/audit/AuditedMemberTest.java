@@ -40,7 +40,12 @@ import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.etcdserverpb.WatchGrpc;
 import io.kvorum.protocol.etcdserverpb.WatchRequest;
 import io.kvorum.protocol.v1.LeasesGrpc;
+import io.kvorum.protocol.v1.PromoteRequest;
 import io.kvorum.protocol.v1.PutWithLeaseRequest;
+import io.kvorum.protocol.v1.Quota;
+import io.kvorum.protocol.v1.QuotaSetRequest;
+import io.kvorum.protocol.v1.QuotasGrpc;
+import io.kvorum.protocol.v1.StandbyGrpc;
 import io.kvorum.protocol.v3electionpb.CampaignRequest;
 import io.kvorum.protocol.v3electionpb.ElectionGrpc;
 import io.kvorum.protocol.v3lockpb.LockGrpc;
@@ -323,6 +328,23 @@ class AuditedMemberTest {
     assertHas(
         await(log, "LeaseExpired", "/expired"),
         "{via:member, result:ok, details:{lease:a2}, operations:[{op:delete, key:'/expired'}]}");
+  }
+
+  @Test
+  void quotasAndPromotionsAreRecorded() throws Exception {
+    Quota.Builder quota = Quota.newBuilder().setPrefix(copyFromUtf8("/quota/")).setMaxKeys(1);
+    QuotasGrpc.newBlockingStub(root).set(QuotaSetRequest.newBuilder().setQuota(quota).build());
+    KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(root);
+    kv.put(put("/quota/first"));
+    assertThatThrownBy(() -> kv.put(put("/quota/second"))).hasMessageContaining("quota");
+    PromoteRequest promotion = PromoteRequest.newBuilder().setForce(true).build();
+    assertThatThrownBy(() -> StandbyGrpc.newBlockingStub(alice).promote(promotion))
+        .hasMessageContaining("denied");
+    assertHas(
+        await(log, "Quotas/Set"),
+        "{user:root, result:ok, details:{prefix:'/quota/', max_bytes:0, max_keys:1}}");
+    assertHas(await(log, "/quota/second"), "{result:refused, code:RESOURCE_EXHAUSTED}");
+    assertHas(await(log, "Standby/Promote"), "{user:alice, result:refused, details:{force:true}}");
   }
 
   @Test
