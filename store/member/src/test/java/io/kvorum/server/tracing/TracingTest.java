@@ -212,7 +212,8 @@ class TracingTest {
 
   @Test
   void aCollectorThatHangsDelaysNoCallAndKeepsFewSpansWaiting() throws Exception {
-    int calls = 2 * Tracing.QUEUED_SPANS_MAX;
+    // Each call has two spans.
+    int calls = Tracing.QUEUED_SPANS_MAX;
     RangeRequest read =
         RangeRequest.newBuilder().setKey(copyFromUtf8("k")).setSerializable(true).build();
     int receivedWhileHanging;
