@@ -117,7 +117,7 @@ public final class Admission implements MetricSource {
   private void keepTicking() {
     if (!ticking && queue.waiting() > 0) {
       try {
-        var unused = timer.schedule(this::tick, TICK_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = timer.schedule(this::tick, TICK_MILLIS, TimeUnit.MILLISECONDS);
         ticking = true;
       } catch (RejectedExecutionException stopping) {
         // The ports close next, which cancels the waiting calls.

@@ -43,7 +43,13 @@ public final class LoadInterceptor implements ServerInterceptor {
       method = MeteredMethod.of(call.getMethodDescriptor());
       methods.put(method.fullName(), method);
     }
-    MeteredCall<Q, R> metered = new MeteredCall<>(this, call, headers, method);
+    MeteredCall<Q, R> metered =
+        new MeteredCall<>(
+            this,
+            call,
+            method,
+            origin(call, headers),
+            access.enabled() ? AccessInterceptor.token(headers) : null);
     if (method.queues() && admission.isEnabled()) {
       QueuedCall<Q, R> queued = new QueuedCall<>(metered, admission);
       return metered.listener(queued.listener(next.startCall(queued, headers)));
@@ -56,8 +62,8 @@ public final class LoadInterceptor implements ServerInterceptor {
     return metered.listener(next.startCall(metered, headers));
   }
 
-  /** Finds out who makes a call. Call it on the thread that delivers the call's events. */
-  Caller caller(ServerCall<?, ?> call, Metadata headers) {
+  /** Returns the caller as far as the connection tells. */
+  private static Caller origin(ServerCall<?, ?> call, Metadata headers) {
     ClientConnection connection = call.getAttributes().get(ClientConnection.KEY);
     Caller caller = connection == null ? null : (Caller) connection.attachment();
     if (caller == null) {
@@ -66,7 +72,12 @@ public final class LoadInterceptor implements ServerInterceptor {
         connection.attach(caller);
       }
     }
-    String user = access.enabled() ? access.userOf(AccessInterceptor.token(headers)) : "";
-    return user.isEmpty() ? caller : caller.as(user);
+    return caller;
+  }
+
+  /** Returns the user of a valid token, and otherwise the origin. The token may be null. */
+  Caller caller(Caller origin, String token) {
+    String user = access.userOf(token);
+    return user.isEmpty() ? origin : origin.as(user);
   }
 }

@@ -16,7 +16,8 @@ import io.kvorum.protocol.v1.SlowRequest;
  */
 final class MeteredCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   private final LoadInterceptor load;
-  private final Metadata headers;
+  private final Caller origin;
+  private final String token;
   private final MeteredMethod method;
   private final long began = System.nanoTime();
 
@@ -32,10 +33,16 @@ final class MeteredCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   private int outcome;
   private Status.Code code = Status.Code.CANCELLED;
 
-  MeteredCall(LoadInterceptor load, ServerCall<Q, R> call, Metadata headers, MeteredMethod method) {
+  MeteredCall(
+      LoadInterceptor load,
+      ServerCall<Q, R> call,
+      MeteredMethod method,
+      Caller origin,
+      String token) {
     super(call);
     this.load = load;
-    this.headers = headers;
+    this.origin = origin;
+    this.token = token;
     this.method = method;
   }
 
@@ -46,7 +53,7 @@ final class MeteredCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   /** Not to be asked before the first request: until then, a new token may still be unknown. */
   Caller caller() {
     if (caller == null) {
-      caller = load.caller(this, headers);
+      caller = load.caller(origin, token);
     }
     return caller;
   }

@@ -3,6 +3,7 @@ package io.kvorum.server.load;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.protocol.v1.LoadClient;
 import io.kvorum.server.watch.WatchClient;
+import java.util.Arrays;
 
 /**
  * Counts the events of one watch stream under the prefixes of its watchers. A stream has a watcher
@@ -33,7 +34,7 @@ final class MeteredWatch implements WatchClient {
 
   @Override
   public void sent(byte[] key, long bytes) {
-    if (key != lastKey) {
+    if (!Arrays.equals(key, lastKey)) {
       lastKey = key;
       lastRow =
           new RowKey(

@@ -105,23 +105,36 @@ final class QueuedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements
   }
 
   private void classify(Q request) {
-    boolean ranged =
-        switch (request) {
-          case RangeRequest range -> {
-            visitsKeys =
-                range.getSortTarget() != RangeRequest.SortTarget.KEY
-                    || range.getSortOrder() == RangeRequest.SortOrder.DESCEND
-                    || Selection.isFiltered(range);
-            boolean few = range.getLimit() > 0 && range.getLimit() <= POINT_LIMIT && !visitsKeys;
-            yield !range.getRangeEnd().isEmpty() && !range.getCountOnly() && !few;
-          }
-          case TxnRequest txn -> visitsKeys = TxnKind.hasRanges(txn);
-          case DeleteRangeRequest delete -> visitsKeys = !delete.getRangeEnd().isEmpty();
-          case LeaseTimeToLiveRequest lease -> lease.getKeys();
-          default -> request instanceof LeaseLeasesRequest;
-        };
-    kind = ranged ? Ticket.Kind.RANGE : Ticket.Kind.POINT;
+    visitsKeys = visitsKeys(request);
+    kind = visitsKeys || listsKeys(request) ? Ticket.Kind.RANGE : Ticket.Kind.POINT;
     costBytes = call.requestBytes();
+  }
+
+  /** Whether the work grows with the keys of a range, even if the response is small. */
+  private static boolean visitsKeys(Object request) {
+    return switch (request) {
+      case RangeRequest range ->
+          isRange(range)
+              && (range.getSortTarget() != RangeRequest.SortTarget.KEY
+                  || range.getSortOrder() == RangeRequest.SortOrder.DESCEND
+                  || Selection.isFiltered(range));
+      case TxnRequest txn -> TxnKind.hasRanges(txn);
+      case DeleteRangeRequest delete -> !delete.getRangeEnd().isEmpty();
+      default -> false;
+    };
+  }
+
+  private static boolean listsKeys(Object request) {
+    return switch (request) {
+      case RangeRequest range ->
+          isRange(range) && (range.getLimit() <= 0 || range.getLimit() > POINT_LIMIT);
+      case LeaseTimeToLiveRequest lease -> lease.getKeys();
+      default -> request instanceof LeaseLeasesRequest;
+    };
+  }
+
+  private static boolean isRange(RangeRequest range) {
+    return !range.getRangeEnd().isEmpty() && !range.getCountOnly();
   }
 
   private void submit(Ticket.Kind what, long bytes) {
@@ -234,7 +247,7 @@ final class QueuedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements
       finish();
       costBytes = 0;
       wantsPiece.set(true);
-      var unused = submitPiece();
+      var _ = submitPiece();
     }
   }
 

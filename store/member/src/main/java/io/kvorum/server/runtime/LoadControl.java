@@ -27,7 +27,7 @@ record LoadControl(LoadInterceptor interceptor, Admission admission, LoadService
       Threads threads,
       InboundBudget inbound) {
     LoadTable table = new LoadTable(System::nanoTime);
-    var unused =
+    var _ =
         threads
             .timer()
             .scheduleWithFixedDelay(

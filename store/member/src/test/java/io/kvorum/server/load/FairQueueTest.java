@@ -206,7 +206,7 @@ class FairQueueTest {
     for (int step = 0; step < 12_000; step++) {
       int action = step < 10_000 ? random.nextInt(10) : 9;
       if (action < 4) {
-        Kind kind = Kind.values()[random.nextInt(3)];
+        Kind kind = List.of(Kind.values()).get(random.nextInt(3));
         long bytes = kind == Kind.PIECE ? 0 : 1L << random.nextInt(21);
         Ticket ticket = submit("user" + random.nextInt(4), "/" + random.nextInt(3), kind, bytes);
         if (!ticket.refused) {

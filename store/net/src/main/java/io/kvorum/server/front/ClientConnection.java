@@ -1,8 +1,11 @@
 package io.kvorum.server.front;
 
 import io.grpc.Attributes;
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.channel.ChannelPromise;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -15,18 +18,26 @@ import java.util.function.BooleanSupplier;
  * #TURN_NANOS} therefore stops reading until the loop has polled. It must be the first handler of
  * the pipeline, because the TLS and HTTP/2 handlers ask for more whenever autoRead is off.
  *
+ * <p>Writes take turns too. After {@link #TURN_BYTES}, the channel counts as not writable until the
+ * loop has polled, which makes HTTP/2 hold back the rest of a large response.
+ *
  * <p>All methods except {@link #eventLoop} run on the event loop.
  */
 public final class ClientConnection extends ChannelDuplexHandler {
   public static final Attributes.Key<ClientConnection> KEY =
       Attributes.Key.create("kvorum-connection");
 
-  static final long TURN_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
+  static final long TURN_NANOS = TimeUnit.MICROSECONDS.toNanos(250);
+  static final int TURN_BYTES = 128 << 10;
+
+  /** The bit of Netty's user-defined writability that this class owns. */
+  private static final int WRITABILITY = 1;
 
   private final BooleanSupplier takesTurns;
   private ChannelHandlerContext context;
   private long usedNanos;
   private boolean paused;
+  private long writtenBytes;
   private Object attachment;
 
   ClientConnection(BooleanSupplier takesTurns) {
@@ -55,7 +66,7 @@ public final class ClientConnection extends ChannelDuplexHandler {
     paused = true;
     usedNanos = 0;
     context.channel().config().setAutoRead(false);
-    var unused = context.executor().schedule(this::resume, nanos, TimeUnit.NANOSECONDS);
+    var _ = context.executor().schedule(this::resume, nanos, TimeUnit.NANOSECONDS);
   }
 
   private void resume() {
@@ -80,6 +91,33 @@ public final class ClientConnection extends ChannelDuplexHandler {
     if (usedNanos > TURN_NANOS) {
       // Any delay will do: scheduled tasks run only after the next poll.
       pause(1);
+    }
+  }
+
+  @Override
+  public void write(ChannelHandlerContext from, Object message, ChannelPromise promise) {
+    if (takesTurns.getAsBoolean()
+        && writtenBytes < TURN_BYTES
+        && message instanceof ByteBuf bytes) {
+      writtenBytes += bytes.readableBytes();
+      if (writtenBytes >= TURN_BYTES) {
+        setWritable(false);
+        var _ = from.executor().schedule(this::resumeWriting, 1, TimeUnit.NANOSECONDS);
+      }
+    }
+    var _ = from.write(message, promise);
+  }
+
+  private void resumeWriting() {
+    writtenBytes = 0;
+    setWritable(true);
+  }
+
+  private void setWritable(boolean writable) {
+    // A closed channel has no buffer.
+    ChannelOutboundBuffer buffer = context.channel().unsafe().outboundBuffer();
+    if (buffer != null) {
+      buffer.setUserDefinedWritability(WRITABILITY, writable);
     }
   }
 

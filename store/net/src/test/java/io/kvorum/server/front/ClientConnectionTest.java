@@ -2,6 +2,7 @@ package io.kvorum.server.front;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
@@ -49,6 +50,18 @@ class ClientConnectionTest {
     channel.runScheduledPendingTasks();
     assertThat(channel.config().isAutoRead()).isTrue();
     assertThat(reads).isEqualTo(1);
+  }
+
+  @Test
+  void aConnectionThatHasWrittenItsTurnIsWritableAgainOnlyAfterAScheduledTask() {
+    EmbeddedChannel channel = new EmbeddedChannel(new ClientConnection(() -> true));
+    channel.freezeTime();
+    channel.writeOutbound(Unpooled.wrappedBuffer(new byte[ClientConnection.TURN_BYTES]));
+    assertThat(channel.isWritable()).isFalse();
+
+    channel.advanceTimeBy(1, TimeUnit.MICROSECONDS);
+    channel.runScheduledPendingTasks();
+    assertThat(channel.isWritable()).isTrue();
   }
 
   @Test

@@ -50,7 +50,8 @@ final class CommandDispatcher {
   private static final int USAGE = 2;
   private static final Set<String> CLIENT_COMMANDS =
       Set.of(
-          "put", "get", "del", "watch", "status", "usage", "quota", "top", "reload", "standby", "promote");
+          "put", "get", "del", "watch", "status", "usage", "quota", "top", "reload", "standby",
+          "promote");
 
   /** The second words of the commands that have two. */
   private static final Map<String, List<String>> SUBCOMMANDS =
