@@ -1,5 +1,6 @@
 package io.kvorum.server.migrate;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.bbolt.BoltFormatException;
 import io.kvorum.bbolt.BoltReader;
 import io.kvorum.mvcc.MvccOptions;
@@ -35,6 +36,12 @@ public final class EtcdImport {
   private final PrintStream progress;
   private final LongSupplier nanoTime;
   private final Options options;
+  private final AuthChange authChange;
+
+  /** Changes the users and roles, in the form that MachineState.auth holds. */
+  public interface AuthChange {
+    ByteString apply(ByteString auth) throws IOException;
+  }
 
   /**
    * @param skipHashCheck take a file without digest, or with another one
@@ -54,6 +61,12 @@ public final class EtcdImport {
 
   /** @param progress where to tell how far it is */
   public EtcdImport(PrintStream progress, LongSupplier nanoTime, Options options) {
+    this(progress, nanoTime, options, auth -> auth);
+  }
+
+  /** As the other constructor, with other users and roles than the snapshot's. */
+  public EtcdImport(PrintStream progress, LongSupplier nanoTime, Options options, AuthChange authChange) {
+    this.authChange = authChange;
     this.progress = progress;
     this.nanoTime = nanoTime;
     this.options = options;
@@ -104,7 +117,7 @@ public final class EtcdImport {
         floor = revision;
         history.mark(revision, 0);
       }
-      MachineState whole = state.toBuilder().setAuth(found.auth().toByteString()).addAllLeases(found.leases()).build();
+      MachineState whole = state.toBuilder().setAuth(authChange.apply(found.auth().toByteString())).addAllLeases(found.leases()).build();
       log.checkpoint(new RevisionLog.Manifest(index, term, revision, floor, whole.toByteArray()));
       importing.end();
       return history;

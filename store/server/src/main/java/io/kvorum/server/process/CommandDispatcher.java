@@ -171,7 +171,7 @@ final class CommandDispatcher {
           case "promote" -> new PromoteCommand(shell).commandLine();
           case "dump-log" -> new CommandLine(new DumpLogCommand(out, err));
           case "inspect" -> new CommandLine(new InspectCommand(out));
-          case "import" -> new CommandLine(new ImportCommand(out, err));
+          case "import" -> new CommandLine(new ImportCommand(out, err, environment));
           case "export" -> new CommandLine(new ExportCommand(out, err));
           case "mirror" -> new CommandLine(new MirrorCommand(out, err));
           case "backup" -> new CommandLine(new BackupCommand(out, err, environment, failPoint()));

@@ -1,9 +1,16 @@
 package io.kvorum.server.offline;
 
 import io.kvorum.protocol.internal.MachineState;
+import io.kvorum.server.auth.RootPassword;
+import io.kvorum.server.backup.BucketOptions;
 import io.kvorum.server.backup.DiskFullErrors;
+import io.kvorum.server.backup.repository.BackupException;
+import io.kvorum.server.backup.repository.Destination;
+import io.kvorum.server.backup.repository.ObjectStore;
+import io.kvorum.server.base.TextFile;
 import io.kvorum.server.cluster.BootstrapException;
 import io.kvorum.server.cluster.Genesis;
+import io.kvorum.server.cluster.GenesisFile;
 import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.cluster.Members;
 import io.kvorum.server.config.ServerConfig;
@@ -13,8 +20,11 @@ import io.kvorum.server.migrate.SnapshotFile;
 import io.kvorum.server.runtime.DataDirectory;
 import io.kvorum.server.runtime.StagedDirectory;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -30,8 +40,8 @@ import picocli.CommandLine.Parameters;
     sortOptions = false,
     description = "Creates a new member's data directory from an etcd snapshot, with its history, leases, users and roles. Run it for each member, with the same file.")
 public final class ImportCommand implements Callable<Integer> {
-  @Parameters(paramLabel = "FILE", description = "a snapshot from \"etcdctl snapshot save\"")
-  private Path file;
+  @Parameters(paramLabel = "FILE", description = "a snapshot from \"etcdctl snapshot save\": a path, s3://bucket/key or gs://bucket/key")
+  private String file;
 
   @Mixin private NewMemberOptions member;
 
@@ -44,19 +54,34 @@ public final class ImportCommand implements Callable<Integer> {
   @Option(names = "--mark-compacted", description = "treat all revisions before the skipped ones as compacted; needs --bump-revision")
   private boolean markCompacted;
 
+  @Option(names = "--root-password-file", paramLabel = "FILE", description = "file with a new password for the user root, if the snapshot has this user (default: keep the password)")
+  private Path rootPasswordFile;
+
+  @Option(names = "--skip-existing", description = "succeed without a change if the data directory already belongs to this member of this cluster")
+  private boolean skipExisting;
+
+  @Mixin private BucketOptions bucket;
+
   @Option(names = {"-h", "--help"}, usageHelp = true, description = "print this help")
   private boolean help;
 
   private final PrintStream out;
   private final PrintStream err;
+  private final Map<String, String> environment;
 
   /**
    * @param out the result
    * @param err progress
    */
   public ImportCommand(PrintStream out, PrintStream err) {
+    this(out, err, Map.of());
+  }
+
+  /** @param environment where the credentials of a bucket come from */
+  public ImportCommand(PrintStream out, PrintStream err, Map<String, String> environment) {
     this.out = out;
     this.err = err;
+    this.environment = environment;
   }
 
   @Override
@@ -73,26 +98,62 @@ public final class ImportCommand implements Callable<Integer> {
       return 1;
     }
     Genesis genesis = NewMemberOptions.genesis(config);
+    Genesis existing = skipExisting ? new GenesisFile(config.dataDir().resolve("member")).read() : null;
+    if (existing != null && existing.clusterId() == genesis.clusterId() && existing.memberId() == genesis.memberId()) {
+      err.println("import: " + config.dataDir() + " already belongs to this member; nothing was done");
+      return 0;
+    }
     MachineState.Builder state = MachineState.newBuilder();
     new Members(genesis).save(state);
-    EtcdImport work = new EtcdImport(err, System::nanoTime, new EtcdImport.Options(skipHashCheck, bumpRevision));
-    try (SnapshotFile source = SnapshotFile.open(file);
-        StagedDirectory staged = StagedDirectory.create(config.dataDir())) {
-      if (!source.hasDigest()) {
-        err.println("import: warning: " + file + " has no digest; if etcd was running or was killed, its last writes may be missing");
+    EtcdImport work = new EtcdImport(err, System::nanoTime, new EtcdImport.Options(skipHashCheck, bumpRevision), authChange(genesis));
+    try (StagedDirectory staged = StagedDirectory.create(config.dataDir())) {
+      Path copy = staged.received().resolve("snapshot.db");
+      boolean remote = file.startsWith("s3://") || file.startsWith("gs://");
+      if (remote) {
+        download(copy, config.dataDir());
       }
       EtcdImport.Result result;
-      try {
-        result = work.run(source, state.build(), staged.store());
-      } catch (IOException failed) {
-        throw DiskFullErrors.explain(failed, config.dataDir(), "the import", DiskFullErrors.restoredBytes(source.size()), "--data-dir");
+      try (SnapshotFile source = SnapshotFile.open(remote ? copy : Path.of(file))) {
+        if (!source.hasDigest()) {
+          err.println("import: warning: " + file + " has no digest; if etcd was running or was killed, its last writes may be missing");
+        }
+        try {
+          result = work.run(source, state.build(), staged.store());
+        } catch (IOException failed) {
+          throw DiskFullErrors.explain(failed, config.dataDir(), "the import", DiskFullErrors.restoredBytes(source.size()), "--data-dir");
+        }
       }
+      Files.deleteIfExists(copy);
       staged.finish(genesis);
       tell(result, config, genesis);
       return 0;
-    } catch (RefusedFileException refused) {
+    } catch (RefusedFileException | BackupException | IllegalArgumentException refused) {
       err.println("import: " + refused.getMessage() + "; nothing was imported");
       return 1;
+    }
+  }
+
+  private EtcdImport.AuthChange authChange(Genesis genesis) throws IOException {
+    if (rootPasswordFile == null) {
+      return auth -> auth;
+    }
+    String password = TextFile.password(rootPasswordFile);
+    return auth -> RootPassword.set(auth, password, genesis.clusterId());
+  }
+
+  /** The snapshot is read out of order, so it needs a local copy. */
+  private void download(Path copy, Path dataDir) throws IOException {
+    int slash = file.lastIndexOf('/');
+    String name = file.substring(slash + 1);
+    try (ObjectStore store = Destination.parse(file.substring(0, slash), bucket.with(environment))) {
+      long size = store.find(name).orElseThrow(() -> new RefusedFileException(file + " does not exist")).bytes();
+      err.println("import: downloading " + file);
+      try (InputStream in = store.open(name)) {
+        Files.createDirectories(copy.getParent());
+        Files.copy(in, copy);
+      } catch (IOException failed) {
+        throw DiskFullErrors.explain(failed, dataDir, "the import", size + DiskFullErrors.restoredBytes(size), "--data-dir");
+      }
     }
   }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import com.sun.net.httpserver.HttpServer;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.WriteTxn;
@@ -26,14 +27,21 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.RandomAccessFile;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 class ImportCommandTest {
+  private static final Map<String, String> CREDENTIALS = Map.of("AWS_ACCESS_KEY_ID", "id", "AWS_SECRET_ACCESS_KEY", "secret");
+
   @TempDir Path temp;
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
   private final ByteArrayOutputStream err = new ByteArrayOutputStream();
@@ -60,7 +68,7 @@ class ImportCommandTest {
   }
 
   private int run(String... arguments) {
-    CommandLine line = new CommandLine(new ImportCommand(new PrintStream(out, true, UTF_8), new PrintStream(err, true, UTF_8)));
+    CommandLine line = new CommandLine(new ImportCommand(new PrintStream(out, true, UTF_8), new PrintStream(err, true, UTF_8), CREDENTIALS));
     line.setErr(new PrintWriter(err, true, UTF_8));
     line.setExecutionExceptionHandler(
         (failure, ignored, parsed) -> {
@@ -109,6 +117,53 @@ class ImportCommandTest {
     err.reset();
     assertThat(run(file.toString(), "--skip-hash-check", "--data-dir", temp.resolve("m0").toString())).isEqualTo(1);
     assertNothingImported("page 2");
+  }
+
+  @Test
+  void skip_existing_accepts_only_the_directory_of_the_same_member() throws IOException {
+    String data = "--data-dir=" + temp.resolve("m0");
+    assertThat(run(file.toString(), data, "--skip-existing")).isZero();
+    Files.delete(file);
+    assertThat(run(file.toString(), data, "--skip-existing")).isZero();
+    assertThat(err.toString(UTF_8)).contains("already belongs to this member");
+    assertThat(run(file.toString(), data, "--skip-existing", "--initial-cluster-token=other")).isEqualTo(1);
+    assertThat(err.toString(UTF_8)).contains("is not empty");
+  }
+
+  @Test
+  @Tag("integration")
+  void a_snapshot_is_read_from_a_bucket() throws IOException {
+    byte[] snapshot = Files.readAllBytes(file);
+    HttpServer bucket = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    bucket.createContext("/", exchange -> {
+      try (exchange) {
+        exchange.getResponseHeaders().add("ETag", "\"one-1\"");
+        exchange.getResponseHeaders().add("Last-Modified", "Thu, 01 Jan 2026 00:00:00 GMT");
+        if (!exchange.getRequestURI().getPath().equals("/bucket/etcd/saved.db")) {
+          exchange.sendResponseHeaders(404, -1);
+        } else if (exchange.getRequestMethod().equals("HEAD")) {
+          exchange.getResponseHeaders().add("Content-Length", Integer.toString(snapshot.length));
+          exchange.sendResponseHeaders(200, -1);
+        } else {
+          exchange.sendResponseHeaders(200, snapshot.length);
+          exchange.getResponseBody().write(snapshot);
+        }
+      }
+    });
+    bucket.start();
+    try {
+      String endpoint = "--s3-endpoint=http://127.0.0.1:" + bucket.getAddress().getPort();
+      String data = "--data-dir=" + temp.resolve("m0");
+      assertThat(run("s3://bucket/etcd/other.db", endpoint, "--s3-path-style", data)).isEqualTo(1);
+      assertNothingImported("s3://bucket/etcd/other.db does not exist");
+      assertThat(run("s3://bucket/etcd/saved.db", endpoint, "--s3-path-style", data)).as(err.toString(UTF_8)).isZero();
+    } finally {
+      bucket.stop(0);
+    }
+    assertThat(out.toString(UTF_8)).contains("7 keys", "revision 21, compacted at 12");
+    try (Stream<Path> files = Files.walk(temp.resolve("m0"))) {
+      assertThat(files).noneMatch(path -> path.endsWith("snapshot.db"));
+    }
   }
 
   @Test
