@@ -52,6 +52,10 @@ spec:
       name: "Doing"
       priority: 1
       type: "string"
+    - jsonPath: ".status.standby.state"
+      name: "Standby"
+      priority: 1
+      type: "string"
     name: "v1alpha1"
     schema:
       openAPIV3Schema:
@@ -308,6 +312,133 @@ spec:
                       \ of the same name has left PVCs. They are kept, but not used.\
                       \ If false, the new cluster adopts them."
                     type: "boolean"
+                  etcdSnapshot:
+                    description: "Creates the cluster from a snapshot of etcd, with\
+                      \ its keys, leases, users and roles."
+                    properties:
+                      location:
+                        description: "URL of the file: s3://bucket/path/file, gs://bucket/path/file\
+                          \ or pvc://claim/path/file. It may contain letters, digits,\
+                          \ dots, hyphens and underscores."
+                        maxLength: 1024
+                        pattern: "^(s3|gs|pvc)://[A-Za-z0-9._-]+(/[A-Za-z0-9_-][A-Za-z0-9._-]*)+$"
+                        type: "string"
+                      revisionBump:
+                        default: 1000000000
+                        description: "How much the revision is raised. The earlier\
+                          \ revisions are then marked as compacted, so that clients\
+                          \ read again and miss nothing. With 0, revisions and history\
+                          \ stay as they are, which is safe only if etcd accepted\
+                          \ no write after the snapshot. Default: 1000000000."
+                        minimum: 0
+                        type: "integer"
+                      skipHashCheck:
+                        default: false
+                        description: "Accepts a file without an integrity hash, such\
+                          \ as member/snap/db of a cleanly stopped etcd. Default:\
+                          \ false."
+                        type: "boolean"
+                      source:
+                        description: "The endpoint and credentials for a bucket. Default:\
+                          \ those of spec.backup.destination."
+                        properties:
+                          gcs:
+                            description: "A bucket in Google Cloud Storage."
+                            properties:
+                              bucket:
+                                description: "Name of the bucket, which must exist."
+                                maxLength: 253
+                                minLength: 1
+                                pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
+                                type: "string"
+                              credentialsSecretRef:
+                                description: "Name of a Secret with an HMAC key, stored\
+                                  \ as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
+                                maxLength: 253
+                                type: "string"
+                              prefix:
+                                description: "Path within the bucket, for example\
+                                  \ shop/demo. Each cluster needs its own."
+                                maxLength: 512
+                                pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
+                                type: "string"
+                            required:
+                            - "bucket"
+                            type: "object"
+                          pvc:
+                            description: "A directory on a PVC."
+                            properties:
+                              claimName:
+                                description: "Name of a PVC in this namespace. Every\
+                                  \ node that runs backup Jobs must be able to mount\
+                                  \ it."
+                                maxLength: 253
+                                minLength: 1
+                                type: "string"
+                              path:
+                                description: "Directory within the volume, for example\
+                                  \ shop/demo. Each cluster needs its own."
+                                maxLength: 512
+                                pattern: "^[^\\x00-\\x1f\\x7f]*$"
+                                type: "string"
+                            required:
+                            - "claimName"
+                            type: "object"
+                          s3:
+                            description: "A bucket in Amazon S3 or in S3-compatible\
+                              \ storage."
+                            properties:
+                              bucket:
+                                description: "Name of the bucket, which must exist."
+                                maxLength: 253
+                                minLength: 1
+                                pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
+                                type: "string"
+                              caSecretRef:
+                                description: "Name of a Secret with the CA certificate\
+                                  \ of the endpoint, under the key ca.crt. Default:\
+                                  \ the system's trusted CAs."
+                                maxLength: 253
+                                type: "string"
+                              credentialsSecretRef:
+                                description: "Name of a Secret with AWS_ACCESS_KEY_ID,\
+                                  \ AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN."
+                                maxLength: 253
+                                type: "string"
+                              endpoint:
+                                description: "URL of the S3 endpoint, for example\
+                                  \ https://s3.example:9000. Default: Amazon S3."
+                                maxLength: 512
+                                pattern: "^(https?://[!-~]+)?$"
+                                type: "string"
+                              pathStyle:
+                                default: false
+                                description: "Whether the bucket name is part of the\
+                                  \ URL's path instead of its host name. Most self-hosted\
+                                  \ storage needs this. Default: false."
+                                type: "boolean"
+                              prefix:
+                                description: "Path within the bucket, for example\
+                                  \ shop/demo. Each cluster needs its own."
+                                maxLength: 512
+                                pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
+                                type: "string"
+                              region:
+                                description: "Region of the bucket, for example eu-central-1."
+                                maxLength: 64
+                                type: "string"
+                            required:
+                            - "bucket"
+                            type: "object"
+                        type: "object"
+                        x-kubernetes-validations:
+                        - message: "a destination must have exactly one of s3, gcs\
+                            \ and pvc"
+                          rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0)\
+                            \ + (has(self.pvc) ? 1 : 0) == 1"
+                    required:
+                    - "location"
+                    type: "object"
                   recovery:
                     description: "Restores the cluster from a backup."
                     properties:
@@ -481,6 +612,10 @@ spec:
                 - message: "empty cannot be combined with recovery or volumeClaim"
                   rule: "!(has(self.empty) && self.empty) || !(has(self.recovery)\
                     \ || has(self.volumeClaim))"
+                - message: "etcdSnapshot cannot be combined with recovery, volumeClaim\
+                    \ or empty"
+                  rule: "!has(self.etcdSnapshot) || !(has(self.recovery) || has(self.volumeClaim)\
+                    \ || (has(self.empty) && self.empty))"
               config:
                 additionalProperties:
                   maxLength: 1024
@@ -1751,6 +1886,38 @@ spec:
                   \ freed. Default: 2147483648 (2 GiB)."
                 minimum: 67108864
                 type: "integer"
+              quotas:
+                description: "Limits on the keys below prefixes. A write over a quota\
+                  \ is rejected, and writes to other prefixes continue. The operator\
+                  \ removes only the quotas that it has set."
+                items:
+                  properties:
+                    maxBytes:
+                      anyOf:
+                      - type: "integer"
+                      - type: "string"
+                      description: "The maximum size of the current keys and values\
+                        \ below the prefix, for example 100Mi. Default: unlimited."
+                      x-kubernetes-int-or-string: true
+                    maxKeys:
+                      description: "The maximum number of keys below the prefix. Default:\
+                        \ unlimited."
+                      minimum: 1
+                      type: "integer"
+                    prefix:
+                      description: "The key prefix, for example shop/web/. The empty\
+                        \ string matches all keys."
+                      maxLength: 256
+                      pattern: "^[^\\x00-\\x1f\\x7f]*$"
+                      type: "string"
+                  required:
+                  - "prefix"
+                  type: "object"
+                  x-kubernetes-validations:
+                  - message: "a quota must have maxBytes, maxKeys or both"
+                    rule: "has(self.maxBytes) || has(self.maxKeys)"
+                maxItems: 64
+                type: "array"
               replicas:
                 default: 3
                 description: "The number of voting members: 1, 3, 5 or 7. Three members\
@@ -1859,6 +2026,58 @@ spec:
                         type: "string"
                     type: "object"
                 type: "object"
+              standby:
+                description: "Makes a new cluster a read-only copy of another etcd\
+                  \ or Kvorum cluster, until a KvorumOperation promotes it. A cluster\
+                  \ that has its own data, or that was promoted, follows only after\
+                  \ a follow operation."
+                properties:
+                  caSecretRef:
+                    description: "Name of a Secret with the CA certificate of the\
+                      \ source, under the key ca.crt. Default: the system's trusted\
+                      \ CAs."
+                    maxLength: 253
+                    type: "string"
+                  certificateSecretRef:
+                    description: "Name of a Secret with a client certificate for the\
+                      \ source, under the keys tls.crt and tls.key."
+                    maxLength: 253
+                    type: "string"
+                  endpoints:
+                    description: "Client URLs of the source, for example [https://etcd.example:2379].\
+                      \ A change restarts no member."
+                    items:
+                      maxLength: 300
+                      type: "string"
+                    maxItems: 16
+                    minItems: 1
+                    type: "array"
+                  maxLagSeconds:
+                    default: 30
+                    description: "With a greater lag than this, the condition StandbyInSync\
+                      \ is false. Default: 30."
+                    minimum: 1
+                    type: "integer"
+                  passwordSecretRef:
+                    description: "Name of a Secret with that user's password, under\
+                      \ the key password. The operator also logs in to the standby\
+                      \ with it, because a standby has the source's users."
+                    maxLength: 253
+                    type: "string"
+                  username:
+                    default: "root"
+                    description: "A user of the source that has the root role. It\
+                      \ is used only with passwordSecretRef. Default: root."
+                    maxLength: 253
+                    minLength: 1
+                    pattern: "^[^\\x00-\\x1f\\x7f]*$"
+                    type: "string"
+                required:
+                - "endpoints"
+                type: "object"
+                x-kubernetes-validations:
+                - message: "each endpoint must be http://HOST:PORT or https://HOST:PORT"
+                  rule: "self.endpoints.all(url, url.matches('^https?://[^/@, ]+:[0-9]{1,5}$'))"
               storage:
                 description: "The members' PVCs."
                 properties:
@@ -2201,6 +2420,9 @@ spec:
               rule: "!((has(self.backup) && has(self.backup.delta) && self.backup.delta.enabled)\
                 \ || (has(self.deletion) && self.deletion.finalBackup)) || (has(self.backup)\
                 \ && has(self.backup.destination))"
+            - message: "each prefix may have only one quota"
+              rule: "!has(self.quotas) || self.quotas.all(a, self.quotas.exists_one(b,\
+                \ b.prefix == a.prefix))"
           status:
             description: "The observed state. Only the operator writes it."
             properties:
@@ -2651,6 +2873,64 @@ spec:
                 description: "The label selector of the members' pods, for autoscalers."
                 maxLength: 512
                 type: "string"
+              standby:
+                description: "The state and the lag of a standby. It is absent if\
+                  \ the cluster has no spec.standby and has never been a standby."
+                properties:
+                  authEnabled:
+                    description: "Whether authentication is enabled. On a standby,\
+                      \ the source decides this."
+                    type: "boolean"
+                  lagRevisions:
+                    description: "How many revisions the standby lags behind sourceRevision."
+                    type: "integer"
+                  lagSeconds:
+                    description: "How long ago the standby last had everything that\
+                      \ the source had. It grows while the source cannot be reached."
+                    type: "integer"
+                  problem:
+                    description: "Why the standby does not follow at the moment."
+                    maxLength: 2048
+                    type: "string"
+                  promotedRevision:
+                    description: "The revision at which the cluster was promoted,\
+                      \ or 0."
+                    type: "integer"
+                  revision:
+                    description: "The revision of the standby."
+                    type: "integer"
+                  source:
+                    description: "The endpoints of the source that the leader uses."
+                    items:
+                      maxLength: 300
+                      type: "string"
+                    maxItems: 16
+                    type: "array"
+                  sourceRevision:
+                    description: "The newest revision that the standby has seen at\
+                      \ the source."
+                    type: "integer"
+                  state:
+                    description: "Seeding (it loads a snapshot of the source), Following,\
+                      \ Diverged (the source has other data), Promoted, or None (it\
+                      \ has its own data and does not follow)."
+                    enum:
+                    - "Diverged"
+                    - "Following"
+                    - "None"
+                    - "Promoted"
+                    - "Seeding"
+                    type: "string"
+                  updateTime:
+                    description: "When these values last changed. The numbers are\
+                      \ updated at most every 10 seconds."
+                    maxLength: 64
+                    type: "string"
+                  verifiedRevision:
+                    description: "The newest revision at which the data of both clusters\
+                      \ was compared and equal."
+                    type: "integer"
+                type: "object"
               storage:
                 description: "How full the database is."
                 properties:
@@ -2733,6 +3013,12 @@ spec:
             \ digits and hyphens, because Services and hosts are named after it"
           optionalOldSelf: true
           rule: "oldSelf.hasValue() || self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')"
+        - message: "removing spec.standby does not promote a standby; run kubectl\
+            \ kvorum promote first"
+          rule: "!has(oldSelf.spec) || !has(oldSelf.spec.standby) || (has(self.spec)\
+            \ && has(self.spec.standby)) || !has(oldSelf.status) || !has(oldSelf.status.standby)\
+            \ || !has(oldSelf.status.standby.state) || oldSelf.status.standby.state\
+            \ in ['None', 'Promoted']"
     served: true
     storage: true
     subresources:

@@ -101,6 +101,38 @@ spec:
                 maxItems: 64
                 minItems: 1
                 type: "array"
+              quotas:
+                description: "Limits on the keys below prefixes that the user may\
+                  \ write. A quota counts the keys of all clients, and never replaces\
+                  \ a quota that something else has set."
+                items:
+                  properties:
+                    maxBytes:
+                      anyOf:
+                      - type: "integer"
+                      - type: "string"
+                      description: "The maximum size of the current keys and values\
+                        \ below the prefix, for example 100Mi. Default: unlimited."
+                      x-kubernetes-int-or-string: true
+                    maxKeys:
+                      description: "The maximum number of keys below the prefix. Default:\
+                        \ unlimited."
+                      minimum: 1
+                      type: "integer"
+                    prefix:
+                      description: "The key prefix, for example shop/web/. The empty\
+                        \ string matches all keys."
+                      maxLength: 256
+                      pattern: "^[^\\x00-\\x1f\\x7f]*$"
+                      type: "string"
+                  required:
+                  - "prefix"
+                  type: "object"
+                  x-kubernetes-validations:
+                  - message: "a quota must have maxBytes, maxKeys or both"
+                    rule: "has(self.maxBytes) || has(self.maxKeys)"
+                maxItems: 16
+                type: "array"
               rotation:
                 description: "When the credentials are rotated, and how long the old\
                   \ ones keep working."
@@ -194,6 +226,12 @@ spec:
             - message: "each prefix may be listed only once"
               rule: "self.permissions.all(a, self.permissions.exists_one(b, b.prefix\
                 \ == a.prefix))"
+            - message: "each prefix may have only one quota"
+              rule: "!has(self.quotas) || self.quotas.all(a, self.quotas.exists_one(b,\
+                \ b.prefix == a.prefix))"
+            - message: "a quota must be within a prefix that the user may write"
+              rule: "!has(self.quotas) || self.quotas.all(q, self.permissions.exists(p,\
+                \ p.access != 'Read' && q.prefix.startsWith(p.prefix)))"
           status:
             description: "The observed state. Only the operator writes it."
             properties:

@@ -22,12 +22,15 @@ type change struct {
 	before string
 	after  string
 	name   string // "o" when empty
+	status string // of the object as it was
 }
 
 const (
 	small  = "version: 0.1.0, storage: {size: 1Gi}"
 	daily  = "clusterRef: c, schedule: '0 3 * * *'"
 	reader = "clusterRef: c, permissions: [{prefix: a/, access: Read}]"
+	writer = "clusterRef: c, permissions: [{prefix: a/, access: Write}]"
+	source = "standby: {endpoints: ['https://etcd.example:2379']}"
 	inS3   = "destination: {s3: {bucket: safe}}"
 	member = "clusterName: c, memberName: c-0, ordinal: 0, clusterToken: t, joinMode: Seed, volumeClaimName: v, peerURL: 'https://c-0:2380'"
 )
@@ -51,6 +54,8 @@ func userEdit(before, after string) change {
 }
 func named(name string, c change) change   { c.name = name; return c }
 func both(base string, a, b string) change { return edit(join(base, a), join(base, b)) }
+
+func withStatus(status string, c change) change { c.status = status; return c }
 
 func join(a, b string) string {
 	if b == "" {
@@ -83,6 +88,27 @@ var rules = []rule{
 	{"empty cannot be combined with recovery",
 		[]change{cluster(small + ", bootstrap: {empty: true, recovery: {backupRef: b}}"), cluster(small + ", bootstrap: {empty: true, volumeClaim: data-o-0-12345678}")},
 		[]change{cluster(small + ", bootstrap: {empty: true}"), cluster(small + ", bootstrap: {empty: false, recovery: {backupRef: b}}")}},
+	{"etcdSnapshot cannot be combined",
+		[]change{cluster(small + ", bootstrap: {etcdSnapshot: {location: 's3://b/etcd.db'}, recovery: {backupRef: b}}"),
+			cluster(small + ", bootstrap: {etcdSnapshot: {location: 's3://b/etcd.db'}, empty: true}")},
+		[]change{cluster(small + ", bootstrap: {etcdSnapshot: {location: 'pvc://c/p/etcd.db'}}")}},
+	{"each endpoint must be",
+		[]change{cluster(small + ", standby: {endpoints: ['etcd:2379']}"), cluster(small + ", standby: {endpoints: ['https://u:p@etcd:2379']}")},
+		[]change{cluster(small + ", standby: {endpoints: ['http://etcd:2379', 'https://[2001:db8::1]:2379']}")}},
+	{"removing spec.standby does not promote",
+		[]change{withStatus("standby: {state: Following}", both(small, source, ""))},
+		[]change{withStatus("standby: {state: Promoted}", both(small, source, "")), both(small, source, ""), both(small, "", source),
+			withStatus("standby: {state: Following}", both(small, source, source+", replicas: 5"))}},
+	{"a quota must have maxBytes",
+		[]change{cluster(small + ", quotas: [{prefix: a/}]")},
+		[]change{cluster(small + ", quotas: [{prefix: a/, maxBytes: 1Mi}, {prefix: '', maxKeys: 1}, {prefix: b/, maxBytes: 1000}]")}},
+	{"each prefix may have only one quota",
+		[]change{cluster(small + ", quotas: [{prefix: a/, maxKeys: 1}, {prefix: a/, maxKeys: 2}]"),
+			{kind: "KvorumUser", after: writer + ", quotas: [{prefix: a/, maxKeys: 1}, {prefix: a/, maxKeys: 2}]"}},
+		[]change{cluster(small + ", quotas: [{prefix: a/, maxKeys: 1}, {prefix: a/b/, maxKeys: 2}]")}},
+	{"a quota must be within a prefix",
+		[]change{user("quotas: [{prefix: a/, maxKeys: 1}]"), {kind: "KvorumUser", after: writer + ", quotas: [{prefix: a, maxKeys: 1}]"}},
+		[]change{{kind: "KvorumUser", after: writer + ", quotas: [{prefix: a/b/, maxKeys: 1}]"}}},
 	{"set either revision or time",
 		[]change{cluster(small + ", bootstrap: {recovery: {backupRef: b, target: {revision: 5, time: '2026-01-02T03:04:05Z'}}}")},
 		[]change{cluster(small + ", bootstrap: {recovery: {backupRef: b, target: {revision: 5}}}"), cluster(small + ", bootstrap: {recovery: {backupRef: b, target: {time: '2026-01-02T03:04:05.5+01:00'}}}")}},
@@ -177,7 +203,7 @@ var rules = []rule{
 	{"an operation must have exactly one task",
 		[]change{operation("deadlineSeconds: 60"), operation("transferLeader: {}, compact: {}")},
 		[]change{operation("transferLeader: {}"), operation("restart: {}"), operation("replaceMember: {member: m}"), operation("defragment: {}"), operation("compact: {}"),
-			operation("rotateCertificates: {kind: Leaf}"), operation("verifyBackup: {backupRef: b}")}},
+			operation("rotateCertificates: {kind: Leaf}"), operation("verifyBackup: {backupRef: b}"), operation("promote: {}"), operation("follow: {}")}},
 }
 
 // definitions installs the kinds and tries every rule of theirs both ways on the API server.
@@ -283,6 +309,12 @@ func (w *world) try(c change) error {
 	created, err := w.api.call(http.MethodPost, path+strict, document(c.before, ""))
 	if err != nil {
 		return fmt.Errorf("before: %w", err)
+	}
+	if c.status != "" {
+		with := strings.TrimSuffix(document(c.before, created.text("metadata", "resourceVersion")), "}") + ", status: {" + c.status + "}}"
+		if created, err = w.api.call(http.MethodPut, path+"/"+name+"/status"+strict, with); err != nil {
+			return fmt.Errorf("status: %w", err)
+		}
 	}
 	_, err = w.api.call(http.MethodPut, path+"/"+name+strict+dryRun, document(c.after, created.text("metadata", "resourceVersion")))
 	if _, e := w.api.call(http.MethodDelete, path+"/"+name, ""); e != nil {

@@ -73,6 +73,28 @@ spec:
                     maxItems: 16
                     type: "array"
                 type: "object"
+              follow:
+                description: "Turns a cluster that has data into a standby of spec.standby.\
+                  \ It fails and changes nothing unless the source has the same data."
+                properties:
+                  promotedRevision:
+                    description: "For a promoted cluster, its status.standby.promotedRevision.\
+                      \ With another value the operation is rejected, so that an old\
+                      \ manifest cannot undo a promotion."
+                    minimum: 0
+                    type: "integer"
+                type: "object"
+              promote:
+                description: "Promotes a standby, so that it accepts writes. It fails\
+                  \ and changes nothing while the source still changes."
+                properties:
+                  force:
+                    default: false
+                    description: "Promotes without asking the source, after a disaster.\
+                      \ Writes that the standby has not received are lost. Default:\
+                      \ false."
+                    type: "boolean"
+                type: "object"
               recoverQuorum:
                 description: "Recovers from a permanent loss of quorum, starting from\
                   \ one surviving member. Writes that this member does not have are\
@@ -205,8 +227,8 @@ spec:
                 \ compact"
               rule: "[has(self.transferLeader), has(self.restart), has(self.replaceMember),\
                 \ has(self.defragment), has(self.compact), has(self.rotateCertificates),\
-                \ has(self.recoverQuorum), has(self.restoreInPlace), has(self.verifyBackup)].filter(x,\
-                \ x).size() == 1"
+                \ has(self.recoverQuorum), has(self.restoreInPlace), has(self.verifyBackup),\
+                \ has(self.promote), has(self.follow)].filter(x, x).size() == 1"
           status:
             description: "The observed state. Only the operator writes it."
             properties:

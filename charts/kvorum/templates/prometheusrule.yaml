@@ -37,6 +37,13 @@ spec:
         severity: warning
       annotations:
         summary: {{ `Cluster {{ $labels.namespace }}/{{ $labels.cluster }} is degraded. See its Degraded condition.` | quote }}
+    - alert: KvorumStandbyOutOfSync
+      expr: kvorum_operator_cluster_condition{condition="StandbyInSync"} == 0
+      for: 15m
+      labels:
+        severity: warning
+      annotations:
+        summary: {{ `Standby {{ $labels.namespace }}/{{ $labels.cluster }} has no current copy of its source. See its StandbyInSync condition.` | quote }}
     - alert: KvorumOperatorPassesFail
       expr: sum by (namespace, cluster) (increase(kvorum_operator_passes_total{result="error"}[15m])) > 10
       for: 5m

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Default;
 import io.fabric8.generator.annotation.Min;
 import io.fabric8.generator.annotation.Pattern;
+import io.fabric8.generator.annotation.Required;
 import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
 
@@ -14,6 +15,9 @@ import io.fabric8.generator.annotation.ValidationRule;
 @ValidationRule(
     value = "!(has(self.empty) && self.empty) || !(has(self.recovery) || has(self.volumeClaim))",
     message = "empty cannot be combined with recovery or volumeClaim")
+@ValidationRule(
+    value = "!has(self.etcdSnapshot) || !(has(self.recovery) || has(self.volumeClaim) || (has(self.empty) && self.empty))",
+    message = "etcdSnapshot cannot be combined with recovery, volumeClaim or empty")
 public record BootstrapSpec(
     @JsonPropertyDescription("Restores the cluster from a backup.")
         Recovery recovery,
@@ -24,9 +28,38 @@ public record BootstrapSpec(
     @JsonPropertyDescription(
         "Starts the cluster empty even if a deleted cluster of the same name has left PVCs. They are kept, but not used. If false, the new "
             + "cluster adopts them.")
-        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean empty) {
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean empty,
+    @JsonPropertyDescription("Creates the cluster from a snapshot of etcd, with its keys, leases, users and roles.")
+        EtcdSnapshot etcdSnapshot) {
   public BootstrapSpec {
     volumeClaim = Api.orEmpty(volumeClaim);
+  }
+
+  /** Whether the first member's data directory is made from a backup or a snapshot. */
+  public boolean restores() {
+    return recovery != null || etcdSnapshot != null;
+  }
+
+  /** From a file that etcdctl snapshot save has written. */
+  @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  public record EtcdSnapshot(
+      @JsonPropertyDescription(
+          "URL of the file: s3://bucket/path/file, gs://bucket/path/file or pvc://claim/path/file. It may contain letters, digits, dots, hyphens "
+              + "and underscores.")
+          @Required @Size(max = 1024) @Pattern("^(s3|gs|pvc)://[A-Za-z0-9._-]+(/[A-Za-z0-9_-][A-Za-z0-9._-]*)+$") String location,
+      @JsonPropertyDescription("The endpoint and credentials for a bucket. Default: those of spec.backup.destination.")
+          BackupSpec.Destination source,
+      @JsonPropertyDescription("Accepts a file without an integrity hash, such as member/snap/db of a cleanly stopped etcd.")
+          @Default("false") Boolean skipHashCheck,
+      @JsonPropertyDescription(
+          "How much the revision is raised. The earlier revisions are then marked as compacted, so that clients read again and miss nothing. "
+              + "With 0, revisions and history stay as they are, which is safe only if etcd accepted no write after the snapshot.")
+          @Default("1000000000") @Min(0) Long revisionBump) {
+    public EtcdSnapshot {
+      location = Api.orEmpty(location);
+      skipHashCheck = skipHashCheck != null && skipHashCheck;
+      revisionBump = revisionBump == null ? 1_000_000_000L : revisionBump;
+    }
   }
 
   /** From a backup. */

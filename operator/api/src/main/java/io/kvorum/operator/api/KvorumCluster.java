@@ -24,6 +24,10 @@ import io.fabric8.kubernetes.model.annotation.Version;
 @ValidationRule(
     value = "oldSelf.hasValue() || self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')", optionalOldSelf = true,
     message = "the name must start with a letter and have only lowercase letters, digits and hyphens, because Services and hosts are named after it")
+@ValidationRule(
+    value = "!has(oldSelf.spec) || !has(oldSelf.spec.standby) || (has(self.spec) && has(self.spec.standby)) || !has(oldSelf.status) || !has(oldSelf.status.standby)"
+        + " || !has(oldSelf.status.standby.state) || oldSelf.status.standby.state in ['None', 'Promoted']",
+    message = "removing spec.standby does not promote a standby; run kubectl kvorum promote first")
 @AdditionalPrinterColumn(name = "Ready", jsonPath = ".status.conditions[?(@.type==\"Ready\")].status", type = Type.STRING)
 @AdditionalPrinterColumn(name = "Members", jsonPath = ".status.summary", type = Type.STRING)
 @AdditionalPrinterColumn(name = "Leader", jsonPath = ".status.leader.name", type = Type.STRING)
@@ -34,11 +38,17 @@ import io.fabric8.kubernetes.model.annotation.Version;
 @AdditionalPrinterColumn(name = "Tolerates", jsonPath = ".status.quorum.faultTolerance", type = Type.INTEGER, priority = 1)
 @AdditionalPrinterColumn(name = "DB Size", jsonPath = ".status.storage.databaseSize", type = Type.STRING, priority = 1)
 @AdditionalPrinterColumn(name = "Doing", jsonPath = ".status.currentAction.type", type = Type.STRING, priority = 1)
+@AdditionalPrinterColumn(name = "Standby", jsonPath = ".status.standby.state", type = Type.STRING, priority = 1)
 public final class KvorumCluster extends CustomResource<KvorumClusterSpec, KvorumClusterStatus> implements Namespaced {
 
   /** Returns the status, or an empty one if the operator has not written one yet. */
   public KvorumClusterStatus known() {
     return getStatus() == null ? KvorumClusterStatus.EMPTY : getStatus();
+  }
+
+  /** Whether the cluster is a read-only standby. Until a leader has reported, the spec decides. */
+  public boolean readOnlyStandby() {
+    return known().standby() == null ? getSpec().standby() != null : known().standby().state().readOnly();
   }
 
   /** The version that members are started with: the wanted one, or the one before while the wanted one cannot follow it. */

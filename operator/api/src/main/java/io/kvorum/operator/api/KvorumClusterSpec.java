@@ -28,6 +28,7 @@ import java.util.Map;
     value = "!((has(self.backup) && has(self.backup.delta) && self.backup.delta.enabled) || (has(self.deletion) && self.deletion.finalBackup))"
         + " || (has(self.backup) && has(self.backup.destination))",
     message = "delta backups and a final backup require backup.destination")
+@ValidationRule(value = PrefixQuota.DISTINCT, message = "each prefix may have only one quota")
 public record KvorumClusterSpec(
     @JsonPropertyDescription(
         "The number of voting members: 1, 3, 5 or 7. Three members tolerate one failure, and five tolerate two. It can be changed at any time.")
@@ -53,6 +54,10 @@ public record KvorumClusterSpec(
         "The maximum size of the database in bytes, at least 64 MiB. When it is reached, writes are rejected until space is freed. Default: "
             + "2147483648 (2 GiB).")
         @Min(67108864) Long quotaBytes,
+    @JsonPropertyDescription(
+        "Limits on the keys below prefixes. A write over a quota is rejected, and writes to other prefixes continue. The operator removes only "
+            + "the quotas that it has set.")
+        @Size(max = 64) List<PrefixQuota> quotas,
     @JsonPropertyDescription("Automatic compaction of old revisions by the members. Default: disabled.")
         AutoCompactionSpec autoCompaction,
     @JsonPropertyDescription(
@@ -95,6 +100,10 @@ public record KvorumClusterSpec(
         "The data that a new cluster starts with. It is read once and cannot be changed. Default: the cluster adopts the PVCs of an earlier "
             + "cluster of this name, or starts empty if there are none.")
         BootstrapSpec bootstrap,
+    @JsonPropertyDescription(
+        "Makes a new cluster a read-only copy of another etcd or Kvorum cluster, until a KvorumOperation promotes it. A cluster that has its "
+            + "own data, or that was promoted, follows only after a follow operation.")
+        StandbySpec standby,
     @JsonPropertyDescription("Deletion protection, and the final backup of a deleted or hibernated cluster.")
         DeletionSpec deletion,
     @JsonPropertyDescription("Resources for the Prometheus Operator. They are created only if its CRDs are installed.")
@@ -114,6 +123,7 @@ public record KvorumClusterSpec(
     paused = paused != null && paused;
     hibernated = hibernated != null && hibernated;
     config = config == null ? Map.of() : Map.copyOf(config);
+    quotas = quotas == null ? List.of() : List.copyOf(quotas);
     jvmOptions = jvmOptions == null ? List.of() : List.copyOf(jvmOptions);
     podTemplate = podTemplate == null ? PodTemplate.NONE : podTemplate;
     jobTemplate = jobTemplate == null ? JobTemplate.NONE : jobTemplate;

@@ -48,6 +48,8 @@ public record KvorumClusterStatus(
         Storage storage,
     @JsonPropertyDescription("What can be restored from backups.")
         Backup backup,
+    @JsonPropertyDescription("The state and the lag of a standby. It is absent if the cluster has no spec.standby and has never been a standby.")
+        StandbyStatus standby,
     @JsonPropertyDescription("The certificates and their expiry times.")
         @Size(max = 32) List<Certificate> certificates,
     @JsonPropertyDescription("The data that each surviving member has. It is set only while the quorum is lost, and shows which member to recover from.")

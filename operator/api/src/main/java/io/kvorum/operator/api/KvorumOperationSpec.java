@@ -11,13 +11,14 @@ import io.fabric8.generator.annotation.ValidationRule;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 
-/** What is to be done: exactly one of the nine. */
+/** What is to be done: exactly one task. */
 @RecordBuilder
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 @ValidationRule(value = "self == oldSelf", message = "an operation cannot be changed")
 @ValidationRule(
     value = "[has(self.transferLeader), has(self.restart), has(self.replaceMember), has(self.defragment), has(self.compact),"
-        + " has(self.rotateCertificates), has(self.recoverQuorum), has(self.restoreInPlace), has(self.verifyBackup)].filter(x, x).size() == 1",
+        + " has(self.rotateCertificates), has(self.recoverQuorum), has(self.restoreInPlace), has(self.verifyBackup), has(self.promote),"
+        + " has(self.follow)].filter(x, x).size() == 1",
     message = "an operation must have exactly one task, such as restart or compact")
 public record KvorumOperationSpec(
     @JsonPropertyDescription("Name of the KvorumCluster in the same namespace.")
@@ -43,7 +44,11 @@ public record KvorumOperationSpec(
     @JsonPropertyDescription("Replaces the cluster's data with a backup. Writes after the backup are lost.")
         RestoreInPlace restoreInPlace,
     @JsonPropertyDescription("Restores a backup into a temporary directory and compares it with the data that was backed up.")
-        VerifyBackup verifyBackup) {
+        VerifyBackup verifyBackup,
+    @JsonPropertyDescription("Promotes a standby, so that it accepts writes. It fails and changes nothing while the source still changes.")
+        Promote promote,
+    @JsonPropertyDescription("Turns a cluster that has data into a standby of spec.standby. It fails and changes nothing unless the source has the same data.")
+        Follow follow) {
   public KvorumOperationSpec {
     ttlSecondsAfterFinished = ttlSecondsAfterFinished == null ? 86400 : ttlSecondsAfterFinished;
     deadlineSeconds = deadlineSeconds == null ? 3600 : deadlineSeconds;
@@ -131,6 +136,24 @@ public record KvorumOperationSpec(
           @Min(1) Long revision,
       @JsonPropertyDescription("Must be true, to confirm that writes after the backup are lost.")
           @Required Boolean acknowledgeDataLoss) {}
+
+  /** Lets a standby accept writes. */
+  @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  public record Promote(
+      @JsonPropertyDescription("Promotes without asking the source, after a disaster. Writes that the standby has not received are lost.")
+          @Default("false") Boolean force) {
+    public Promote {
+      force = force != null && force;
+    }
+  }
+
+  /** Makes a cluster with data a standby. */
+  @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  public record Follow(
+      @JsonPropertyDescription(
+          "For a promoted cluster, its status.standby.promotedRevision. With another value the operation is rejected, so that an old manifest "
+              + "cannot undo a promotion.")
+          @Min(0) Long promotedRevision) {}
 
   /** Restores a backup in a place of its own and compares. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)

@@ -41,6 +41,12 @@ import java.util.Map;
 @ValidationRule(
     value = "self.permissions.all(a, self.permissions.exists_one(b, b.prefix == a.prefix))",
     message = "each prefix may be listed only once")
+@ValidationRule(value = PrefixQuota.DISTINCT, message = "each prefix may have only one quota")
+@ValidationRule(
+    value =
+        "!has(self.quotas) || self.quotas.all(q, self.permissions.exists(p, p.access != 'Read' &&"
+            + " q.prefix.startsWith(p.prefix)))",
+    message = "a quota must be within a prefix that the user may write")
 public record KvorumUserSpec(
     @JsonPropertyDescription("Name of the KvorumCluster. It cannot be changed.")
         @Required
@@ -58,6 +64,11 @@ public record KvorumUserSpec(
         @Required
         @Size(min = 1, max = 64)
         List<PrefixPermission> permissions,
+    @JsonPropertyDescription(
+            "Limits on the keys below prefixes that the user may write. A quota counts the keys of"
+                + " all clients, and never replaces a quota that something else has set.")
+        @Size(max = 16)
+        List<PrefixQuota> quotas,
     @JsonPropertyDescription(
             "Password, or Certificate for mTLS. Certificate requires a cluster whose tls.client has"
                 + " mode Managed and clientAuth Required. It cannot be changed.")
@@ -88,6 +99,7 @@ public record KvorumUserSpec(
   public KvorumUserSpec {
     clusterNamespace = Api.orEmpty(clusterNamespace);
     permissions = permissions == null ? List.of() : List.copyOf(permissions);
+    quotas = quotas == null ? List.of() : List.copyOf(quotas);
     authentication = authentication == null ? Authentication.PASSWORD : authentication;
     username = Api.orEmpty(username);
     secretName = Api.orEmpty(secretName);

@@ -2,6 +2,7 @@ package io.kvorum.operator.backup;
 
 import io.kvorum.operator.api.BackupSpec;
 import io.kvorum.operator.api.BackupSpec.Destination;
+import io.kvorum.operator.api.BootstrapSpec.EtcdSnapshot;
 import io.kvorum.operator.api.BootstrapSpec.Recovery;
 import io.kvorum.operator.api.KvorumBackup;
 import io.kvorum.operator.api.KvorumBackupStatus;
@@ -15,6 +16,10 @@ import java.util.regex.Pattern;
 /** Addresses of repositories and of what is in them, as users read and write them. */
 public final class Places {
   private static final Pattern LOCATION = Pattern.compile("^(s3|gs|pvc)://([^/]+)(/.*)?$");
+
+  /** Only kvorum up accepts the scheme file, which it reads as a volume without a name. */
+  private static final Pattern FILE = Pattern.compile("^(s3|gs|pvc|file)://([^/]*)(.*)/([^/]+)$");
+
   private static final Pattern MANIFEST = Pattern.compile("^(.*?)/?backups/([^/]+)\\.json$");
 
   private Places() {}
@@ -85,6 +90,26 @@ public final class Places {
     String key = recovery.encryptionKeySecretRef().isEmpty() ? own.map(BackupSpec::encryptionKeySecretRef).orElse("") : recovery.encryptionKeySecretRef();
     return new Found(Optional.of(
         new SeedRestore(new BackupStorage(place.get(), key), id, revision, time, recovery.revisionBump(), recovery.markCompacted())), "");
+  }
+
+  /**
+   * What the first member is made from that begins with an etcd snapshot.
+   *
+   * @param own spec.backup of the cluster, which says how a bucket is reached unless the snapshot does
+   */
+  public static Found resolve(EtcdSnapshot snapshot, Optional<BackupSpec> own) {
+    Matcher location = FILE.matcher(snapshot.location());
+    if (!location.matches()) {
+      return Found.problem(snapshot.location() + " is not a file such as s3://bucket/etcd.db, gs://bucket/etcd.db or pvc://claim/etcd.db");
+    }
+    Optional<Destination> how = Optional.ofNullable(snapshot.source()).or(() -> own.map(BackupSpec::destination));
+    Optional<Destination> place = place(location.group(1), location.group(2), trim(location.group(3)), how);
+    if (place.isEmpty()) {
+      return Found.problem("source does not match " + snapshot.location() + "; set it to the same kind of storage (the default is backup.destination)");
+    }
+    SeedRestore.Format format = snapshot.skipHashCheck() ? SeedRestore.Format.UNCHECKED_ETCD_SNAPSHOT : SeedRestore.Format.ETCD_SNAPSHOT;
+    return new Found(Optional.of(new SeedRestore(
+        new BackupStorage(place.get(), ""), location.group(4), Optional.empty(), Optional.empty(), snapshot.revisionBump(), snapshot.revisionBump() > 0, format)), "");
   }
 
   /** What a member is made from that begins with this backup. */

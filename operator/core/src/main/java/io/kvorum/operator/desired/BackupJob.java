@@ -21,6 +21,7 @@ import io.kvorum.operator.api.KvorumBackupSpec;
 import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumClusterSpec;
 import io.kvorum.operator.api.PodTemplate;
+import io.kvorum.operator.api.StandbySpec;
 import io.kvorum.operator.api.TlsSpec;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,6 +29,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Jobs of backups: each runs one command of the store's image once, to its end or to its deadline, and leaves the command's result as its termination message.
@@ -150,10 +152,11 @@ public final class BackupJob {
       arguments.add("--cert=" + CLIENT_MOUNT + "/" + Secrets.CERTIFICATE);
       arguments.add("--key=" + CLIENT_MOUNT + "/" + Secrets.KEY);
     }
-    if (cluster.getSpec().wantsAuth()) {
-      volumes.add(BackupStorage.secretFile(CREDENTIALS, Secrets.rootCredentials(cluster), Secrets.PASSWORD));
+    Optional<StandbySpec> source = StandbySource.loginOfJobs(cluster);
+    if (source.isPresent() || cluster.getSpec().wantsAuth()) {
+      volumes.add(BackupStorage.secretFile(CREDENTIALS, source.map(StandbySpec::passwordSecretRef).orElse(Secrets.rootCredentials(cluster)), Secrets.PASSWORD));
       mounts.add(BackupStorage.mount(CREDENTIALS, CREDENTIALS_MOUNT));
-      arguments.add("--user=root");
+      arguments.add("--user=" + source.map(StandbySpec::username).orElse("root"));
       arguments.add("--password-file=" + PASSWORD_FILE);
     }
   }

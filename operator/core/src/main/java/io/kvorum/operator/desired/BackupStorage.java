@@ -58,6 +58,16 @@ public record BackupStorage(Destination destination, String encryptionKeySecretR
   List<String> arguments() {
     List<String> arguments = new ArrayList<>();
     arguments.add("--destination=" + location());
+    arguments.addAll(bucketArguments());
+    if (named(encryptionKeySecretRef)) {
+      arguments.add("--encryption-key-file=" + KEY_MOUNT + "/" + KEY);
+    }
+    return arguments;
+  }
+
+  /** The options that say how a bucket is reached. */
+  List<String> bucketArguments() {
+    List<String> arguments = new ArrayList<>();
     BackupSpec.S3 s3 = destination.s3();
     if (s3 != null) {
       given(arguments, "--s3-endpoint=", s3.endpoint());
@@ -68,9 +78,6 @@ public record BackupStorage(Destination destination, String encryptionKeySecretR
       if (named(s3.caSecretRef())) {
         arguments.add("--s3-ca-file=" + CA_MOUNT + "/" + Secrets.AUTHORITY);
       }
-    }
-    if (named(encryptionKeySecretRef)) {
-      arguments.add("--encryption-key-file=" + KEY_MOUNT + "/" + KEY);
     }
     return arguments;
   }

@@ -65,6 +65,7 @@ public final class MemberConfig {
       values.put("force-new-cluster", "true");
       values.put("force-new-cluster-token", beginning.clusterToken());
     }
+    values.putAll(StandbySource.options(spec, place.tlsDirectory()));
     tls(values, spec.tls().client(), "", place.tlsDirectory() + "/client", spec.tls().client().clientAuth() == TlsSpec.ClientAuth.REQUIRED);
     tls(values, spec.tls().peer(), "peer-", place.tlsDirectory() + "/peer", true);
     return new ServerOptions(values);

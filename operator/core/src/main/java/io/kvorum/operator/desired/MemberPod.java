@@ -101,6 +101,7 @@ public final class MemberPod {
                 .withVolumes(volumes(spec.tls(), name, member.getSpec().volumeClaimName()))
                 .addAllToVolumes(start.restore().map(one -> restoreVolumes(cluster, one)).orElse(List.of()))
                 .addAllToVolumes(AuthAtStart.volumes(cluster))
+                .addAllToVolumes(StandbySource.volumes(spec))
                 .withAffinity(spec.podTemplate().affinity())
                 .withNodeSelector(Images.nodes(spec.podTemplate().nodeSelector(), defaults))
                 .addToNodeSelector(spec.podTemplate().nodeSelector())
@@ -161,6 +162,7 @@ public final class MemberPod {
         // A learner is ready when it serves; the label of its role keeps it away from clients.
         .withReadinessProbe(probe("/readyz?exclude=non_learner", 2, 3, 2))
         .withVolumeMounts(mounts(spec.tls()))
+        .addAllToVolumeMounts(StandbySource.mounts(spec))
         .build();
   }
 
@@ -168,7 +170,9 @@ public final class MemberPod {
   private static Container restore(KvorumCluster cluster, KvorumMember member, Defaults defaults, MemberConfig.Beginning beginning, SeedRestore restore) {
     String name = member.getSpec().memberName();
     List<String> arguments = restore.arguments(name, beginning, PodConfig.peerUrl(cluster, name));
-    arguments.add("--result-file=" + BackupJob.RESULT_FILE);
+    if (restore.format() == SeedRestore.Format.BACKUP) {
+      arguments.add("--result-file=" + BackupJob.RESULT_FILE);
+    }
     List<EnvVar> environment = new ArrayList<>(environment(cluster.getSpec()));
     environment.addAll(restore.storage().environment());
     List<VolumeMount> mounts = new ArrayList<>(List.of(dataMount(), tmpMount()));

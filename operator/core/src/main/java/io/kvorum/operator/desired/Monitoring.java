@@ -3,9 +3,11 @@ package io.kvorum.operator.desired;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResourceBuilder;
 import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.api.StandbySpec;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Objects of the Prometheus operator. */
 public final class Monitoring {
@@ -53,7 +55,23 @@ public final class Monitoring {
             alert(
                 "KvorumSlowLog", "histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket" + jobs + "[5m])) > 0.5", "10m", "warning",
                 "An fsync of the Raft log (WAL) of " + name + " takes more than half a second."));
-    return resource(cluster, RULE, Map.of("groups", List.of(ordered("name", "kvorum-" + name, "rules", rules))));
+    List<Map<String, Object>> all = Stream.concat(rules.stream(), standbyRules(cluster, jobs).stream()).toList();
+    return resource(cluster, RULE, Map.of("groups", List.of(ordered("name", "kvorum-" + name, "rules", all))));
+  }
+
+  private static List<Map<String, Object>> standbyRules(KvorumCluster cluster, String jobs) {
+    StandbySpec standby = cluster.getSpec().standby();
+    if (standby == null || !cluster.readOnlyStandby()) {
+      return List.of();
+    }
+    String name = cluster.getMetadata().getName();
+    String state = "max(kvorum_standby_state" + jobs.replace("}", ",state=\"%s\"}") + ") == 1";
+    return List.of(
+        alert(
+            "KvorumStandbyLagging", "min(kvorum_standby_lag_seconds" + jobs + ") > " + standby.maxLagSeconds() + " and " + state.formatted("following"), "5m",
+            "warning", "The standby " + name + " lags behind its source, so a failover would lose writes."),
+        alert("KvorumStandbySeeding", state.formatted("seeding"), "30m", "warning", "The standby " + name + " has no complete copy of its source."),
+        alert("KvorumStandbyDiverged", state.formatted("diverged"), "1m", "critical", "The standby " + name + " has other data than its source and has stopped following."));
   }
 
   private static Map<String, Object> alert(String name, String expression, String holds, String severity, String text) {

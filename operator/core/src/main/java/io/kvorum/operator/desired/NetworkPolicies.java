@@ -82,7 +82,8 @@ public final class NetworkPolicies {
         // A member's init container reads the bucket during a restore.
         .withEgress(
             spec.egress()
-                ? egress(cluster, tcp(PodConfig.PEER_PORT, PodConfig.CLIENT_PORT))
+                ? egress(
+                    cluster, tcp(PodConfig.PEER_PORT, PodConfig.CLIENT_PORT), sourcePorts(cluster))
                 : List.of())
         .endSpec()
         .build();
@@ -93,15 +94,18 @@ public final class NetworkPolicies {
         .withNewSpec()
         .withPodSelector(jobPods(cluster))
         .withPolicyTypes("Egress")
-        .withEgress(egress(cluster, tcp(PodConfig.CLIENT_PORT)))
+        .withEgress(egress(cluster, tcp(PodConfig.CLIENT_PORT), List.of()))
         .endSpec()
         .build();
   }
 
   private static List<NetworkPolicyEgressRule> egress(
-      KvorumCluster cluster, List<NetworkPolicyPort> memberPorts) {
+      KvorumCluster cluster,
+      List<NetworkPolicyPort> memberPorts,
+      List<NetworkPolicyPort> otherPorts) {
     List<NetworkPolicyPort> anywhere = new ArrayList<>(DNS);
     anywhere.addAll(bucketPorts(cluster));
+    anywhere.addAll(otherPorts);
     return List.of(
         new NetworkPolicyEgressRule(memberPorts, List.of(local(memberPods(cluster)))),
         new NetworkPolicyEgressRule(anywhere, List.of()));
@@ -113,12 +117,24 @@ public final class NetworkPolicies {
             Optional.ofNullable(cluster.getSpec().backup()).map(BackupSpec::destination),
             Optional.ofNullable(cluster.getSpec().bootstrap())
                 .map(BootstrapSpec::recovery)
-                .map(BootstrapSpec.Recovery::source))
+                .map(BootstrapSpec.Recovery::source),
+            Optional.ofNullable(cluster.getSpec().bootstrap())
+                .map(BootstrapSpec::etcdSnapshot)
+                .map(BootstrapSpec.EtcdSnapshot::source))
         .flatMap(Optional::stream)
         .filter(destination -> destination.pvc() == null)
         .map(destination -> destination.s3() == null ? HTTPS : portOf(destination.s3().endpoint()))
         .distinct()
         .map(port -> port("TCP", port))
+        .toList();
+  }
+
+  /** The ports of a standby's source. They stay open after the promotion, for a failback. */
+  private static List<NetworkPolicyPort> sourcePorts(KvorumCluster cluster) {
+    return Stream.ofNullable(cluster.getSpec().standby())
+        .flatMap(standby -> standby.endpoints().stream())
+        .map(endpoint -> port("TCP", portOf(endpoint)))
+        .distinct()
         .toList();
   }
 

@@ -8,16 +8,34 @@ import java.util.Optional;
  * What the first member of a restored cluster begins with.
  *
  * @param storage where the backup lies
- * @param id of the backup; empty for the newest that reaches the target
+ * @param id of the backup; empty for the newest that reaches the target; or the file name of an etcd snapshot
  * @param revision replay ends with it; or
  * @param time ISO 8601, replay ends before what came later; neither: everything that the backup has
  * @param revisionBump how far revisions jump
  * @param markCompacted watches from before the backup end with "compacted"
  */
-public record SeedRestore(BackupStorage storage, String id, Optional<Long> revision, Optional<String> time, long revisionBump, boolean markCompacted) {
+public record SeedRestore(BackupStorage storage, String id, Optional<Long> revision, Optional<String> time, long revisionBump, boolean markCompacted, Format format) {
+
+  /** What the storage holds. */
+  public enum Format {
+    BACKUP,
+    ETCD_SNAPSHOT,
+    /** A snapshot whose integrity hash is not checked. */
+    UNCHECKED_ETCD_SNAPSHOT
+  }
+
+  /** From a backup. */
+  public SeedRestore(BackupStorage storage, String id, Optional<Long> revision, Optional<String> time, long revisionBump, boolean markCompacted) {
+    this(storage, id, revision, time, revisionBump, markCompacted, Format.BACKUP);
+  }
 
   /** The command that makes the data directory of this member; one that is complete already stays as it is. */
   List<String> arguments(String member, MemberConfig.Beginning beginning, String peerUrl) {
+    if (format != Format.BACKUP) {
+      List<String> arguments = importArguments(storage.location() + "/" + id, PodConfig.DATA_DIRECTORY, member, beginning, peerUrl);
+      arguments.addAll(storage.bucketArguments());
+      return arguments;
+    }
     List<String> arguments = new ArrayList<>(List.of("restore"));
     arguments.addAll(storage.arguments());
     arguments.add(id.isEmpty() ? "--latest" : "--id=" + id);
@@ -26,10 +44,26 @@ public record SeedRestore(BackupStorage storage, String id, Optional<Long> revis
     arguments.add("--data-dir=" + PodConfig.DATA_DIRECTORY);
     arguments.add("--revision-bump=" + revisionBump);
     arguments.add("--mark-compacted=" + markCompacted);
-    arguments.add("--name=" + member);
-    arguments.add("--initial-cluster=" + String.join(",", beginning.initialPeers()));
-    arguments.add("--initial-cluster-token=" + beginning.clusterToken());
-    arguments.add("--initial-advertise-peer-urls=" + peerUrl);
+    arguments.addAll(identity(member, beginning, peerUrl));
     return arguments;
+  }
+
+  /** The command that makes a data directory from the etcd snapshot in this file. More options can be added to the list. */
+  public List<String> importArguments(String file, String dataDirectory, String member, MemberConfig.Beginning beginning, String peerUrl) {
+    List<String> arguments = new ArrayList<>(List.of("import", file, "--data-dir=" + dataDirectory, "--skip-existing"));
+    if (format == Format.UNCHECKED_ETCD_SNAPSHOT) {
+      arguments.add("--skip-hash-check");
+    }
+    if (revisionBump > 0) {
+      arguments.addAll(List.of("--revision-bump=" + revisionBump, "--mark-compacted"));
+    }
+    arguments.addAll(identity(member, beginning, peerUrl));
+    return arguments;
+  }
+
+  private static List<String> identity(String member, MemberConfig.Beginning beginning, String peerUrl) {
+    return List.of(
+        "--name=" + member, "--initial-cluster=" + String.join(",", beginning.initialPeers()), "--initial-cluster-token=" + beginning.clusterToken(),
+        "--initial-advertise-peer-urls=" + peerUrl);
   }
 }

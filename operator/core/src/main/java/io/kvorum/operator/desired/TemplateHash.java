@@ -43,6 +43,9 @@ public final class TemplateHash {
     wishes.put("topologySpreadConstraints", pod.topologySpreadConstraints());
     wishes.put("priorityClassName", pod.priorityClassName());
     wishes.put("extraEnv", pod.extraEnv());
+    if (!StandbySource.files(spec).isEmpty()) {
+      wishes.put("standby", StandbySource.files(spec).stream().map(file -> file.secret() + "/" + file.key()).toList());
+    }
     try {
       return ServerOptions.sha256(JSON.writeValueAsString(wishes)).substring(0, LENGTH);
     } catch (JsonProcessingException e) {

@@ -1,5 +1,6 @@
 package io.kvorum.operator.observe;
 
+import io.kvorum.operator.quota.QuotaState;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -16,10 +17,12 @@ import java.util.Set;
  * @param authEnabled users and roles are enforced; empty when it could not be read
  * @param comparison of the members' data, the last one, without hashes while it runs; empty until the first of this process has ended
  * @param failures by member name, why a member that was asked gave no answer; the text stays the same while the cause does
+ * @param standby whether the cluster follows another one
+ * @param quotas the quotas by prefix
  */
 public record StoreState(
     List<MemberAnswer> answers, Optional<MemberList> membership, List<ActiveAlarm> alarms, Optional<Boolean> authEnabled,
-    Optional<HashComparison> comparison, Map<String, String> failures) {
+    Optional<HashComparison> comparison, Map<String, String> failures, StandbyReport standby, QuotaState quotas) {
 
   /** Nothing is known of the store. */
   public static final StoreState UNKNOWN = new StoreState(List.of(), Optional.empty(), List.of(), Optional.empty());
@@ -30,6 +33,23 @@ public record StoreState(
     failures = Map.copyOf(failures);
   }
 
+  /** Without a report about a standby, and without quotas. */
+  public StoreState(
+      List<MemberAnswer> answers, Optional<MemberList> membership, List<ActiveAlarm> alarms, Optional<Boolean> authEnabled,
+      Optional<HashComparison> comparison, Map<String, String> failures) {
+    this(answers, membership, alarms, authEnabled, comparison, failures, StandbyReport.UNKNOWN, new QuotaState.Unknown());
+  }
+
+  /** The same with this report. */
+  public StoreState withStandby(StandbyReport other) {
+    return new StoreState(answers, membership, alarms, authEnabled, comparison, failures, other, quotas);
+  }
+
+  /** The same with these quotas. */
+  public StoreState withQuotas(QuotaState other) {
+    return new StoreState(answers, membership, alarms, authEnabled, comparison, failures, standby, other);
+  }
+
   /** Without a comparison. */
   public StoreState(List<MemberAnswer> answers, Optional<MemberList> membership, List<ActiveAlarm> alarms, Optional<Boolean> authEnabled) {
     this(answers, membership, alarms, authEnabled, Optional.empty(), Map.of());
@@ -37,12 +57,12 @@ public record StoreState(
 
   /** The same with other answers. */
   public StoreState withAnswers(List<MemberAnswer> others) {
-    return new StoreState(others, membership, alarms, authEnabled, comparison, failures);
+    return new StoreState(others, membership, alarms, authEnabled, comparison, failures, standby, quotas);
   }
 
   /** The same with this comparison. */
   public StoreState withComparison(Optional<HashComparison> other) {
-    return new StoreState(answers, membership, alarms, authEnabled, other, failures);
+    return new StoreState(answers, membership, alarms, authEnabled, other, failures, standby, quotas);
   }
 
   /**

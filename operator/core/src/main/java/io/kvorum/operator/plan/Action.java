@@ -5,6 +5,7 @@ import io.kvorum.operator.api.StartMode;
 import io.kvorum.operator.backup.BackupAction;
 import io.kvorum.operator.desired.SeedRestore;
 import io.kvorum.operator.observe.Observation.Certificates;
+import io.kvorum.operator.quota.QuotaChange;
 import java.util.List;
 import java.util.Optional;
 
@@ -94,6 +95,19 @@ public sealed interface Action {
 
   /** Switches authentication off with root's credentials; users and roles stay. */
   record DisableAuth() implements Action {}
+
+  /** Sets and removes quotas by prefix. */
+  record ChangeQuotas(List<QuotaChange> changes) implements Action {
+    public ChangeQuotas {
+      changes = List.copyOf(changes);
+    }
+  }
+
+  /** Starts the promotion of a standby. A later observation has the result for this request. */
+  record PromoteStandby(String request, boolean force) implements Action {}
+
+  /** Starts to turn the cluster into a standby. A later observation has the result for this request. */
+  record FollowSource(String request) implements Action {}
 
   /** Begins to hash these members' data at a revision, one after the other; what comes of it is in a later observation. */
   record CompareData(List<String> members, long revision) implements Action {

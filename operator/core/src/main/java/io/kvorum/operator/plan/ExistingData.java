@@ -221,9 +221,7 @@ public final class ExistingData {
 
   private static boolean asksForOtherData(BootstrapSpec bootstrap) {
     return bootstrap != null
-        && (bootstrap.empty()
-            || bootstrap.recovery() != null
-            || !bootstrap.volumeClaim().isEmpty());
+        && (bootstrap.empty() || bootstrap.restores() || !bootstrap.volumeClaim().isEmpty());
   }
 
   private static Finding withoutCandidates(Situation situation, List<Volume> spare) {

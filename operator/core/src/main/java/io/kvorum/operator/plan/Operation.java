@@ -6,6 +6,16 @@ import io.kvorum.operator.api.KvorumOperationSpec;
 public final class Operation {
   private Operation() {}
 
+  /** Whether it is a promotion or its reverse. */
+  public static boolean changesStandby(KvorumOperationSpec spec) {
+    return spec.promote() != null || spec.follow() != null;
+  }
+
+  /** Whether it waits for older operations, and newer ones wait for it. */
+  public static boolean queued(KvorumOperationSpec spec) {
+    return spec.verifyBackup() == null && !changesStandby(spec);
+  }
+
   /** Which of the union it is, e.g. "TransferLeader". */
   public static String type(KvorumOperationSpec spec) {
     if (spec.transferLeader() != null) {
@@ -28,6 +38,9 @@ public final class Operation {
     }
     if (spec.recoverQuorum() != null) {
       return "RecoverQuorum";
+    }
+    if (changesStandby(spec)) {
+      return spec.promote() != null ? "Promote" : "Follow";
     }
     return spec.restoreInPlace() != null ? "RestoreInPlace" : "VerifyBackup";
   }

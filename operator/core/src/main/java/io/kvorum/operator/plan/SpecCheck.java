@@ -13,7 +13,8 @@ public final class SpecCheck {
       "name", "data-dir", "wal-dir", "initial-cluster", "initial-cluster-state", "initial-cluster-token", "initial-advertise-peer-urls", "advertise-client-urls",
       "listen-client-urls", "listen-client-http-urls", "listen-peer-urls", "listen-metrics-urls", "discovery", "discovery-srv", "force-new-cluster",
       "force-new-cluster-id", "config-file", "quota-backend-bytes", "auto-compaction-mode", "auto-compaction-retention", "heartbeat-interval",
-      "election-timeout", "client-cert-auth", "auto-tls", "peer-auto-tls");
+      "election-timeout", "client-cert-auth", "auto-tls", "peer-auto-tls", "standby-of", "standby-cacert", "standby-cert", "standby-key", "standby-user",
+      "standby-password-file");
   private static final String[] RESERVED_STARTS = {"cert-", "key-", "trusted-ca-", "client-cert-", "peer-"};
 
   private SpecCheck() {}

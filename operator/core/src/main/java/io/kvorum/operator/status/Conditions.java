@@ -15,9 +15,11 @@ import io.kvorum.operator.plan.Plan;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.SpecCheck;
+import io.kvorum.operator.plan.StandbyFacts;
 import io.kvorum.operator.plan.StorageHealth;
 import io.kvorum.operator.plan.WriteRefusal;
 import io.kvorum.operator.plan.rung.Authentication;
+import io.kvorum.operator.plan.rung.ClusterQuotas;
 import io.kvorum.operator.plan.rung.Identity;
 import io.kvorum.operator.plan.rung.QuorumLoss;
 import io.kvorum.operator.plan.rung.StorageClassChange;
@@ -58,6 +60,8 @@ final class Conditions {
     all.storage();
     all.certificates();
     all.backup();
+    all.standby();
+    ClusterQuotas.finding(situation).ifPresent(quotas -> all.set(ClusterQuotas.APPLIED, quotas.status(), Api.word(quotas.reason()), quotas.message()));
     all.spread();
     all.workloads();
     all.attention();
@@ -102,6 +106,10 @@ final class Conditions {
       set("Ready", Status.FALSE, "Updating", plan.progress().message());
     } else if (!StatusWriter.target(situation).equals(situation.cluster().acceptedVersion())) {
       set("Ready", Status.FALSE, "Updating", "version " + StatusWriter.target(situation) + " is about to be rolled out");
+    } else if (standby(StandbyFacts.Reason.SEEDING).isPresent()) {
+      set("Ready", Status.FALSE, "StandbySeeding", standby(StandbyFacts.Reason.SEEDING).get());
+    } else if (standby(StandbyFacts.Reason.DIVERGED).isPresent()) {
+      set("Ready", Status.FALSE, "StandbyDiverged", standby(StandbyFacts.Reason.DIVERGED).get());
     } else if (Authentication.pending(situation)) {
       set("Ready", Status.FALSE, "Updating", "authentication is about to be switched " + (situation.spec().wantsAuth() ? "on" : "off"));
     } else {
@@ -202,6 +210,8 @@ final class Conditions {
       set("Degraded", Status.TRUE, "LowFaultTolerance", "writes stop if one more voter fails");
     } else if (expected && !lagging.isEmpty()) {
       set("Degraded", Status.TRUE, "MemberLagging", "more than update.maxLagEntries behind the leader: " + String.join(", ", lagging));
+    } else if (expected && StandbyFacts.health(situation).filter(StandbyFacts.Health::degraded).isPresent()) {
+      set("Degraded", Status.TRUE, "StandbyOutOfSync", StandbyFacts.health(situation).get().message());
     } else if (expected && ClockSkew.of(situation).isPresent()) {
       set("Degraded", Status.TRUE, "ClockSkew", ClockSkew.of(situation).get());
     } else {
@@ -269,6 +279,15 @@ final class Conditions {
     set("BackupHealthy", health.status(), health.reason(), health.message());
   }
 
+  private void standby() {
+    StandbyFacts.health(situation).ifPresent(health -> set(StandbyFacts.IN_SYNC, health.status(), Api.word(health.reason()), health.message()));
+  }
+
+  /** Returns the message of the standby's condition, if it has this reason. */
+  private Optional<String> standby(StandbyFacts.Reason reason) {
+    return StandbyFacts.health(situation).filter(health -> health.reason() == reason).map(StandbyFacts.Health::message);
+  }
+
   private void spread() {
     int voters = situation.voterCount();
     long node = most(member -> member.pod().map(pod -> pod.node()).orElse(""));
@@ -308,6 +327,8 @@ final class Conditions {
       set("OperatorAttention", Status.TRUE, "InterventionNeeded", plan.memory().hashMismatch() + "; replace the wrong member with kubectl kvorum replace " + name + " MEMBER");
     } else if (plan.progress().reason() == Reason.WAITING_FOR_USER || plan.progress().reason() == Reason.DEADLINE_EXCEEDED) {
       set("OperatorAttention", Status.TRUE, "InterventionNeeded", plan.progress().message());
+    } else if (standby(StandbyFacts.Reason.DIVERGED).isPresent()) {
+      set("OperatorAttention", Status.TRUE, "InterventionNeeded", standby(StandbyFacts.Reason.DIVERGED).get());
     } else if (!beyondRepair().isEmpty()) {
       set("OperatorAttention", Status.TRUE, "InterventionNeeded", beyondRepair());
     } else if (!ExistingData.unused(situation).isEmpty()) {

@@ -37,7 +37,7 @@ public final class OperationStatuses {
       String name = operation.getMetadata().getName();
       KvorumOperationStatus stored =
           Objects.requireNonNullElse(operation.getStatus(), KvorumOperationStatus.EMPTY);
-      boolean queued = operation.getSpec().verifyBackup() == null;
+      boolean queued = Operation.queued(operation.getSpec());
       if (!statuses.containsKey(name)
           && !name.equals(running)
           && waits(operation.getSpec(), stored)) {

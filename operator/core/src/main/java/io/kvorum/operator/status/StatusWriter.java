@@ -23,6 +23,7 @@ import io.kvorum.operator.plan.Plan;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.SpecCheck;
+import io.kvorum.operator.plan.StandbyFacts;
 import io.kvorum.operator.plan.Steps;
 import io.kvorum.operator.plan.WriteRefusal;
 import java.util.List;
@@ -62,6 +63,7 @@ public final class StatusWriter {
         .targetHash(observation.facts().templateHash())
         .storage(storage(situation))
         .backup(BackupFacts.status(situation))
+        .standby(StandbyFacts.status(situation).orElse(null))
         .certificates(observation.facts().certificates().certificates().stream().limit(LIST).map(one -> new Certificate(one.name(), Api.time(one.notAfter()))).toList())
         .survivors(survivors(situation))
         .conditions(Conditions.of(situation, plan))
@@ -110,7 +112,7 @@ public final class StatusWriter {
       return Phase.HIBERNATED;
     }
     if (plan.clusterId() == 0) {
-      boolean restoring = situation.spec().bootstrap() != null && situation.spec().bootstrap().recovery() != null;
+      boolean restoring = situation.spec().bootstrap() != null && situation.spec().bootstrap().restores();
       return restoring ? Phase.RESTORING : situation.members().isEmpty() ? Phase.PENDING : Phase.BOOTSTRAPPING;
     }
     if (plan.rung().equals("Identity")) {

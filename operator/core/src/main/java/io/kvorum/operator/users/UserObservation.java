@@ -15,6 +15,7 @@ import java.util.function.BiPredicate;
  *     UserPlanner#needsConsumers}
  * @param proven whether the store is known to accept a username and password
  * @param entropy for new credentials; without it none are issued
+ * @param quotaProblem why it does not have all its quotas, as {@link UserQuotas} has found
  */
 public record UserObservation(
     KvorumUser user,
@@ -23,7 +24,20 @@ public record UserObservation(
     List<SecretConsumer> consumers,
     BiPredicate<String, String> proven,
     Optional<Entropy> entropy,
-    Instant now) {
+    Instant now,
+    Optional<UserStatus.Finding> quotaProblem) {
+
+  /** For a user that has all its quotas. */
+  public UserObservation(
+      KvorumUser user,
+      Optional<Secret> secret,
+      ClusterFacts cluster,
+      List<SecretConsumer> consumers,
+      BiPredicate<String, String> proven,
+      Optional<Entropy> entropy,
+      Instant now) {
+    this(user, secret, cluster, consumers, proven, entropy, now, Optional.empty());
+  }
 
   /**
    * Random values for one new login.
@@ -39,11 +53,12 @@ public record UserObservation(
 
   /** Returns a copy with these consumers. */
   public UserObservation withConsumers(List<SecretConsumer> found) {
-    return new UserObservation(user, secret, cluster, found, proven, entropy, now);
+    return new UserObservation(user, secret, cluster, found, proven, entropy, now, quotaProblem);
   }
 
   /** Returns a copy with which no credentials can be issued. */
   public UserObservation withoutEntropy() {
-    return new UserObservation(user, secret, cluster, consumers, proven, Optional.empty(), now);
+    return new UserObservation(
+        user, secret, cluster, consumers, proven, Optional.empty(), now, quotaProblem);
   }
 }

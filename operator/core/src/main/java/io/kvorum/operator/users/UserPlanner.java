@@ -380,6 +380,9 @@ public final class UserPlanner {
           "the user and its Secret exist, but the cluster lets every client do everything; set"
               + " spec.auth.enabled of the cluster");
     }
+    if (seen.quotaProblem().isPresent()) {
+      return seen.quotaProblem().get();
+    }
     return new Finding(
         Status.TRUE,
         Reason.PROVISIONED,

@@ -36,6 +36,8 @@ public final class UserStatus {
     WAITING_FOR_SECRET(false),
     CERTIFICATE_UNAVAILABLE(true),
     INVALID_SECRET_TEMPLATE(true),
+    QUOTA_TAKEN(true),
+    QUOTA_NOT_APPLIED(true),
     COMPLETE(false),
     GRACE_PERIOD(false),
     ROTATION_PENDING(false),

@@ -20,6 +20,8 @@ import io.kvorum.operator.manual.Manual.Example;
 import io.kvorum.operator.plan.GuardId;
 import io.kvorum.operator.plan.Plan;
 import io.kvorum.operator.plan.SpecCheck;
+import io.kvorum.operator.plan.StandbyFacts;
+import io.kvorum.operator.plan.rung.ClusterQuotas;
 import io.kvorum.operator.plan.rung.Identity;
 import io.kvorum.operator.workload.Declaration;
 import java.io.IOException;
@@ -131,6 +133,8 @@ class ManualTest {
     reasons.addAll(words(Plan.Reason.values()));
     reasons.addAll(words(SpecCheck.Reason.values()));
     reasons.addAll(words(Identity.Problem.values()));
+    reasons.addAll(words(StandbyFacts.Reason.values()));
+    reasons.addAll(words(ClusterQuotas.Reason.values()));
     reasons.addAll(words(EventReason.values()));
 
     assertThat(reasons)

@@ -22,6 +22,7 @@ import io.kvorum.operator.api.KvorumMemberStatusBuilder;
 import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.api.KvorumOperationSpec;
 import io.kvorum.operator.api.MemoryBuilder;
+import io.kvorum.operator.api.StandbyStatus;
 import io.kvorum.operator.model.Specs;
 import io.kvorum.operator.observe.HashComparison;
 import io.kvorum.operator.observe.Observation;
@@ -30,12 +31,14 @@ import io.kvorum.operator.observe.Observation.ClaimState;
 import io.kvorum.operator.observe.Observation.DataReport;
 import io.kvorum.operator.observe.Observation.NodeState;
 import io.kvorum.operator.observe.Observation.PodState;
+import io.kvorum.operator.observe.StandbyReport;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.observe.StoreState.ActiveAlarm;
 import io.kvorum.operator.observe.StoreState.ListedMember;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import io.kvorum.operator.observe.StoreState.MemberList;
 import io.kvorum.operator.plan.rung.Planner;
+import io.kvorum.operator.quota.QuotaState;
 import io.kvorum.operator.status.StatusWriter;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -98,6 +101,9 @@ final class Scene {
   private CurrentAction current;
   List<Condition> conditions = List.of();
   Optional<HashComparison> comparison = Optional.empty();
+  StandbyReport standby = StandbyReport.UNKNOWN;
+  StandbyStatus storedStandby;
+  QuotaState quotas = new QuotaState.Unknown();
   private Memory memory = compared(Memory.EMPTY, NOW.toString(), "");
 
   /** So many healthy voters; the first leads. */
@@ -210,7 +216,7 @@ final class Scene {
   Observation observe() {
     cluster.setStatus(KvorumClusterStatusBuilder.builder()
         .observedGeneration(1L).clusterID(clusterId()).version(new KvorumClusterStatus.Version("0.1.0", "0.1.0")).currentAction(current).nextMemberOrdinal(10)
-        .conditions(conditions).memory(memory).build());
+        .conditions(conditions).standby(storedStandby).memory(memory).build());
     List<KvorumMember> objects = members.values().stream().map(Scene::object).toList();
     List<ListedMember> list = members.values().stream().filter(one -> one.listed != null).map(one -> one.listed).toList();
     return new Observation(
@@ -218,7 +224,7 @@ final class Scene {
         new Observation.Backups(backups, schedules),
         new StoreState(
             present(one -> one.answer), listKnown && !list.isEmpty() ? Optional.of(new MemberList(CLUSTER, list)) : Optional.empty(), alarms, auth,
-            comparison, failures),
+            comparison, failures, standby, quotas),
         new Observation.Facts(template, templateByUser, config, true, missingSecrets, certificates, lease, 0, namespaceEnds, workloadProblems, turn, storageClassMissing));
   }
 

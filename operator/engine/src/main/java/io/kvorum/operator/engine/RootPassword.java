@@ -5,6 +5,7 @@ import io.kvorum.operator.api.KvorumMemberStatus.Role;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.observe.Observation;
+import io.kvorum.operator.plan.StandbyFacts;
 import io.kvorum.operator.runtime.ClusterRuntime;
 import io.kvorum.operator.status.Refusal;
 import io.kvorum.operator.store.StoreAdmin;
@@ -32,12 +33,19 @@ final class RootPassword {
   /** The store rejected the Secret's password, and the operator has no other valid credential. */
   private boolean lockedOut;
 
+  /** Root's password was checked since this process began, and since the cluster was a standby. */
+  private boolean checked;
+
   RootPassword(ClusterRuntime runtime, StoreAdmin store) {
     this.runtime = runtime;
     this.store = store;
   }
 
   void follow(Observation seen) {
+    if (StandbyFacts.readOnly(seen)) {
+      checked = false;
+      return;
+    }
     List<Endpoint> voters = voters(seen);
     if (voters.isEmpty()
         || seen.cluster().getMetadata().getDeletionTimestamp() != null
@@ -46,7 +54,9 @@ final class RootPassword {
       return;
     }
     // If no member responds, the password may have been changed directly in the store.
-    boolean doubtful = lockedOut || seen.store().answers().isEmpty();
+    // A former standby may still have the password of its source.
+    boolean inherited = !checked && seen.cluster().known().standby() != null;
+    boolean doubtful = lockedOut || inherited || seen.store().answers().isEmpty();
     Optional<String> password =
         runtime
             .unprovenRootPassword()
@@ -63,6 +73,7 @@ final class RootPassword {
       }
       runtime.rootPasswordTaken(password.get());
       lockedOut = false;
+      checked = true;
     } catch (StoreException e) {
       if (e.reason() == StoreException.Reason.REFUSED) {
         lockedOut = true;

@@ -18,6 +18,7 @@ import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Names.Plane;
 import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.desired.ServerOptions;
+import io.kvorum.operator.desired.StandbySource;
 import io.kvorum.operator.observe.Observation.Certificate;
 import io.kvorum.operator.observe.Observation.Certificates;
 import io.kvorum.operator.observe.Observation.Certificates.Phase;
@@ -36,6 +37,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The certificates of one cluster: those of the operator's own authority, those that cert-manager issues, and those that were given. */
 public final class CertificateKeeper {
@@ -66,7 +68,9 @@ public final class CertificateKeeper {
 
   /** Reads the secrets of the cluster, those of its own and those that it names. */
   public void read(KvorumCluster cluster) {
-    secrets = store.read(cluster, named(cluster));
+    Set<String> names = named(cluster);
+    StandbySource.files(cluster.getSpec()).forEach(file -> names.add(file.secret()));
+    secrets = store.read(cluster, names);
   }
 
   /** Secrets that the specification names. */
@@ -96,6 +100,10 @@ public final class CertificateKeeper {
     if (given != null && rootPassword(cluster).isEmpty() && !Owners.isOwner(cluster, given)) {
       missing.add(root + " has no key " + Secrets.PASSWORD);
     }
+    // After the promotion, the Secrets of the source may be deleted.
+    StandbySource.files(cluster.getSpec()).stream().filter(file -> cluster.readOnlyStandby() && value(file.secret(), file.key()).isEmpty())
+        .map(file -> secrets.containsKey(file.secret()) ? file.secret() + " has no key " + file.key() : file.secret()).distinct()
+        .filter(problem -> !missing.contains(problem)).toList().forEach(missing::add);
     return missing;
   }
 
@@ -324,8 +332,18 @@ public final class CertificateKeeper {
       tls = Optional.of(new StoreAccess.Tls(trusted(cluster), pair.certificate(), pair.key()));
     }
     Optional<StoreAccess.Login> login = rootPassword(cluster).map(CertificateKeeper::root);
-    Optional<StoreAccess.Login> former = provenPassword(cluster).map(CertificateKeeper::root).filter(one -> !login.equals(Optional.of(one)));
-    return new StoreAccess(tls, login.isEmpty() ? former : login, login.isEmpty() ? Optional.empty() : former);
+    Optional<StoreAccess.Login> former = provenPassword(cluster).map(CertificateKeeper::root);
+    Optional<StoreAccess.Login> source = StandbySource.withLogin(cluster.getSpec())
+        .map(standby -> new StoreAccess.Login(standby.username(), value(standby.passwordSecretRef(), Secrets.PASSWORD))).filter(one -> !one.password().isEmpty());
+    // A standby has the source's passwords, and keeps them after its promotion until root gets its own.
+    List<StoreAccess.Login> logins =
+        (cluster.readOnlyStandby() ? Stream.of(source, login, former) : Stream.of(login, former, source)).flatMap(Optional::stream).distinct().toList();
+    return new StoreAccess(tls, logins.stream().findFirst(), logins.stream().skip(1).toList());
+  }
+
+  /** Returns the value of a key in a Secret; empty if either does not exist. */
+  private String value(String secret, String key) {
+    return secrets.containsKey(secret) ? Secrets.value(secrets.get(secret), key) : "";
   }
 
   private static StoreAccess.Login root(String password) {

@@ -1,6 +1,7 @@
 package io.kvorum.operator.runtime;
 
 import io.kvorum.operator.desired.ServerOptions;
+import io.kvorum.operator.store.QuotaAdmin;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
 import io.kvorum.operator.store.StoreAdmin.StoreException;
 import io.kvorum.operator.store.UserAdmin;
@@ -45,6 +46,11 @@ public final class StoreUsers {
     expectedRevision = users.revision();
     proven.keySet().retainAll(users.users().keySet());
     return users;
+  }
+
+  /** The store's quotas by prefix. */
+  public QuotaAdmin quotas() {
+    return store;
   }
 
   /** Whether the store is known to accept this password. */

@@ -8,8 +8,10 @@ import io.kvorum.client.Calls;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.Headers;
 import io.kvorum.client.Login;
+import io.kvorum.operator.observe.StandbyReport;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.observe.StoreState.ActiveAlarm;
+import io.kvorum.operator.quota.QuotaChange;
 import io.kvorum.protocol.etcdserverpb.AlarmRequest;
 import io.kvorum.protocol.etcdserverpb.AlarmType;
 import io.kvorum.protocol.etcdserverpb.AuthDisableRequest;
@@ -32,6 +34,8 @@ import io.kvorum.protocol.etcdserverpb.MemberPromoteRequest;
 import io.kvorum.protocol.etcdserverpb.MemberRemoveRequest;
 import io.kvorum.protocol.etcdserverpb.MoveLeaderRequest;
 import io.kvorum.protocol.v1.AdminGrpc;
+import io.kvorum.protocol.v1.FollowRequest;
+import io.kvorum.protocol.v1.PromoteRequest;
 import io.kvorum.protocol.v1.ReloadRequest;
 import java.time.Clock;
 import java.time.Duration;
@@ -64,6 +68,8 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
   private volatile List<Endpoint> observed = List.of();
   private final StoreObserver observer;
   private final DataComparisons comparisons;
+  private final StandbyCalls standbyCalls;
+  private final QuotaAdmin quotas;
   private final BackgroundCalls defragmentations = new BackgroundCalls(Duration.ofSeconds(3));
 
   /**
@@ -74,12 +80,16 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
     this.access = access;
     this.observer = new StoreObserver(this, clock);
     this.comparisons = new DataComparisons(this, clock);
+    this.standbyCalls = new StandbyCalls(this);
+    this.quotas = new GrpcQuotaAdmin(this, clock);
   }
 
   @Override
   public StoreState observe(List<Endpoint> members) {
     keepOnly(members);
-    return observer.observe(members).withComparison(comparisons.last());
+    Optional<StandbyReport.Call> call = standbyCalls.last();
+    StoreState seen = observer.observe(members);
+    return seen.withComparison(comparisons.last()).withStandby(new StandbyReport(seen.standby().leader(), call));
   }
 
   /** Forgets the connections and tokens of all members but these. */
@@ -198,7 +208,28 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
   }
 
   @Override
+  public void changeQuotas(List<Endpoint> through, List<QuotaChange> changes) throws StoreException {
+    quotas.changeQuotas(through, changes);
+  }
+
+  /** The store's quotas by prefix. */
+  QuotaAdmin quotas() {
+    return quotas;
+  }
+
+  @Override
+  public void promoteStandby(List<Endpoint> through, String request, boolean force) {
+    standbyCalls.begin(through, request, stub -> stub.promote(PromoteRequest.newBuilder().setForce(force).build()));
+  }
+
+  @Override
+  public void followSource(List<Endpoint> through, String request) {
+    standbyCalls.begin(through, request, stub -> stub.follow(FollowRequest.getDefaultInstance()));
+  }
+
+  @Override
   public void close() {
+    standbyCalls.close();
     comparisons.close();
     defragmentations.close();
     channels.close();

@@ -2,6 +2,8 @@ package io.kvorum.operator.store;
 
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.EtcdError;
+import io.kvorum.operator.quota.QuotaChange;
+import io.kvorum.operator.quota.QuotaState;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
 import io.kvorum.operator.store.StoreAdmin.StoreException;
 import io.kvorum.operator.workload.Account;
@@ -90,6 +92,16 @@ public final class GrpcUserAdmin implements UserAdmin {
       case READWRITE, UNRECOGNIZED -> Access.READWRITE;
     };
     return new Permission(one.getKey(), one.getRangeEnd(), access);
+  }
+
+  @Override
+  public QuotaState quotas(List<Endpoint> through) {
+    return store.quotas().quotas(through);
+  }
+
+  @Override
+  public void changeQuotas(List<Endpoint> through, List<QuotaChange> changes) throws StoreException {
+    store.changeQuotas(through, changes);
   }
 
   @Override

@@ -9,9 +9,18 @@ import java.util.stream.Stream;
  *
  * @param tls empty when the client port speaks plain text
  * @param login empty while authentication is off
- * @param former the login that the store took last, when it is another one: the store may not have heard of the present one
+ * @param others tried in this order if the store rejects the login: the one that it took last, and that of a standby's source
  */
-public record StoreAccess(Optional<Tls> tls, Optional<Login> login, Optional<Login> former) {
+public record StoreAccess(Optional<Tls> tls, Optional<Login> login, List<Login> others) {
+  public StoreAccess {
+    others = List.copyOf(others);
+  }
+
+  /** With at most one other login. */
+  public StoreAccess(Optional<Tls> tls, Optional<Login> login, Optional<Login> former) {
+    this(tls, login, former.stream().toList());
+  }
+
   /** With one login. */
   public StoreAccess(Optional<Tls> tls, Optional<Login> login) {
     this(tls, login, Optional.empty());
@@ -22,7 +31,7 @@ public record StoreAccess(Optional<Tls> tls, Optional<Login> login, Optional<Log
 
   /** All that may be taken, the present one first. */
   public List<Login> logins() {
-    return Stream.of(login, former).flatMap(Optional::stream).toList();
+    return Stream.concat(login.stream(), others.stream()).toList();
   }
 
   /**

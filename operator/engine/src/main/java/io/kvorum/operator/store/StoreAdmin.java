@@ -1,6 +1,7 @@
 package io.kvorum.operator.store;
 
 import io.kvorum.operator.observe.StoreState;
+import io.kvorum.operator.quota.QuotaChange;
 import java.time.Duration;
 import java.util.List;
 
@@ -61,6 +62,15 @@ public interface StoreAdmin {
    * comparison of later observations. While one is under way another is not begun.
    */
   void compareData(List<Endpoint> members, long revision);
+
+  /** Sets and removes quotas, as {@link QuotaAdmin#changeQuotas} does. Observations have the quotas. */
+  void changeQuotas(List<Endpoint> through, List<QuotaChange> changes) throws StoreException;
+
+  /** Starts to promote a standby through the first of these members, and returns at once. Later observations have the result for this request. */
+  void promoteStandby(List<Endpoint> through, String request, boolean force);
+
+  /** Starts to turn the cluster into a standby, in the same way. */
+  void followSource(List<Endpoint> through, String request);
 
   /** A call to the store that failed, with what may be done about it. */
   final class StoreException extends Exception {

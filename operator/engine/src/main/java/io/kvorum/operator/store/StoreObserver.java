@@ -2,6 +2,8 @@ package io.kvorum.operator.store;
 
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.EtcdError;
+import io.kvorum.operator.api.StandbyStatus;
+import io.kvorum.operator.observe.StandbyReport;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.observe.StoreState.ActiveAlarm;
 import io.kvorum.operator.observe.StoreState.ClockReading;
@@ -72,14 +74,18 @@ final class StoreObserver {
       Optional<MemberList> list = listing.map(found -> new MemberList(clusterId, found.members().stream().map(StoreObserver::listed).toList()));
       // Alarms are replicated state: the member that has applied most knows them best.
       List<ActiveAlarm> alarms = answers.stream().max(Comparator.comparingLong(answer -> answer.answer().appliedIndex())).map(Answer::alarms).orElseThrow();
+      // A member that lags could still report the state from before a promotion.
+      Optional<StandbyStatus> standby = answers.stream().filter(answer -> answer.leads() && list.isPresent())
+          .max(Comparator.comparingLong(answer -> answer.answer().term())).map(Answer::standby);
       return new StoreState(
-          answers.stream().map(Answer::answer).toList(), list, alarms, listing.map(Listing::endpoint).flatMap(this::authEnabled), Optional.empty(), failures);
+          answers.stream().map(Answer::answer).toList(), list, alarms, listing.map(Listing::endpoint).flatMap(this::authEnabled), Optional.empty(), failures,
+          new StandbyReport(standby, Optional.empty()), store.quotas().quotas(listing.map(Listing::endpoint).stream().toList()));
     }
   }
 
   private record Listing(Endpoint endpoint, List<Member> members) {}
 
-  private record Answer(Endpoint endpoint, MemberAnswer answer, List<ActiveAlarm> alarms) {
+  private record Answer(Endpoint endpoint, MemberAnswer answer, List<ActiveAlarm> alarms, StandbyStatus standby) {
     boolean leads() {
       return answer.memberId() == answer.leaderId();
     }
@@ -134,7 +140,7 @@ final class StoreObserver {
             List.copyOf(status.getErrorsList()),
             reading(described.getClockMillis(), asked, answered),
             CapacityReader.of(described));
-    return new Answer(endpoint, answer, described.getAlarmsList().stream().flatMap(StoreObserver::alarm).toList());
+    return new Answer(endpoint, answer, described.getAlarmsList().stream().flatMap(StoreObserver::alarm).toList(), StandbyCalls.status(described.getStandby()));
   }
 
   /** The answer was made at some moment of the call: the middle is right to half of its length. */

@@ -7,10 +7,10 @@ import io.kvorum.operator.workload.Users;
 import java.util.List;
 
 /**
- * Users and roles in the store. Each call asks at most three members, each for {@link StoreAdmin#TIMEOUT}, and is done already when it is repeated. No
+ * Users, roles and quotas in the store. Each call asks at most three members, each for {@link StoreAdmin#TIMEOUT}, and is done already when it is repeated. No
  * password is in any error's text.
  */
-public interface UserAdmin {
+public interface UserAdmin extends QuotaAdmin {
 
   /** All users, and the roles that the operator manages. It adds nothing to the Raft log of a cluster that is at rest. */
   Users read(List<Endpoint> through) throws StoreException;

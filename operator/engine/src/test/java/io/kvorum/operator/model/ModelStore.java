@@ -8,6 +8,7 @@ import io.kvorum.operator.observe.StoreState.ActiveAlarm;
 import io.kvorum.operator.observe.StoreState.ListedMember;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import io.kvorum.operator.observe.StoreState.MemberList;
+import io.kvorum.operator.quota.QuotaChange;
 import io.kvorum.operator.store.StoreAdmin;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -279,6 +280,21 @@ final class ModelStore implements StoreAdmin {
   public void disableAuth(List<Endpoint> through) throws StoreException {
     must();
     authEnabled = false;
+  }
+
+  @Override
+  public void changeQuotas(List<Endpoint> through, List<QuotaChange> changes) {
+    throw new AssertionError("no history has quotas");
+  }
+
+  @Override
+  public void promoteStandby(List<Endpoint> through, String request, boolean force) {
+    throw new AssertionError("no history has a standby");
+  }
+
+  @Override
+  public void followSource(List<Endpoint> through, String request) {
+    throw new AssertionError("no history has a standby");
   }
 
   @Override

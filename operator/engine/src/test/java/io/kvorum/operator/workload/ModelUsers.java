@@ -1,5 +1,8 @@
 package io.kvorum.operator.workload;
 
+import io.kvorum.operator.quota.Quota;
+import io.kvorum.operator.quota.QuotaChange;
+import io.kvorum.operator.quota.QuotaState;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
 import io.kvorum.operator.store.StoreAdmin.StoreException;
 import io.kvorum.operator.store.UserAdmin;
@@ -15,6 +18,7 @@ public final class ModelUsers implements UserAdmin {
   public final Map<String, Set<String>> users = new HashMap<>();
   public final Map<String, String> passwords = new HashMap<>();
   public final Map<String, Set<Permission>> roles = new HashMap<>();
+  public final Map<String, Quota> quotas = new HashMap<>();
   public boolean reachable = true;
   public boolean enabled = true;
 
@@ -36,6 +40,22 @@ public final class ModelUsers implements UserAdmin {
   public Users read(List<Endpoint> through) throws StoreException {
     reach();
     return new Users(1, Objects.hash(users, passwords, roles), enabled, users, roles);
+  }
+
+  @Override
+  public QuotaState quotas(List<Endpoint> through) {
+    return reachable ? new QuotaState.Listed(List.copyOf(quotas.values()), "", true) : new QuotaState.Unknown();
+  }
+
+  @Override
+  public void changeQuotas(List<Endpoint> through, List<QuotaChange> changes) throws StoreException {
+    reach();
+    for (QuotaChange change : changes) {
+      switch (change) {
+        case QuotaChange.Put put -> quotas.put(put.prefix(), put.quota());
+        case QuotaChange.Remove remove -> quotas.remove(remove.prefix());
+      }
+    }
   }
 
   @Override

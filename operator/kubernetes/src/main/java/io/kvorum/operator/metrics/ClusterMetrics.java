@@ -1,8 +1,10 @@
 package io.kvorum.operator.metrics;
 
+import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.api.KvorumClusterStatus.Phase;
+import io.kvorum.operator.api.StandbyStatus;
 import io.kvorum.operator.engine.ClusterEngine.Outcome;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
@@ -99,10 +101,21 @@ public final class ClusterMetrics {
 
     private void shows(KvorumClusterStatus now) {
       status = now;
+      if (now.standby() != null) {
+        for (StandbyStatus.State state : StandbyStatus.State.values()) {
+          standby("state", "1 for the current state of a standby, else 0.", Tag.of("state", Api.word(state)), standby -> standby.state() == state ? 1 : 0);
+        }
+        standby("lag_revisions", "Number of revisions that a standby lags behind its source.", null, StandbyStatus::lagRevisions);
+        standby("lag_seconds", "Seconds since a standby last had everything that its source had.", null, StandbyStatus::lagSeconds);
+      }
       for (Condition condition : now.conditions()) {
         String type = condition.type();
         gauge("cluster.condition", "Status of a condition of the cluster: 1 true, 0 false, -1 unknown.", Tag.of("condition", type), latest -> latest.condition(type).map(One::value).orElse(-1.0));
       }
+    }
+
+    private void standby(String name, String description, Tag tag, ToDoubleFunction<StandbyStatus> value) {
+      gauge("cluster.standby_" + name, description, tag, now -> now.standby() == null ? 0 : value.applyAsDouble(now.standby()));
     }
 
     private static double value(Condition condition) {

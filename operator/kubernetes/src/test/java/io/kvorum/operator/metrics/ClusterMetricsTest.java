@@ -8,6 +8,8 @@ import io.kvorum.operator.api.KvorumClusterStatus.Memory;
 import io.kvorum.operator.api.KvorumClusterStatus.Phase;
 import io.kvorum.operator.api.KvorumClusterStatus.Quorum;
 import io.kvorum.operator.api.KvorumClusterStatusBuilder;
+import io.kvorum.operator.api.StandbyStatus;
+import io.kvorum.operator.api.StandbyStatusBuilder;
 import io.kvorum.operator.engine.ClusterEngine.Outcome;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.GuardId;
@@ -43,6 +45,17 @@ class ClusterMetricsTest {
 
   private double count(String name, String label, String value) {
     return registry.get("kvorum.operator." + name).tags("namespace", "shop", "cluster", "kv", label, value).counter().count();
+  }
+
+  @Test
+  void aStandbyShowsItsStateAndItsLag() {
+    Outcome plain = outcome(Phase.RUNNING, 3, null, null, "");
+    StandbyStatus standby = StandbyStatusBuilder.builder().state(StandbyStatus.State.FOLLOWING).lagSeconds(4L).lagRevisions(9L).build();
+    metrics.passed("shop", "kv", new Outcome(plain.plan(), "", KvorumClusterStatusBuilder.builder(plain.status()).standby(standby).build()), TOOK);
+    assertThat(gauge("cluster.standby_state", "state", "Following")).isEqualTo(1);
+    assertThat(gauge("cluster.standby_state", "state", "Promoted")).isZero();
+    assertThat(gauge("cluster.standby_lag_seconds", "namespace", "shop")).isEqualTo(4);
+    assertThat(gauge("cluster.standby_lag_revisions", "namespace", "shop")).isEqualTo(9);
   }
 
   @Test

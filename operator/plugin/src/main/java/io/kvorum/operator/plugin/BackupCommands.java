@@ -138,7 +138,7 @@ final class BackupCommands {
       metadata.put("namespace", cluster.getMetadata().getNamespace());
     }
     ObjectNode spec = Serialization.jsonMapper().valueToTree(cluster.getSpec());
-    spec.remove(List.of("bootstrap", "paused", "hibernated"));
+    spec.remove(List.of("bootstrap", "standby", "paused", "hibernated"));
     own(cluster.getSpec().backup(), spec, name);
     ObjectNode recovery = spec.putObject("bootstrap").putObject("recovery").put("backupRef", backup);
     if (target != null) {

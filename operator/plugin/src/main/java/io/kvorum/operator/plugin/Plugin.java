@@ -9,6 +9,7 @@ import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.api.KvorumOperationSpec;
 import io.kvorum.operator.api.KvorumOperationSpecBuilder;
 import io.kvorum.operator.api.KvorumOperationStatus;
+import io.kvorum.operator.api.StandbyStatus;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.PrintWriter;
@@ -194,6 +195,23 @@ public final class Plugin {
       @Option(names = "--acknowledge-data-loss", required = true, description = "Confirm that writes which the survivor does not have are lost.") boolean acknowledged)
       throws InterruptedException {
     return ask(cluster, "recover", operation().recoverQuorum(new KvorumOperationSpec.RecoverQuorum(survivor, minRevision, acknowledged)));
+  }
+
+  @Command(description = "Promotes a standby, so that it accepts writes. Stop the clients of its source first.", mixinStandardHelpOptions = true)
+  int promote(
+      @Parameters(paramLabel = "CLUSTER") String cluster,
+      @Option(names = "--force", description = "Promote without asking the source, after a disaster. Writes that the standby has not received are lost.") boolean force)
+      throws InterruptedException {
+    return ask(cluster, "promote", operation().promote(new KvorumOperationSpec.Promote(force)));
+  }
+
+  @Command(name = "follow", description = "Turns a cluster that has data into a read-only standby of its spec.standby, for a failback.", mixinStandardHelpOptions = true)
+  int followSource(@Parameters(paramLabel = "CLUSTER") String cluster) throws InterruptedException {
+    StandbyStatus standby;
+    try (Objects objects = objects()) {
+      standby = cluster(objects, cluster).known().standby();
+    }
+    return ask(cluster, "follow", operation().follow(new KvorumOperationSpec.Follow(standby == null ? null : standby.promotedRevision())));
   }
 
   @Command(description = "Takes a backup of a cluster.", mixinStandardHelpOptions = true)

@@ -5,6 +5,7 @@ import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumClusterStatus;
+import io.kvorum.operator.api.StandbyStatus;
 import io.kvorum.operator.plan.WriteRefusal;
 import io.kvorum.operator.status.TextTable;
 import java.util.ArrayList;
@@ -25,6 +26,9 @@ final class StatusText {
     line(text, "Cluster", cluster.getMetadata().getName() + (status.clusterID().isEmpty() ? "" : "  (" + status.clusterID() + ")"));
     line(text, "Phase", word(status.phase()) + "  " + status.summary());
     status.condition("Ready").filter(ready -> WriteRefusal.isReason(ready.reason())).ifPresent(ready -> line(text, "Writes", "refused (" + ready.reason() + ")"));
+    if (status.standby() != null) {
+      line(text, "Standby", standby(status.standby()));
+    }
     if (status.version() != null) {
       line(text, "Version", either(status.version().cluster(), "unknown") + target(status.version()));
     }
@@ -53,6 +57,18 @@ final class StatusText {
       }
     }
     return text.append(text.charAt(text.length() - 1) == '\n' ? "" : "\n").toString();
+  }
+
+  private static String standby(StandbyStatus standby) {
+    String source = word(standby.state()) + "  " + String.join(",", standby.source()) + "  read-only";
+    return switch (standby.state()) {
+      case NONE -> "None  accepts writes";
+      case PROMOTED -> "Promoted  at revision " + standby.promotedRevision() + ", accepts writes";
+      case SEEDING -> source;
+      case FOLLOWING, DIVERGED ->
+          source + ", revision " + standby.revision() + ", lag " + standby.lagRevisions() + " revisions and " + standby.lagSeconds() + " s, verified at "
+              + standby.verifiedRevision() + (standby.problem().isEmpty() ? "" : "; " + standby.problem());
+    };
   }
 
   /** Progressing is false, and yet the cluster is not at rest. */

@@ -10,6 +10,21 @@ import org.junit.jupiter.api.Test;
 
 class StatusTextTest {
   @Test
+  void aStandbyShowsItsSourceAndItsLag() {
+    KvorumCluster cluster = Examples.cluster("");
+    cluster.setStatus(
+        Serialization.unmarshal(
+            "standby: {state: Following, source: ['http://a:1'], revision: 7, lagRevisions: 2,"
+                + " lagSeconds: 3, verifiedRevision: 5}",
+            KvorumClusterStatus.class));
+
+    assertThat(StatusText.render(cluster))
+        .contains(
+            "Standby:   Following  http://a:1  read-only, revision 7, lag 2 revisions and 3 s,"
+                + " verified at 5\n");
+  }
+
+  @Test
   void refusedWritesComeFirstAndTheirCauseIsPrintedOnce() {
     KvorumCluster cluster = Examples.cluster("");
     cluster.setStatus(

@@ -9,6 +9,7 @@ import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
+import io.kvorum.operator.plan.StandbyFacts;
 import io.kvorum.operator.plan.Steps;
 import io.kvorum.operator.plan.StorageHealth;
 import java.util.List;
@@ -32,7 +33,7 @@ public final class RelieveQuota implements Procedure {
     draft.progress(Reason.RELIEVING_QUOTA, "compacting and defragmenting, because the NOSPACE alarm is raised");
     switch (action.step()) {
       case COMPACT -> {
-        if (action.outcome().equals(CurrentAction.DONE)) {
+        if (action.outcome().equals(CurrentAction.DONE) || StandbyFacts.readOnly(situation)) {
           reclaim(situation, Steps.to(action, RECLAIM, situation.at()), draft);
         } else if (action.attempt() >= ATTEMPTS) {
           draft.failed();

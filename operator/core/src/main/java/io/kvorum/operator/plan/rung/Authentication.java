@@ -6,6 +6,7 @@ import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.SpecCheck;
+import io.kvorum.operator.plan.StandbyFacts;
 import io.kvorum.operator.plan.Steps;
 import io.kvorum.operator.plan.procedure.Once;
 import java.time.Duration;
@@ -20,13 +21,14 @@ public final class Authentication implements Rung {
   public static boolean pending(Situation situation) {
     boolean wanted = situation.spec().wantsAuth();
     boolean ours = wanted || !situation.status().memory().rootSecret().isEmpty();
-    return ours && situation.observation().store().authEnabled().map(enforced -> enforced != wanted).orElse(false);
+    return ours && !StandbyFacts.readOnly(situation) && situation.observation().store().authEnabled().map(enforced -> enforced != wanted).orElse(false);
   }
 
   @Override
   public boolean decide(Situation situation, Draft draft) {
     Optional<Boolean> enforced = situation.observation().store().authEnabled();
-    if (enforced.isEmpty()) {
+    // A standby has the users of its source.
+    if (enforced.isEmpty() || StandbyFacts.readOnly(situation)) {
       return false;
     }
     boolean wanted = situation.spec().wantsAuth();

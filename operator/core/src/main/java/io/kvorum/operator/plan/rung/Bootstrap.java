@@ -28,7 +28,7 @@ import java.util.Optional;
  *   <li>Its ordinal is given out and written; then its object and claim are made, then its pod starts as a new cluster.
  *   <li>With a claim that a cluster of this name has left, it is the member of that claim, and is forced into a cluster of its own. It is restarted later without the
  *       force, as of an old template.
- *   <li>With a recovery its data directory is made from the backup before it starts; what cannot be read of it is corrected by the user.
+ *   <li>With a recovery or an etcd snapshot, its data directory is made from that before it starts; what cannot be read of it is corrected by the user.
  *   <li>When it answers as its own leader, its cluster id is latched. From then on nobody ever starts as a new cluster again.
  *   <li>A seed that lost its volume before that never belonged to anything: it goes, and another ordinal begins. One that the user deleted is
  *       replaced later,
@@ -55,7 +55,7 @@ public final class Bootstrap implements Rung {
       return true;
     }
     if (source(situation).filter(found -> found.restore().isEmpty()).isPresent()) {
-      draft.progress(Reason.WAITING_FOR_USER, "bootstrap.recovery: " + source(situation).get().problem());
+      draft.progress(Reason.WAITING_FOR_USER, (fromEtcd(situation) ? "bootstrap.etcdSnapshot: " : "bootstrap.recovery: ") + source(situation).get().problem());
       return true;
     }
     Optional<String> left = left(situation);
@@ -69,7 +69,7 @@ public final class Bootstrap implements Rung {
     String waiting = seed.flatMap(MemberView::pod).map(PodState::waitingReason).filter(why -> !why.isEmpty()).map(why -> ": " + why).orElse("");
     draft.progress(
         source(situation).isPresent() ? Reason.RESTORING : Reason.BOOTSTRAPPING,
-        "the first member is " + action.member() + (source(situation).isPresent() ? ", created from a backup" + waiting : ""));
+        "the first member is " + action.member() + (source(situation).isPresent() ? ", created from " + origin(situation) + waiting : ""));
     if (seed.isEmpty()) {
       create(situation, action, draft);
     } else if (seed.get().volumeLost() || waitsForFormerClass(situation, seed.get())) {
@@ -87,8 +87,19 @@ public final class Bootstrap implements Rung {
 
   /** What the first member is made from; empty for an empty cluster. */
   private static Optional<Places.Found> source(Situation situation) {
+    if (fromEtcd(situation)) {
+      return Optional.of(Places.resolve(situation.spec().bootstrap().etcdSnapshot(), Optional.ofNullable(situation.spec().backup())));
+    }
     return Optional.ofNullable(situation.spec().bootstrap()).map(BootstrapSpec::recovery)
         .map(recovery -> Places.resolve(recovery, Optional.ofNullable(situation.spec().backup()), situation.observation().backups().all()));
+  }
+
+  private static boolean fromEtcd(Situation situation) {
+    return situation.spec().bootstrap() != null && situation.spec().bootstrap().etcdSnapshot() != null;
+  }
+
+  private static String origin(Situation situation) {
+    return fromEtcd(situation) ? "an etcd snapshot" : "a backup";
   }
 
   /** A forced pod is of no template that could have changed. */
@@ -139,7 +150,7 @@ public final class Bootstrap implements Rung {
       draft.latch(seed.answer().get().clusterId());
       draft.memory().revisionFloor(source(situation).isPresent() ? seed.answer().get().revision() : 0);
       draft.phase(seed.name(), Phase.VOTING);
-      String from = source(situation).isPresent() ? " from a backup, at revision " + seed.answer().get().revision() : "";
+      String from = source(situation).isPresent() ? " from " + origin(situation) + ", at revision " + seed.answer().get().revision() : "";
       draft.event(EventReason.CLUSTER_BOOTSTRAPPED, seed.name(), seed.name() + " has formed the cluster" + from);
       draft.succeeded();
       return;

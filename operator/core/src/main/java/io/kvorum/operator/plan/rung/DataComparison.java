@@ -9,6 +9,7 @@ import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Situation;
+import io.kvorum.operator.plan.StandbyFacts;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -60,7 +61,7 @@ public final class DataComparison implements Rung {
   public boolean decide(Situation situation, Draft draft) {
     List<MemberView> voters = situation.voters();
     boolean well = voters.size() > 1 && voters.stream().allMatch(voter -> situation.healthy(voter) && situation.caughtUp(voter));
-    if (!well || situation.at().isBefore(due(situation, draft))) {
+    if (!well || StandbyFacts.seeding(situation) || situation.at().isBefore(due(situation, draft))) {
       return false;
     }
     long revision = voters.stream().flatMap(voter -> voter.answer().stream()).mapToLong(MemberAnswer::revision).min().orElse(0);

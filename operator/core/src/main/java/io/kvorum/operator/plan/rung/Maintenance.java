@@ -10,6 +10,7 @@ import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Schedules;
 import io.kvorum.operator.plan.Situation;
+import io.kvorum.operator.plan.StandbyFacts;
 import io.kvorum.operator.plan.Steps;
 import io.kvorum.operator.plan.procedure.Defragment;
 import io.kvorum.operator.plan.procedure.Once;
@@ -32,7 +33,8 @@ public final class Maintenance implements Rung {
 
   private static boolean compact(Situation situation, Instant created, Draft draft) {
     MaintenanceSpec.Compaction compaction = situation.spec().maintenance().compaction();
-    if (compaction == null || !Schedules.due(compaction.schedule(), compaction.timeZone(), Api.time(draft.memory().lastCompaction()), created, situation.at())) {
+    if (compaction == null || StandbyFacts.readOnly(situation)
+        || !Schedules.due(compaction.schedule(), compaction.timeZone(), Api.time(draft.memory().lastCompaction()), created, situation.at())) {
       return false;
     }
     long newest = situation.leading().flatMap(MemberView::answer).map(MemberAnswer::revision).orElse(0L);

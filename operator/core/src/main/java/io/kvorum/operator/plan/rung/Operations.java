@@ -18,8 +18,10 @@ import io.kvorum.operator.plan.Guard;
 import io.kvorum.operator.plan.Guard.Blocked;
 import io.kvorum.operator.plan.LeaderChoice;
 import io.kvorum.operator.plan.MemberView;
+import io.kvorum.operator.plan.Operation;
 import io.kvorum.operator.plan.RestartOrder;
 import io.kvorum.operator.plan.Situation;
+import io.kvorum.operator.plan.StandbyFacts;
 import io.kvorum.operator.plan.Steps;
 import io.kvorum.operator.plan.guard.Guards;
 import io.kvorum.operator.plan.procedure.Aftermath;
@@ -61,7 +63,7 @@ public final class Operations implements Rung {
       }
     }
     Optional<KvorumOperation> oldest = situation.observation().operations().stream()
-        .filter(operation -> !phase(operation).isFinal() && operation.getSpec().verifyBackup() == null && !Aftermath.of(situation, operation)).findFirst();
+        .filter(operation -> !phase(operation).isFinal() && Operation.queued(operation.getSpec()) && !Aftermath.of(situation, operation)).findFirst();
     if (oldest.isEmpty()) {
       return false;
     }
@@ -102,6 +104,9 @@ public final class Operations implements Rung {
       return defragment(situation, operation, spec.defragment(), draft);
     }
     if (spec.compact() != null) {
+      if (StandbyFacts.readOnly(situation)) {
+        return reject(operation, "a standby cannot be compacted by itself; compact its source", draft);
+      }
       long revision = spec.compact().revision() == null
           ? situation.leading().flatMap(MemberView::answer).map(answer -> answer.revision()).orElse(1L) : spec.compact().revision();
       return once(situation, operation, Type.COMPACT, Once.DO, new Compaction(revision), "compaction up to revision " + revision, draft);

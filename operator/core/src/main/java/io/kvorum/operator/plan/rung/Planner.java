@@ -11,6 +11,7 @@ import io.kvorum.operator.plan.Plan;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.SpecCheck;
+import io.kvorum.operator.plan.StandbyFacts;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -41,6 +42,7 @@ public final class Planner {
           new Hibernation(),
           new Adoption(),
           new Bootstrap(),
+          new StandbyOperations(),
           new FinishCurrent(),
           new Authentication(),
           new CorruptMember(),
@@ -48,6 +50,7 @@ public final class Planner {
           new Healing(),
           new Unfinished(),
           new LeaderMigration(),
+          new ClusterQuotas(),
           new Operations(),
           new ScaleUp(),
           new CertificatePhases(),
@@ -64,6 +67,7 @@ public final class Planner {
     Draft draft = new Draft(situation);
     Members.refresh(situation, draft);
     HealthEvents.add(situation, draft);
+    StandbyFacts.addEvents(situation, draft);
     reportSpecCheck(situation, draft);
     DataComparison.found(situation, draft);
     if (!situation.facts().holdsLease()) {

@@ -15,6 +15,7 @@ import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.SpecCheck;
+import io.kvorum.operator.plan.StandbyFacts;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -55,7 +56,7 @@ public final class Upkeep implements Rung {
   /** What the cluster takes by itself; and, when no schedule says what is kept, what is not. */
   private static boolean backups(Situation situation, Draft draft) {
     BackupSpec spec = situation.spec().backup();
-    if (spec == null || !spec.continuous()) {
+    if (spec == null || !spec.continuous() || StandbyFacts.seeding(situation)) {
       return false;
     }
     Optional<BackupAction.CreateBackup> due = Continuous.due(situation.at(), situation.cluster(), situation.backups());

@@ -15,6 +15,7 @@ import io.kvorum.operator.users.UserId;
 import io.kvorum.operator.users.UserObservation;
 import io.kvorum.operator.users.UserPlan;
 import io.kvorum.operator.users.UserPlanner;
+import io.kvorum.operator.users.UserQuotas;
 import io.kvorum.operator.users.UserStatus;
 import io.kvorum.operator.users.UserStatus.Finding;
 import io.kvorum.operator.users.UserStatus.Reason;
@@ -23,6 +24,7 @@ import java.net.HttpURLConnection;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -83,6 +85,8 @@ final class UserRuntime {
     private final KvorumCluster object;
     private final List<Endpoint> endpoints;
     private ClusterFacts cluster;
+    private Map<UserId, Finding> quotaProblems = Map.of();
+    private boolean moreQuotas;
     private int changed;
     private boolean failed;
 
@@ -108,6 +112,9 @@ final class UserRuntime {
           attempt(id, () -> remove(id));
         }
       }
+      if (cluster.store().isPresent()) {
+        quotas(users);
+      }
       for (KvorumUser user : users) {
         if (changed < CHANGED_MAX) {
           attempt(UserId.of(user), () -> serve(user));
@@ -118,7 +125,28 @@ final class UserRuntime {
               && cluster.store().isEmpty()
               && !object.getSpec().paused()
               && !object.getSpec().hibernated();
-      return new Outcome(failed || waiting, changed >= CHANGED_MAX);
+      return new Outcome(failed || waiting, changed >= CHANGED_MAX || moreQuotas);
+    }
+
+    /** Quotas are set before new credentials are published. */
+    private void quotas(List<KvorumUser> users) {
+      UserQuotas plan = UserQuotas.plan(users, cluster, store.quotas().quotas(endpoints));
+      if (!plan.changes().isEmpty()) {
+        try {
+          store.quotas().changeQuotas(endpoints, plan.changes());
+        } catch (StoreException e) {
+          failed = true;
+          LOG.log(
+              Level.WARNING,
+              "{0}/{1}: cannot change the quotas of KvorumUsers, trying again: {2}",
+              new Object[] {
+                object.getMetadata().getNamespace(), object.getMetadata().getName(), e.getMessage()
+              });
+        }
+        plan = UserQuotas.plan(users, cluster, store.quotas().quotas(endpoints));
+      }
+      quotaProblems = plan.problems();
+      moreQuotas = !plan.changes().isEmpty();
     }
 
     private boolean isLive(KvorumUser user) {
@@ -185,6 +213,10 @@ final class UserRuntime {
         return;
       }
       KvorumUser user = fresh.get();
+      if (!user.getSpec().quotas().equals(cached.getSpec().quotas())) {
+        // Its quotas were planned from the cache. The informer's event starts the next pass.
+        return;
+      }
       UserObservation seen = observe(user, objects.secret(user));
       try {
         act(seen, new UserPlanner(seen).plan());
@@ -297,7 +329,8 @@ final class UserRuntime {
               List.of(),
               store::proven,
               Optional.of(new UserObservation.Entropy(digits, passwords.get())),
-              installation.clock().instant());
+              installation.clock().instant(),
+              Optional.ofNullable(quotaProblems.get(UserId.of(user))));
       UserPlanner planner = new UserPlanner(seen);
       Optional<String> password = planner.passwordToTry();
       if (password.isPresent()) {

@@ -168,6 +168,9 @@ public final class WorkloadRuntime implements AutoCloseable {
     if (endpoints.isEmpty() || cluster.getSpec().hibernated()) {
       return facts;
     }
+    if (cluster.readOnlyStandby()) {
+      return facts.withoutStore("the cluster is a read-only standby, which has the users of its source until it is promoted");
+    }
     try {
       return facts.withStore(users.read(endpoints));
     } catch (StoreException e) {

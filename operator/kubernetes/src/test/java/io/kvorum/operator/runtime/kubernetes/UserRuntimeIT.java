@@ -1,6 +1,7 @@
 package io.kvorum.operator.runtime.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Secret;
@@ -123,6 +124,25 @@ class UserRuntimeIT extends ApiServerFixture {
 
   private String ready(String name) {
     return user(name).get().known().condition("Ready").orElseThrow().reason();
+  }
+
+  @Test
+  void aQuotaComesAndGoesWithItsUser() {
+    createUser("web", "quotas: [{prefix: web/cache/, maxBytes: 1Ki}]");
+    reconcile();
+    assertThat(ready("web")).isEqualTo("Provisioned");
+    assertThat(store.quotas.get("web/cache/").maxBytes()).isEqualTo(1024);
+
+    createUser("late", "quotas: [{prefix: web/cache/, maxKeys: 1}]");
+    reconcile();
+    assertThat(ready("late")).isEqualTo("QuotaTaken");
+
+    user("late").delete();
+    user("web").patch(MERGE, "{\"spec\": {\"quotas\": null}}");
+    reconcile();
+    assertThat(store.quotas).isEmpty();
+    assertThatThrownBy(() -> createUser("greedy", "quotas: [{prefix: other/, maxKeys: 1}]"))
+        .hasMessageContaining("within a prefix that the user may write");
   }
 
   private List<String> versionsAndEvents() {

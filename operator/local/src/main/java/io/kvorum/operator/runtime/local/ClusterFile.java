@@ -2,8 +2,10 @@ package io.kvorum.operator.runtime.local;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.api.BootstrapSpec;
 import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumClusterSpec;
+import io.kvorum.operator.api.StandbySpec;
 import io.kvorum.operator.api.TlsSpec;
 import java.io.IOException;
 import java.io.Reader;
@@ -135,7 +137,15 @@ final class ClusterFile {
     if (spec.auth() != null && spec.auth().rootCredentialsSecretRef() != null) {
       faults.add("spec.auth.rootCredentialsSecretRef works only on Kubernetes; here the password is in the file root-password of the data directory");
     }
-    if (spec.backup() != null || spec.bootstrap() != null || spec.wantsFinalBackup()) {
+    BootstrapSpec bootstrap = spec.bootstrap();
+    boolean onlySnapshot = bootstrap != null && bootstrap.etcdSnapshot() != null && bootstrap.recovery() == null && bootstrap.volumeClaim().isEmpty() && !bootstrap.empty();
+    if (onlySnapshot && !bootstrap.etcdSnapshot().location().startsWith(SnapshotImport.SCHEME + "/")) {
+      faults.add("spec.bootstrap.etcdSnapshot.location must be file:///PATH with kvorum up");
+    }
+    if (spec.standby() != null && (spec.standby().endpoints().isEmpty() || !spec.standby().endpoints().stream().allMatch(url -> url.matches(StandbySpec.ENDPOINT)))) {
+      faults.add("spec.standby.endpoints must list the source's client URLs, each as http://HOST:PORT or https://HOST:PORT");
+    }
+    if (spec.backup() != null || (bootstrap != null && !onlySnapshot) || spec.wantsFinalBackup()) {
       faults.add(
           "spec.backup, spec.bootstrap and spec.deletion.finalBackup work only on Kubernetes;"
               + " to take a backup here, run kvorum backup --endpoints=URL --destination=DIRECTORY");

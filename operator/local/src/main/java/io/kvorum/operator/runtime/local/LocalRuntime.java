@@ -174,6 +174,7 @@ public final class LocalRuntime implements ClusterRuntime {
           secrets.unpackOperator(cluster.getMetadata().getName());
           for (KvorumMember member : state.members().all()) {
             secrets.unpack(member.getMetadata().getName());
+            secrets.unpackStandby(member.getMetadata().getName(), cluster.getSpec());
           }
           for (ProcessRecord record : processes.all()) {
             writeConfig(record);
@@ -268,6 +269,10 @@ public final class LocalRuntime implements ClusterRuntime {
     attempt(
         () -> {
           KvorumCluster cluster = state.cluster();
+          if (action.restore().isPresent()) {
+            Path launcher = builds.launcher(cluster.acceptedVersion()).orElseThrow(() -> new IOException("version " + cluster.acceptedVersion() + " is not available"));
+            SnapshotImport.run(launcher, cluster.getSpec(), action, places, state.slot(action.member()));
+          }
           state.beginWith(action.member(), action.initialPeers());
           processes.add(
               new ProcessRecord(

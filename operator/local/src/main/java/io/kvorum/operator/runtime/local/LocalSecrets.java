@@ -3,16 +3,21 @@ package io.kvorum.operator.runtime.local;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Secret;
+import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.api.KvorumClusterSpec;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Names.Plane;
 import io.kvorum.operator.desired.Secrets;
+import io.kvorum.operator.desired.StandbySource;
 import io.kvorum.operator.runtime.SecretStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -47,7 +52,39 @@ final class LocalSecrets implements SecretStore {
 
   @Override
   public Map<String, Secret> read(KvorumCluster cluster, Set<String> named) {
-    return Map.copyOf(secrets);
+    Map<String, Secret> all = new TreeMap<>();
+    try {
+      for (StandbySource.SecretFile file : StandbySource.files(cluster.getSpec())) {
+        if (Files.isRegularFile(given(file))) {
+          all.computeIfAbsent(file.secret(), name -> new SecretBuilder().withNewMetadata().withName(name).endMetadata().withData(new TreeMap<>()).build())
+              .getData().put(file.key(), Base64.getEncoder().encodeToString(text(file).getBytes(StandardCharsets.UTF_8)));
+        }
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    all.putAll(secrets);
+    return all;
+  }
+
+  /** The user provides a Secret as a directory below secrets/ in the data directory, with one file for each key. */
+  private Path given(StandbySource.SecretFile file) {
+    return folder.resolveSibling("secrets").resolve(file.secret()).resolve(file.key());
+  }
+
+  /** Editors end a file with a line break, which is no part of a password. */
+  private String text(StandbySource.SecretFile file) throws IOException {
+    String text = Files.readString(given(file));
+    return file.key().equals(Secrets.PASSWORD) ? text.replaceFirst("\\r?\\n\\z", "") : text;
+  }
+
+  /** The files with which a member reaches the source of a standby; idempotent. */
+  void unpackStandby(String member, KvorumClusterSpec spec) throws IOException {
+    for (StandbySource.SecretFile file : StandbySource.files(spec)) {
+      if (Files.isRegularFile(given(file))) {
+        replace(Files.createDirectories(folder.resolve(member).resolve(StandbySource.DIRECTORY)).resolve(file.key()), text(file));
+      }
+    }
   }
 
   @Override

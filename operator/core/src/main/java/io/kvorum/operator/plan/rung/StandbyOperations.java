@@ -1,0 +1,199 @@
+package io.kvorum.operator.plan.rung;
+
+import io.kvorum.operator.api.KvorumOperation;
+import io.kvorum.operator.api.KvorumOperationSpec;
+import io.kvorum.operator.api.KvorumOperationStatus.Phase;
+import io.kvorum.operator.api.StandbySpec;
+import io.kvorum.operator.api.StandbyStatus;
+import io.kvorum.operator.api.StandbyStatus.State;
+import io.kvorum.operator.event.Text;
+import io.kvorum.operator.observe.StandbyReport.Call;
+import io.kvorum.operator.observe.StandbyReport.Outcome;
+import io.kvorum.operator.plan.Action;
+import io.kvorum.operator.plan.Draft;
+import io.kvorum.operator.plan.Operation;
+import io.kvorum.operator.plan.Situation;
+import io.kvorum.operator.plan.StandbyFacts;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Runs the operations promote and follow. They touch no member, and a failover cannot wait, so they
+ * overtake procedures and older operations. They need only a quorum.
+ *
+ * <ol>
+ *   <li>One runs at a time: a forced promotion first, and otherwise the oldest.
+ *   <li>It succeeds when the leader reports the wanted state, whoever has caused that.
+ *   <li>Otherwise it becomes Running, and the call starts beside the reconciles. A call whose
+ *       result was lost is repeated until the deadline.
+ *   <li>A refusal fails it. Trying again could promote the standby in a quiet second, while clients
+ *       still use the source.
+ * </ol>
+ */
+final class StandbyOperations implements Rung {
+  private static final String WAIT = "Wait";
+  private static final String CALL = "Call";
+  private static final int MESSAGE_BYTES = 1_000;
+
+  @Override
+  public boolean decide(Situation situation, Draft draft) {
+    Optional<KvorumOperation> next =
+        situation.observation().operations().stream()
+            .filter(operation -> Operation.changesStandby(operation.getSpec()))
+            .filter(operation -> !Operations.phase(operation).isFinal())
+            .min(Comparator.comparing(operation -> !forced(operation.getSpec())));
+    Optional<StandbyStatus> status = StandbyFacts.reported(situation);
+    if (next.isPresent()) {
+      draft.requeue(Draft.PROMPT);
+    }
+    if (next.isEmpty() || status.isEmpty() || situation.recovering()) {
+      return false;
+    }
+    if (next.get().getSpec().promote() != null) {
+      promote(situation, next.get(), status.get(), draft);
+    } else {
+      follow(situation, next.get(), status.get(), draft);
+    }
+    return draft.acts();
+  }
+
+  private static boolean forced(KvorumOperationSpec spec) {
+    return spec.promote() != null && spec.promote().force();
+  }
+
+  private static void promote(
+      Situation situation, KvorumOperation operation, StandbyStatus status, Draft draft) {
+    switch (status.state()) {
+      case PROMOTED ->
+          draft.operation(operation, Phase.SUCCEEDED, "", StandbyFacts.promoted(status));
+      case NONE ->
+          refuse(operation, "the cluster is not a standby, and already accepts writes", draft);
+      case SEEDING ->
+          refuse(
+              operation,
+              "the standby is still loading a snapshot of the source, so it has no complete data",
+              draft);
+      case FOLLOWING, DIVERGED -> {
+        boolean force = forced(operation.getSpec());
+        String doing =
+            force
+                ? "promoting without asking the source"
+                : "waiting for the source's last revision, and comparing the data";
+        if (!overdue(situation, operation, draft)) {
+          call(
+              situation,
+              operation,
+              new Action.PromoteStandby(request(operation), force),
+              doing,
+              draft);
+        }
+      }
+    }
+  }
+
+  private static void follow(
+      Situation situation, KvorumOperation operation, StandbyStatus status, Draft draft) {
+    StandbySpec spec = situation.spec().standby();
+    if (status.state() == State.SEEDING || status.state() == State.FOLLOWING) {
+      draft.operation(operation, Phase.SUCCEEDED, "", "the cluster is a read-only standby");
+    } else if (spec == null) {
+      refuse(operation, "the cluster has no source; set spec.standby first", draft);
+    } else if (status.state() == State.PROMOTED
+        && !status.promotedRevision().equals(operation.getSpec().follow().promotedRevision())) {
+      refuse(
+          operation,
+          StandbyFacts.promoted(status)
+              + "; to make it a standby again, set follow.promotedRevision to that revision",
+          draft);
+    } else if (!overdue(situation, operation, draft)) {
+      boolean loaded =
+          Set.copyOf(status.source()).equals(Set.copyOf(spec.endpoints()))
+              && situation.voters().stream()
+                  .allMatch(
+                      voter ->
+                          !situation.outdated(voter)
+                              && voter
+                                  .answer()
+                                  .filter(
+                                      answer ->
+                                          answer
+                                              .configHash()
+                                              .equals(situation.facts().configHash()))
+                                  .isPresent());
+      if (loaded) {
+        call(
+            situation,
+            operation,
+            new Action.FollowSource(request(operation)),
+            "comparing the data with the source",
+            draft);
+      } else {
+        running(operation, WAIT, "waits until all members run with spec.standby", draft);
+      }
+    }
+  }
+
+  private static void call(
+      Situation situation, KvorumOperation operation, Action action, String doing, Draft draft) {
+    Optional<Call> call =
+        situation
+            .observation()
+            .store()
+            .standby()
+            .call()
+            .filter(one -> one.request().equals(request(operation)));
+    if (call.isPresent() && call.get().outcome() == Outcome.REFUSED) {
+      draft.operation(operation, Phase.FAILED, CALL, shown(call.get().message()));
+    } else if (call.isEmpty() || call.get().outcome() == Outcome.UNANSWERED) {
+      running(
+          operation,
+          CALL,
+          call.map(lost -> shown("trying again after: " + lost.message())).orElse(doing),
+          draft);
+      draft.act(action);
+    }
+  }
+
+  private static boolean overdue(Situation situation, KvorumOperation operation, Draft draft) {
+    boolean overdue =
+        Operations.phase(operation) == Phase.RUNNING
+            && situation
+                    .since(operation.getStatus().startedAt())
+                    .compareTo(Duration.ofSeconds(operation.getSpec().deadlineSeconds()))
+                > 0;
+    if (overdue) {
+      draft.operation(
+          operation,
+          Phase.FAILED,
+          operation.getStatus().step(),
+          "not done before the deadline; status.standby of the cluster shows its state");
+    }
+    return overdue;
+  }
+
+  private static void running(KvorumOperation operation, String step, String message, Draft draft) {
+    if (Operations.phase(operation) != Phase.RUNNING
+        || !operation.getStatus().message().equals(message)) {
+      draft.operation(operation, Phase.RUNNING, step, message);
+    }
+  }
+
+  private static void refuse(KvorumOperation operation, String why, Draft draft) {
+    draft.operation(
+        operation,
+        Operations.phase(operation) == Phase.PENDING ? Phase.REJECTED : Phase.FAILED,
+        "",
+        why);
+  }
+
+  /** An operation that is deleted and created again has the same name, and is another request. */
+  private static String request(KvorumOperation operation) {
+    return operation.getMetadata().getName() + "/" + operation.getMetadata().getUid();
+  }
+
+  private static String shown(String message) {
+    return Text.bytes(Text.shown(message), MESSAGE_BYTES);
+  }
+}
