@@ -130,7 +130,7 @@ public record UserQuotas(List<QuotaChange> changes, Map<UserId, Finding> problem
                     "the store has not accepted the quota of the prefix \""
                         + quota.prefix()
                         + "\"; all members must run a version with quotas, and the operator's log"
-                        + " has the store's answer"));
+                        + " has the store's response"));
   }
 
   private static String owner(UserId id) {
