@@ -2,10 +2,11 @@
 # Runs the checks that need a Kubernetes control plane but no node, all on one control plane that stores its data in Kvorum. It needs no root.
 #   K8S_ETCD=http://HOST:PORT,... control-plane.sh [CHECK...]
 #   ENDPOINTS=HOST:PORT,... control-plane.sh [CHECK...]       the form that e2e/cluster prints
-# The checks, of which all run by default:
+# The checks, of which the first three run by default:
 #   chart      charts/check.sh
 #   smoke      smoke.sh, and then that the API server's keys are in the store
 #   operator   the operator's **/kubernetes/*IT classes; needs the build of `./mvnw -DskipTests package`
+#   flood      flood.sh: a quota stops one resource type that floods the store; needs jq, and the program kvorum in SERVER
 # The control plane has reserved ports and a temporary directory, so other clusters may run beside it. It ends with this script.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
@@ -13,7 +14,7 @@ root=$(cd "$here/../.." && pwd)
 checks=("$@")
 [ $# -gt 0 ] || checks=(chart smoke operator)
 for check in "${checks[@]}"; do
-	[[ $check =~ ^(chart|smoke|operator)$ ]] || { echo "control-plane.sh: there is no check $check; choose among chart, smoke and operator" >&2; exit 2; }
+	[[ $check =~ ^(chart|smoke|operator|flood)$ ]] || { echo "control-plane.sh: there is no check $check; choose among chart, smoke, operator and flood" >&2; exit 2; }
 done
 [ -z "${ENDPOINTS:-}" ] || export K8S_ETCD=${K8S_ETCD:-http://${ENDPOINTS//,/,http://}}
 [ -n "${K8S_ETCD:-}" ] || { echo "control-plane.sh: set K8S_ETCD to the client URLs of an empty Kvorum cluster; e2e/cluster starts one" >&2; exit 2; }
@@ -50,6 +51,8 @@ smoke() {
 }
 
 operator() { "$root/mvnw" -B --no-transfer-progress -f "$root/pom.xml" -Pintegration,apiserver; }
+
+flood() { "$here/flood.sh"; }
 
 interruptible "$here/build.sh" control tools
 K8S_PORT=$("$root/e2e/cluster" ports "$K8S_RUN" 1)

@@ -129,6 +129,9 @@ func newPlan(s settings) plan {
 		{"java-examples", extended, "the Java library works on Java 17 with gRPC, Spring Cloud, Quarkus and JUnit", []step{
 			{name: "java-examples", run: `java/run.py --server "$SERVER"`, needs: builtWithGo, requires: []requirement{jdk17, mvn, openssl, python}, cores: 1.5, jvm: quick},
 		}},
+		{"flood", extended, "a quota stops one resource type that floods the store of kube-apiserver", []step{
+			{name: "flood", run: `./with-cluster.sh ENDPOINTS "$SERVER" 3 k8s/control-plane.sh flood`, needs: builtWithPlane, requires: clusterPrograms, cores: 1, jvm: quick},
+		}},
 		{"faults", extended, "no acknowledged write is lost at any fail point", []step{
 			{name: "faults", run: `go run ./faults -server "$SERVER" -seed "$SEED" ` + pick(s,
 				"-rounds 8 -points mvcc.seal.after-rename,raft.node.after-checkpoint,raft.log.before-delete,raft.log.before-write",

@@ -24,6 +24,10 @@ import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.protocol.internal.PutWithLease;
 import io.kvorum.protocol.internal.QuotaChange;
+import io.kvorum.protocol.internal.SourceChanges;
+import io.kvorum.protocol.internal.StandbyPromotion;
+import io.kvorum.protocol.internal.StandbyRequest;
+import io.kvorum.protocol.internal.StandbyStart;
 import io.kvorum.protocol.v1.KeyUsage;
 import io.kvorum.protocol.v1.Quota;
 import io.kvorum.raft.Entry;
@@ -249,6 +253,34 @@ class QuotasTest {
     assertThat(log.leases.contains(2)).isFalse();
     log.call(LogRequest.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(1)));
     putWithLease("/a/2", 2);
+  }
+
+  @Test
+  void aStandbyCountsItsSourcesRowsAndRefusesWritesOnlyAfterItsPromotion() {
+    standby(
+        StandbyRequest.newBuilder()
+            .setStart(StandbyStart.newBuilder().setRevision(1).setSourceCluster(7)));
+    quota("/a/", 0, 1);
+    SourceChanges.Builder changes = SourceChanges.newBuilder();
+    for (int revision = 2; revision <= 3; revision++) {
+      changes
+          .addRowsBuilder()
+          .getPairBuilder()
+          .setKey(utf8("/a/" + revision))
+          .setCreateRevision(revision)
+          .setModRevision(revision)
+          .setVersion(1);
+    }
+    standby(StandbyRequest.newBuilder().setChanges(changes));
+    assertThat(usage("/a/").getKeys()).isEqualTo(2);
+    assertThat(usage("/a/").getLiveBytes())
+        .isEqualTo(2L * changes.getRows(0).getPair().getSerializedSize());
+    standby(StandbyRequest.newBuilder().setPromote(StandbyPromotion.newBuilder().setForce(true)));
+    assertRefused("/a/", () -> put("/a/4", 1));
+  }
+
+  private void standby(StandbyRequest.Builder request) {
+    log.call(LogRequest.newBuilder().setStandby(request));
   }
 
   @Test
