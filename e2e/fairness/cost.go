@@ -18,9 +18,11 @@ import (
 )
 
 const (
-	costWorkers = 100
-	costKeys    = 10_000
-	costRounds  = 9
+	costWorkers   = 100
+	costKeys      = 10_000
+	costRounds    = 9
+	warmRequests  = 300_000
+	warmPhasesMax = 4
 	// The unit of the CPU times in /proc/PID/stat.
 	clockTick = 10 * time.Millisecond
 )
@@ -104,6 +106,23 @@ func (b *build) round(ctx context.Context, w workload) error {
 	return errors.Join(errBefore, err, errAfter)
 }
 
+// warmUp runs a workload until the JIT compiler has had enough requests, or says that it has not.
+func warmUp(ctx context.Context, kv pb.KVClient, w workload) error {
+	var sum int64
+	for phases := 0; sum < warmRequests; phases++ {
+		if phases == warmPhasesMax {
+			fmt.Printf("warning: only %d %ss in the warm-up; use a quiet machine or a longer -phase\n", sum, w.name)
+			break
+		}
+		count, err := drive(ctx, kv, w, *phase)
+		if err != nil {
+			return err
+		}
+		sum += count
+	}
+	return nil
+}
+
 // compareCost lets two warm builds take turns, and prints the medians of their rounds.
 func compareCost(ctx context.Context) error {
 	var builds [2]build
@@ -120,7 +139,7 @@ func compareCost(ctx context.Context) error {
 		defer connection.Close()
 		builds[i] = build{cluster: cluster, kv: pb.NewKVClient(connection)}
 		for _, w := range workloads {
-			if _, err := drive(ctx, builds[i].kv, w, *phase); err != nil {
+			if err := warmUp(ctx, builds[i].kv, w); err != nil {
 				return err
 			}
 		}

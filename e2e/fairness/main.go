@@ -32,7 +32,7 @@ var (
 	etcd    = flag.String("etcd", "", "etcd's program, to run the floods on it too")
 	old     = flag.String("old", "", "another build of Kvorum: compare the cost of requests instead of flooding")
 	members = flag.Int("members", 1, "members of each cluster; all clients call the first")
-	phase   = flag.Duration("phase", 5*time.Second, "duration of each measurement")
+	phase   = flag.Duration("phase", 4*time.Second, "duration of each measurement")
 	kinds   = flag.String("floods", "lists,puts,watches", "any of lists, puts, watches and resets")
 	flooder = flag.String("flood", "", "internal: be the flooding client, as KIND@HOST:PORT")
 )

@@ -62,9 +62,15 @@ func runFloods(ctx context.Context, name, program string, extra ...string) (bool
 	if err := prepare(ctx, pb.NewKVClient(connection)); err != nil {
 		return false, err
 	}
-	idle, err := measure(ctx, connection)
-	if err != nil {
-		return false, err
+	// The warm-up leaves work for the disk and the compiler, which must not pass for idleness. The
+	// baseline is therefore the best of three phases.
+	idle := sample{put: quietTimeout, get: quietTimeout}
+	for range 3 {
+		s, err := measure(ctx, connection)
+		if err != nil {
+			return false, err
+		}
+		idle = sample{min(idle.put, s.put), min(idle.get, s.get), idle.failed + s.failed, idle.leasesLost + s.leasesLost}
 	}
 	printRow(name, "none", idle, idle, "")
 	met := true

@@ -6,6 +6,8 @@ import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.ChannelPromise;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -30,10 +32,17 @@ public final class ClientConnection extends ChannelDuplexHandler {
   static final long TURN_NANOS = TimeUnit.MICROSECONDS.toNanos(250);
   static final int TURN_BYTES = 128 << 10;
 
+  /** A whole read can hold thousands of calls, so it is passed on in slices. */
+  static final int SLICE_BYTES = 4 << 10;
+
   /** The bit of Netty's user-defined writability that this class owns. */
   private static final int WRITABILITY = 1;
 
   private final BooleanSupplier takesTurns;
+
+  /** The rest of the read in which a pause began. It is bounded by the socket's buffer. */
+  private final Deque<ByteBuf> unread = new ArrayDeque<>(1);
+
   private ChannelHandlerContext context;
   private long usedNanos;
   private boolean paused;
@@ -71,7 +80,29 @@ public final class ClientConnection extends ChannelDuplexHandler {
 
   private void resume() {
     paused = false;
-    context.channel().config().setAutoRead(true);
+    if (!unread.isEmpty()) {
+      deliver();
+      context.fireChannelReadComplete();
+    }
+    if (!paused) {
+      context.channel().config().setAutoRead(true);
+    }
+  }
+
+  private void deliver() {
+    while (!paused && !unread.isEmpty()) {
+      ByteBuf first = unread.getFirst();
+      long began = System.nanoTime();
+      context.fireChannelRead(
+          first.readableBytes() > SLICE_BYTES
+              ? first.readRetainedSlice(SLICE_BYTES)
+              : unread.removeFirst());
+      usedNanos += System.nanoTime() - began;
+      if (usedNanos > TURN_NANOS) {
+        // Any delay will do: scheduled tasks run only after the next poll.
+        pause(1);
+      }
+    }
   }
 
   @Override
@@ -80,18 +111,21 @@ public final class ClientConnection extends ChannelDuplexHandler {
   }
 
   @Override
-  public void channelRead(ChannelHandlerContext from, Object bytes) {
-    if (!takesTurns.getAsBoolean()) {
-      from.fireChannelRead(bytes);
-      return;
+  public void channelRead(ChannelHandlerContext from, Object message) {
+    if ((takesTurns.getAsBoolean() || !unread.isEmpty()) && message instanceof ByteBuf bytes) {
+      unread.add(bytes);
+      deliver();
+    } else {
+      from.fireChannelRead(message);
     }
-    long began = System.nanoTime();
-    from.fireChannelRead(bytes);
-    usedNanos += System.nanoTime() - began;
-    if (usedNanos > TURN_NANOS) {
-      // Any delay will do: scheduled tasks run only after the next poll.
-      pause(1);
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext from) {
+    while (!unread.isEmpty()) {
+      unread.removeFirst().release();
     }
+    from.fireChannelInactive();
   }
 
   @Override

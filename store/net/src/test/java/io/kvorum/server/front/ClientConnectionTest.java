@@ -2,6 +2,7 @@ package io.kvorum.server.front;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -12,9 +13,10 @@ import org.junit.jupiter.api.Test;
 
 class ClientConnectionTest {
   private int reads;
+  private int deliveredBytes;
 
   /** Reads once on a connection that needs more than its turn, and then asks for more. */
-  private EmbeddedChannel readSlowly(boolean takesTurns) {
+  private EmbeddedChannel readSlowly(boolean takesTurns, ByteBuf bytes) {
     EmbeddedChannel channel =
         new EmbeddedChannel(
             new ChannelOutboundHandlerAdapter() {
@@ -27,6 +29,8 @@ class ClientConnectionTest {
             new ChannelInboundHandlerAdapter() {
               @Override
               public void channelRead(ChannelHandlerContext context, Object message) {
+                deliveredBytes += ((ByteBuf) message).readableBytes();
+                ((ByteBuf) message).release();
                 long began = System.nanoTime();
                 while (System.nanoTime() - began <= ClientConnection.TURN_NANOS) {
                   Thread.onSpinWait();
@@ -35,14 +39,14 @@ class ClientConnectionTest {
             });
     channel.freezeTime();
     reads = 0;
-    channel.pipeline().fireChannelRead("bytes");
+    channel.pipeline().fireChannelRead(bytes);
     channel.read();
     return channel;
   }
 
   @Test
   void aConnectionThatHasUsedItsTurnReadsAgainOnlyAfterAScheduledTask() {
-    EmbeddedChannel channel = readSlowly(true);
+    EmbeddedChannel channel = readSlowly(true, slices(1));
     assertThat(channel.config().isAutoRead()).isFalse();
     assertThat(reads).isZero();
 
@@ -64,9 +68,28 @@ class ClientConnectionTest {
     assertThat(channel.isWritable()).isTrue();
   }
 
+  private static ByteBuf slices(int count) {
+    return Unpooled.wrappedBuffer(new byte[count * ClientConnection.SLICE_BYTES]);
+  }
+
+  @Test
+  void aLargeReadIsDeliveredOverSeveralTurnsAndItsRestIsReleasedAtTheEnd() {
+    ByteBuf bytes = slices(3);
+    EmbeddedChannel channel = readSlowly(true, bytes);
+    assertThat(deliveredBytes).isEqualTo(ClientConnection.SLICE_BYTES);
+
+    channel.advanceTimeBy(1, TimeUnit.MICROSECONDS);
+    channel.runScheduledPendingTasks();
+    assertThat(deliveredBytes).isEqualTo(2 * ClientConnection.SLICE_BYTES);
+    assertThat(reads).isZero();
+
+    channel.finish();
+    assertThat(bytes.refCnt()).isZero();
+  }
+
   @Test
   void withoutTurnsAConnectionNeverPauses() {
-    assertThat(readSlowly(false).config().isAutoRead()).isTrue();
+    assertThat(readSlowly(false, slices(3)).config().isAutoRead()).isTrue();
     assertThat(reads).isEqualTo(1);
   }
 }
