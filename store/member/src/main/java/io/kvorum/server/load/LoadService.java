@@ -229,7 +229,7 @@ public final class LoadService implements BindableService {
     return switch (status.getCode()) {
       case UNIMPLEMENTED -> "the member runs a version that does not report its load";
       case DEADLINE_EXCEEDED ->
-          "the member did not answer within " + MEMBER_WAIT_SECONDS + " seconds";
+          "the member did not respond within " + MEMBER_WAIT_SECONDS + " seconds";
       case UNAVAILABLE -> "the member cannot be reached";
       default -> String.valueOf(status.getDescription());
     };
