@@ -26,7 +26,7 @@ DEBIAN = {
     "libstdc++6": "GPL-3.0-or-later WITH GCC-exception-3.1",
     "zlib1g": "Zlib",
 }
-CONSOLE = {"lit-html": "BSD-3-Clause"}
+CONSOLE = {"lit-html": "BSD-3-Clause", "uplot": "MIT"}
 
 
 def component(name: str, version: str, licence: str, purl: str, **more: str) -> dict[str, Any]:
@@ -66,7 +66,7 @@ def console(pom: Path) -> list[dict[str, Any]]:
     found = []
     for dependency in ElementTree.parse(pom).iterfind("{*}dependencies/{*}dependency"):
         group, name, version = (dependency.findtext("{*}" + field, "") for field in ("groupId", "artifactId", "version"))
-        if group.startswith("org.mvnpm"):
+        if group.startswith(("org.mvnpm", "org.webjars")):
             if name not in CONSOLE:
                 raise SystemExit(f"sbom.py: the licence of {name} is not known; add it to CONSOLE")
             found.append(component(name, version, CONSOLE[name], f"pkg:npm/{name}@{version}", description="In the console"))

@@ -79,6 +79,47 @@ rules:
   resources: [kvorumclusters/keys]
   verbs: [get]
 ---
+# Source: kvorum/templates/console.yaml
+# Lets a console user log in as one of a cluster's own users, and read what that user may read.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: "kvorum-operator-kvorum-system-console-login"
+  labels:
+    cost-center: "4711"
+    team: common
+    app.kubernetes.io/name: kvorum-operator
+    app.kubernetes.io/instance: "kvorum"
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: "kvorum-0.1.0"
+rules:
+- apiGroups: [kvorum.io]
+  resources: [kvorumclusters/login]
+  verbs: [create]
+---
+# Source: kvorum/templates/console.yaml
+# Lets a console user who can read keys also change them and disarm alarms, if console.actions is true.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: "kvorum-operator-kvorum-system-console-editor"
+  labels:
+    cost-center: "4711"
+    team: common
+    app.kubernetes.io/name: kvorum-operator
+    app.kubernetes.io/instance: "kvorum"
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: "kvorum-0.1.0"
+rules:
+- apiGroups: [kvorum.io]
+  resources: [kvorumclusters/keys]
+  verbs: [update]
+- apiGroups: [kvorum.io]
+  resources: [kvorumclusters/alarms]
+  verbs: [delete]
+---
 # Source: kvorum/templates/rbac.yaml
 # Cluster-scoped permissions. Nodes show where members run, and PVs whether the node of a local volume is gone.
 # StorageClasses show whether a class exists and can clone volumes. The operator also manages its own CRDs.

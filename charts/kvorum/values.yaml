@@ -87,7 +87,7 @@ deletionProtection:
 console:
   enabled: false
   port: 8082
-  actions: false     # Shows buttons to users who may create KvorumOperations and KvorumBackups.
+  actions: false     # Lets users change keys, disarm alarms and start operations and backups, as far as RBAC allows them.
   tlsSecret: ""      # A kubernetes.io/tls Secret in the operator's namespace. If empty, only kubectl port-forward reaches the console.
 
 # A ServiceMonitor for the operator's metrics. It needs the Prometheus Operator's CRDs.

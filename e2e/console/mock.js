@@ -7,12 +7,13 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { extname, normalize } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { reports } from './reports.js';
 import { Store } from './store.js';
 import { asleep, broken, fill, healthy, rolling } from './scenes.js';
 
 const operator = fileURLToPath(new URL('../../operator/console/', import.meta.url));
 const PAGES = `${operator}src/main/resources/META-INF/console`;
-const BUILT = `${operator}target/classes/META-INF/console`; // The build unpacks lit-html there.
+const BUILT = `${operator}target/classes/META-INF/console`; // The build unpacks the libraries there.
 const TYPES = { '.html': 'text/html; charset=utf-8', '.js': 'text/javascript; charset=utf-8', '.css': 'text/css; charset=utf-8', '.svg': 'image/svg+xml' };
 const POLICY = "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 const NAMES = ['namespace', 'name', 'what'];
@@ -21,6 +22,7 @@ export class Mock {
   me = { name: 'system:serviceaccount:shop:viewer', mode: 'kubernetes', actions: false, version: '0.1.0' };
   token = null;
   store = new Store();
+  reports = reports(); // The fixed responses, by their path below a cluster. A number is a status.
   posted = [];
   asked = []; // The paths of the requests so far.
   away = false; // If true, every API request fails.
@@ -30,8 +32,8 @@ export class Mock {
   #server = createServer((request, response) => this.#answer(request, response));
 
   async start(port = 0) {
-    if (!existsSync(`${BUILT}/lit-html`)) {
-      throw new Error('The pages need lit-html, which the build lays out: ./mvnw -DskipTests -pl operator -am package');
+    if (!existsSync(`${BUILT}/uplot`)) {
+      throw new Error('The pages need lit-html and uPlot, which the build lays out: ./mvnw -DskipTests -pl operator -am package');
     }
     await new Promise((done) => this.#server.listen(port, '127.0.0.1', done));
     return `http://127.0.0.1:${this.#server.address().port}/console/`;
@@ -93,6 +95,10 @@ export class Mock {
       refuse(response, 404, `there is no cluster ${name} in ${namespace}`);
     } else if (what === 'stream') {
       this.#stream(response, 'cluster', find);
+    } else if (typeof this.reports[what] === 'number') {
+      refuse(response, this.reports[what], `the members of cluster ${namespace}/${name} run a release that does not report this`);
+    } else if (this.reports[what]) {
+      json(response, 200, this.reports[what](query));
     } else if (this.hidden) {
       refuse(response, 403, `you may not read the keys of ${name}: it takes the right to get kvorumclusters/keys`);
     } else {
@@ -136,8 +142,8 @@ export class Mock {
   }
 }
 
-function summary({ namespace, name, phase, healthy: well, members, ready, leader, message, version }) {
-  return { namespace, name, phase, healthy: well, members, ready, leader, message, version };
+function summary({ namespace, name, phase, healthy: well, writesRefused, members, ready, leader, message, version }) {
+  return { namespace, name, phase, healthy: well, writesRefused, members, ready, leader, message, version };
 }
 
 function begin(response) {
@@ -162,7 +168,7 @@ function refuse(response, status, message) {
 async function file(path, response) {
   const name = normalize(`/${path}`);
   try {
-    const content = await readFile((name.startsWith('/lit-html/') ? BUILT : PAGES) + name);
+    const content = await readFile((/^\/(lit-html|uplot)\//.test(name) ? BUILT : PAGES) + name);
     response.writeHead(200, { 'Content-Type': TYPES[extname(name)] ?? 'text/plain' }).end(content);
   } catch {
     refuse(response, 404, 'there is no such page');

@@ -202,7 +202,69 @@ test('a task asks first, by keyboard alone, and says what came of it', async (t)
   assert.deepEqual(mock.posted, [{ path: 'clusters/shop/orders/operations', type: 'moveLeader', member: 'orders-2' }]);
 });
 
-const EVERYWHERE = ['#/', '#/shop/orders', '#/shop/sessions', '#/shop/carts', '#/shop/orders/keys?prefix=%2Fconfig&key=L2NvbmZpZy9mZWF0dXJlcw', '#/shop/none'];
+test('a cluster that refuses writes is red and first in the list', async (t) => {
+  const full = { ...healthy('uploads'), phase: 'Degraded', healthy: false, writesRefused: true };
+  const { page } = await open(t, '#/', { before: (mock) => mock.show(full, healthy('carts')) });
+  await page.locator('.clusters li.bad:first-child').first().filter({ hasText: /uploads.*Writes refused/s }).waitFor();
+});
+
+test('a standby shows its state and its lag', async (t) => {
+  const standby = { state: 'Following', source: ['https://etcd:2379'], lagRevisions: '1200', lagSeconds: 90, verifiedRevision: '0', problem: 'the source does not respond' };
+  const { page } = await open(t, '#/shop/orders', { before: (mock) => mock.show({ ...healthy(), standby }) });
+  assert.match(await page.getByRole('region', { name: 'Standby' }).innerText(), /Following.*1,200 revisions, 1 min.*not yet.*etcd:2379.*The source does not respond/s);
+});
+
+test('a key that changes often is not read again for each change', async (t) => {
+  const { mock, page } = await open(t, '#/shop/orders/keys?key=L2NvbmZpZy9jdXJyZW5jeQ');
+  await says(page, 'This is the whole history.');
+  const reads = (what) => mock.asked.filter((path) => path.endsWith(what)).length;
+  const [keys, histories] = [reads('/key'), reads('/history')];
+  for (let number = 1; number <= 60; number++) {
+    mock.store.put('/config/currency', `value ${number}`);
+  }
+  await page.getByRole('region', { name: 'Value' }).filter({ hasText: 'value 60' }).waitFor();
+  await says(page, 'Earlier revisions are not shown.');
+  assert.equal(await page.locator('.history li').count(), 50);
+  assert.equal(reads('/history'), histories);
+  assert.ok(reads('/key') - keys < 30, `${reads('/key') - keys} reads`);
+});
+
+test('the key tree opens at the largest prefix, and names a full quota', async (t) => {
+  const { page } = await open(t, '#/shop/orders/usage');
+  await says(page, '/registry/events/ uses 100% of its quota.');
+  assert.match(await page.getByRole('row', { name: /^events\// }).innerText(), /100% of quota\s+88%\s+9,000\s+8 MiB/);
+  await page.getByRole('button', { name: '/registry/' }).click();
+  await page.getByRole('row', { name: /^events\// }).waitFor({ state: 'detached' });
+});
+
+test('names that clients choose stay text on every page', async (t) => {
+  const { page } = await open(t, '#/shop/orders');
+  for (const tab of ['Load', 'Usage', 'Leases', 'Services']) {
+    await page.getByRole('link', { name: tab, exact: true }).click();
+    await holds(async () => (await page.title()).includes(tab.toLowerCase()), tab);
+    await says(page, '<img src=x>');
+    assert.equal(await page.locator('main img').count(), 0);
+  }
+});
+
+test('members of an older release are named as the reason for an empty page', async (t) => {
+  for (const tab of ['usage', 'load']) {
+    const { page } = await open(t, `#/shop/orders/${tab}`, { before: (mock) => Object.assign(mock.reports, { usage: 501, quotas: 501, load: 501 }) });
+    await says(page, 'This needs a newer release of the store');
+  }
+});
+
+test('the graphs are drawn, and show the values under the mouse', async (t) => {
+  const { page } = await open(t, '#/shop/orders/graphs');
+  const keys = page.getByRole('region', { name: 'Keys' });
+  await keys.filter({ hasText: '1,359' }).waitFor();
+  await holds(async () => (await page.locator('canvas').count()) === 6, 'six charts');
+  await keys.locator('.u-over').hover();
+  await keys.filter({ hasText: /1,1[78]\d/ }).waitFor();
+});
+
+const EVERYWHERE = ['#/', '#/shop/orders', '#/shop/sessions', '#/shop/carts', '#/shop/orders/keys?prefix=%2Fconfig&key=L2NvbmZpZy9mZWF0dXJlcw', '#/shop/none',
+  ...['graphs', 'load', 'usage', 'leases', 'services', 'keys?key=L2NvbmZpZy9jdXJyZW5jeQ&from=2'].map((tab) => `#/shop/orders/${tab}`)];
 const axe = await readFile(new URL('node_modules/axe-core/axe.min.js', import.meta.url), 'utf8');
 
 for (const [colorScheme, width] of [['light', 1120], ['dark', 360]]) {
@@ -211,7 +273,7 @@ for (const [colorScheme, width] of [['light', 1120], ['dark', 360]]) {
     for (const address of EVERYWHERE) {
       await page.goto('about:blank');
       await page.goto(url + address);
-      await page.locator('.clusters, .log, .history, .notice').first().waitFor();
+      await page.locator('.clusters, .log, .history, .notice, canvas, .controls ~ * table').first().waitFor();
       await page.evaluate(`${axe};0`);
       const { violations } = await page.evaluate(() => globalThis.axe.run(document, { resultTypes: ['violations'] }));
       assert.deepEqual(violations.map(({ id, nodes }) => `${address} ${id}: ${nodes.map((node) => node.html).join(' ')}`), []);
@@ -237,8 +299,8 @@ test('everything is reached by Tab, in sight, and nothing holds the focus', asyn
     );
   }
   assert.deepEqual(reached, [
-    'Skip to the content', 'Kvorum', 'Clusters', 'Status', 'Keys', 'prefix', 'Watch', '/config/currency', '/config/features', '/config/greeting', 'Refresh',
-    'Close', 'Value', 'Show the raw value', '3', 'body',
+    'Skip to the content', 'Kvorum', 'Clusters', 'Status', 'Graphs', 'Load', 'Usage', 'Keys', 'Leases', 'Services', 'prefix', 'Watch', '/config/currency', '/config/features', '/config/greeting', 'Refresh',
+    'Close', 'Value', 'Show the raw value', 'Download', '3', 'body',
   ]);
 });
 
@@ -248,7 +310,7 @@ test('numbers, times and JSON are written as people read them', async (t) => {
     const [words, bytes, feed, route, health] = await Promise.all(['words', 'bytes', 'feed', 'route', 'health'].map((name) => import(`/console/${name}.js`)));
     const now = Date.parse('2026-12-24T12:00:00Z');
     const events = new feed.Events();
-    const keys = { page: 'keys', namespace: 'a', name: 'b', prefix: '/x&y=%+ü', after: '', key: 'L2E', revision: '7' };
+    const keys = { page: 'keys', namespace: 'a', name: 'b', prefix: '/x&y=%+ü', after: '', key: 'L2E', revision: '7', from: '', id: '' };
     return {
       bytes: [0, 1023, 1024, 1536, 412 << 20, 5e13].map(words.bytes),
       count: words.count('12345678901234567890'),

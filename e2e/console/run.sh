@@ -1,5 +1,5 @@
 #!/bin/bash
-# The console in a real Chromium: first against a mock server, then against `kvorum up` while its leader is killed.
+# The console in a real Chromium: first against a mock server, then against real members.
 #   run.sh [NODE-OPTION ...]    e.g. --test-name-pattern=token
 # Environment: CHROMIUM  the browser (default: chromium on PATH)
 # Needs Node.js 20 and the built operator. As root everything runs in a network namespace of its own; else ports 2379 to 2382 must be free.
@@ -18,7 +18,7 @@ export CHROMIUM=$browser
 if [ ! -e node_modules/playwright-core ] || [ ! -e node_modules/axe-core ]; then
 	npm install --silent --no-fund --no-audit --no-package-lock
 fi
-run=(node --test --test-concurrency=1 "$@" pages.test.js up.test.js)
+run=(node --test --test-concurrency=1 "$@" pages.test.js up.test.js data.test.js)
 if [ "$(id -u)" = 0 ] && unshare -n true 2>/dev/null; then
 	exec unshare -n sh -c 'ip link set lo up; exec "$@"' sh "${run[@]}"
 fi

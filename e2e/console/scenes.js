@@ -67,6 +67,7 @@ function cluster(name, more) {
     version: '0.1.0',
     memberList: [member(`${name}-0`, 'follower'), member(`${name}-1`, 'leader'), member(`${name}-2`, 'follower', { lag: '3', raftIndex: '184200' })],
     quorum: { voters: 3, healthy: 3, required: 2, mayFail: 1 },
+    alarms: [],
     action: null,
     conditions: facts(),
     certificates: [
@@ -133,6 +134,7 @@ export const broken = (name = 'carts') =>
       member(`${name}-2`, 'follower', { lag: null, dbSize: 1.9 * GIB, dbSizeInUse: 1.1 * GIB, alarms: ['NOSPACE'], message: 'The member has no leader.' }),
     ],
     quorum: { voters: 3, healthy: 1, required: 2, mayFail: 0 },
+    alarms: [{ alarm: 'NOSPACE', memberId: member(`${name}-2`).id }],
     action: { what: 'frozen', why: 'without a majority nothing is changed: bring back one of the two members that are missing', since: before(190) },
     conditions: facts(
       fact('Ready', 'False', 'QuorumLost', '', false, 190),

@@ -1,18 +1,11 @@
 /** Tests the console of `kvorum up` while the leader is killed. */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { mkdtemp, readFile, readdir, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { launch } from './browser.js';
+import { up } from './cluster.js';
 import { says } from './visit.js';
-
-const root = fileURLToPath(new URL('../../', import.meta.url));
-const UP = process.env.KVORUM_UP ?? `${root}operator/target/kvorum-operator/bin/kvorum-up`;
-const STORE = process.env.KVORUM_STORE ?? `${root}store/server/target/kvorum/bin/kvorum`;
 
 /** Finds a member's process by its command line. */
 async function processOf(options) {
@@ -27,25 +20,9 @@ async function processOf(options) {
 }
 
 test('somebody looks on while the leader is killed', { timeout: 100_000 }, async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), 'console-'));
-  const up = spawn(UP, ['--data', folder], { env: { ...process.env, KVORUM_STORE: STORE }, stdio: ['ignore', 'pipe', 'inherit'] });
-  const ended = new Promise((done) => up.on('close', done));
+  const { folder, address } = await up(t);
   const browser = await launch();
-  t.after(async () => {
-    await browser.close();
-    up.kill();
-    await ended;
-    await rm(folder, { recursive: true });
-  });
-  let address;
-  for await (const line of createInterface({ input: up.stdout })) {
-    address ??= /^Console: (\S+)/.exec(line)?.[1];
-    if (address) {
-      break;
-    }
-  }
-  up.stdout.resume();
-  assert.ok(address, 'kvorum up has printed the address of its console');
+  t.after(() => browser.close());
   const page = await browser.newPage();
   page.setDefaultTimeout(60_000);
   const complaints = [];

@@ -38,10 +38,10 @@ export function says(page, text) {
 }
 
 /** Waits until the condition is true. */
-export async function holds(condition, what, limit = 10_000) {
+export async function holds(condition, what, limit = 10_000, pause = 20) {
   const end = Date.now() + limit;
   while (!(await condition())) {
     assert.ok(Date.now() < end, `not within ${limit} ms: ${what}`);
-    await new Promise((done) => setTimeout(done, 20));
+    await new Promise((done) => setTimeout(done, pause));
   }
 }

@@ -84,6 +84,7 @@ class Scripts(unittest.TestCase):
         sbom.write_text(call(SCRIPTS / "sbom.py", sbom, "none", ROOT / "operator/console/pom.xml", "1.2.3", "amd64=.", cwd=self.folder))
         call(SCRIPTS / "licences.py", sbom, out, self.folder)
         self.assertRegex((out / "THIRD-PARTY.md").read_text(), r"\| lit-html \| [0-9.]+ \| BSD-3-Clause \|")
+        self.assertRegex((out / "THIRD-PARTY.md").read_text(), r"\| uplot \| [0-9.]+ \| MIT \|")
         self.assertEqual((out / "texts/lit-html/LICENSE").read_text(), "theirs")
         self.assertEqual((out / "texts/operator/LICENSE").read_text(), "ours")
 

@@ -25,6 +25,29 @@
       <artifactId>caffeine</artifactId>
     </dependency>
     <dependency>
+      <!-- The schemas of the protobuf values that kube-apiserver stores. -->
+      <groupId>io.kubernetes</groupId>
+      <artifactId>client-java-proto</artifactId>
+      <version>27.0.1</version>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.dataformat</groupId>
+      <artifactId>jackson-dataformat-yaml</artifactId>
+    </dependency>
+    <dependency>
+      <!-- Compares two versions of a value. Java Operator SDK uses the same version. -->
+      <groupId>io.github.java-diff-utils</groupId>
+      <artifactId>java-diff-utils</artifactId>
+      <version>4.16</version>
+    </dependency>
+    <dependency>
+      <!-- It draws the graphs, and is unpacked below. -->
+      <groupId>org.webjars.npm</groupId>
+      <artifactId>uplot</artifactId>
+      <version>1.6.30</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
       <!-- The pages import it. It is unpacked below. -->
       <groupId>org.mvnpm</groupId>
       <artifactId>lit-html</artifactId>
@@ -61,8 +84,8 @@
         <version>3.1.0</version>
         <executions>
           <execution>
-            <!-- Puts lit-html next to the pages, where the browser loads it from. -->
-            <id>lit-html</id>
+            <!-- Puts the libraries next to the pages, where the browser loads them from. -->
+            <id>libraries</id>
             <phase>process-resources</phase>
             <goals>
               <goal>run</goal>
@@ -79,6 +102,14 @@
                     <include name="META-INF/resources/_static/lit-html/*/directives/repeat.js"/>
                   </patternset>
                   <regexpmapper from="^META-INF/resources/_static/lit-html/[^/]+/(.*)$" to="\1"/>
+                </unzip>
+                <unzip src="${org.webjars.npm:uplot:jar}" dest="${project.build.outputDirectory}/META-INF/console/uplot">
+                  <patternset>
+                    <include name="META-INF/resources/webjars/uplot/*/LICENSE"/>
+                    <include name="META-INF/resources/webjars/uplot/*/dist/uPlot.esm.js"/>
+                    <include name="META-INF/resources/webjars/uplot/*/dist/uPlot.min.css"/>
+                  </patternset>
+                  <flattenmapper/>
                 </unzip>
               </target>
             </configuration>

@@ -57,4 +57,31 @@ rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters/keys]
   verbs: [get]
+---
+# Lets a console user log in as one of a cluster's own users, and read what that user may read.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: "{{ $name }}-login"
+  labels:
+    {{- include "kvorum.labels" . | nindent 4 }}
+rules:
+- apiGroups: [kvorum.io]
+  resources: [kvorumclusters/login]
+  verbs: [create]
+---
+# Lets a console user who can read keys also change them and disarm alarms, if console.actions is true.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: "{{ $name }}-editor"
+  labels:
+    {{- include "kvorum.labels" . | nindent 4 }}
+rules:
+- apiGroups: [kvorum.io]
+  resources: [kvorumclusters/keys]
+  verbs: [update]
+- apiGroups: [kvorum.io]
+  resources: [kvorumclusters/alarms]
+  verbs: [delete]
 {{- end }}

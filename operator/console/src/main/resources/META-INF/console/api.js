@@ -6,10 +6,14 @@ export class Refused extends Error {
   }
 }
 
+/** The status with which the server asks for the login of a store user. */
+export const LOGIN_REQUIRED = 428;
+
 const TOKEN = 'kvorum.token';
+const LOGIN = 'kvorum.login.';
 const PATIENCE = 20_000;
 
-/** The client of the console's HTTP API. It keeps the user's token until the tab is closed. */
+/** The client of the console's HTTP API. It keeps the user's tokens until the tab is closed. */
 export class Api {
   #base;
   #storage;
@@ -27,7 +31,20 @@ export class Api {
     if (token) {
       this.#storage.setItem(TOKEN, token);
     } else {
-      this.#storage.removeItem(TOKEN);
+      this.#storage.clear();
+    }
+  }
+
+  /** Returns the store user and its token for the cluster with this API path, or null. */
+  login(cluster) {
+    return JSON.parse(this.#storage.getItem(LOGIN + cluster));
+  }
+
+  keepLogin(cluster, login) {
+    if (login) {
+      this.#storage.setItem(LOGIN + cluster, JSON.stringify(login));
+    } else {
+      this.#storage.removeItem(LOGIN + cluster);
     }
   }
 
@@ -57,6 +74,10 @@ export class Api {
     const headers = { ...options.headers };
     if (this.token) {
       headers.Authorization = `Bearer ${this.token}`;
+    }
+    const login = this.login(path.split('/', 3).join('/'));
+    if (login) {
+      headers['Kvorum-Store-Token'] = login.token;
     }
     let response;
     try {

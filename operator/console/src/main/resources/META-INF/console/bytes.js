@@ -54,6 +54,41 @@ export function line(data) {
   return Array.from(bytesOf(data), (byte) => (byte > 0x1f && byte < 0x7f ? String.fromCharCode(byte) : `\\x${hex(byte, 2)}`)).join('');
 }
 
+/** Returns the text that `typed` turns into exactly these bytes. */
+export function escaped(data) {
+  const escape = (bytes) => Array.from(bytes, (byte) => `\\x${hex(byte, 2)}`).join('');
+  const text = textOf(data);
+  return text === null
+    ? Array.from(bytesOf(data), (byte) => (byte > 0x1f && byte < 0x7f && byte !== 0x5c ? String.fromCharCode(byte) : escape([byte]))).join('')
+    : text.replace(/\\(?=x)|[\p{Cc}\p{Cf}]/gu, (character) => escape(ENCODER.encode(character)));
+}
+
+/** The formats in which a value is edited. `write` and `read` return null for what a format cannot represent. */
+export const FORMATS = {
+  Text: {
+    write(bytes) {
+      const text = textOf(content(base64url(bytes)));
+      // A text field turns a carriage return into a line feed, and hides other control characters.
+      return text === null || /(?![\n\t])\p{Cc}/u.test(text) ? null : text;
+    },
+    read: (text) => ENCODER.encode(text),
+  },
+  Hex: {
+    write: (bytes) => Array.from(bytes, (byte, index) => hex(byte, 2) + (index % 16 === 15 ? '\n' : ' ')).join('').trimEnd(),
+    read(text) {
+      const digits = text.replace(/\s/g, '');
+      return digits.length % 2 || /[^0-9a-f]/i.test(digits) ? null : Uint8Array.from(digits.match(/../g) ?? [], (pair) => parseInt(pair, 16));
+    },
+  },
+  Base64: {
+    write: (bytes) => btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join('')),
+    read(text) {
+      const data = content(text);
+      return data && bytesOf(data);
+    },
+  },
+};
+
 function hex(number, digits) {
   return number.toString(16).padStart(digits, '0');
 }

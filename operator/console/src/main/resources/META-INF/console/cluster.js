@@ -1,8 +1,9 @@
 import { html, nothing } from './lit-html/lit-html.js';
-import { bar, connection, head, notice, ring, sign, table, trouble, waiting, when } from './parts.js';
+import { bar, connection, foreign, head, notice, ring, sign, table, trouble, waiting, when } from './parts.js';
+import { alarms } from './alarms.js';
 import { backups, certificates, conditions, events } from './records.js';
 import { differences, ringOf, summary, verdict } from './health.js';
-import { bytes, count, plural, sentence, spaced } from './words.js';
+import { bytes, count, plural, sentence, spaced, span } from './words.js';
 import { resource } from './route.js';
 import { Tasks } from './tasks.js';
 
@@ -67,12 +68,14 @@ export class ClusterPage {
     const managed = this.#app.me.mode !== 'endpoints';
     return html`${connection(this.#feed)}
       ${head(this.#route, tone, ring(tone, ringOf(cluster)), state)}
+      ${alarms(this.#app, this.#route, cluster)}
       ${this.#tasks.view(cluster)}
       <div class="columns">
         ${managed ? operator(cluster) : nothing}
         ${this.#seen.length ? this.#changes() : nothing}
       </div>
-      ${wrong(cluster)}
+      ${cluster.standby ? standby(cluster.standby) : nothing}
+      ${wrong(cluster, this.#app.me.mode)}
       <section aria-labelledby="members" class=${tone}><h2 id="members">Members</h2>${members(cluster)}</section>
       ${managed ? this.#records(cluster) : nothing}
       <section aria-labelledby="conditions"><h2 id="conditions">Conditions</h2>${conditions(cluster)}</section>`;
@@ -98,13 +101,28 @@ export class ClusterPage {
 }
 
 /** Shows the operator's current action, or why it is waiting. */
-function operator({ action, memberList }) {
+function operator({ action, memberList, healthy }) {
   return html`<section aria-labelledby="operator" class="operator"><h2 id="operator">Operator</h2>
     ${action
       ? html`<p class="doing">${sign('busy')}<strong>${sentence(action.what)}</strong> <span class="muted">${action.since ? html`started ${when(action.since)}` : nothing}</span></p>
           ${action.why ? html`<p>${sentence(action.why)}</p>` : nothing}
           ${versions(memberList)}`
-      : html`<p class="muted">The operator has nothing to do, because the cluster matches its spec.</p>`}
+      : html`<p class="muted">${healthy ? 'The operator has nothing to do, because the cluster matches its spec.' : 'The operator has no action in progress.'}</p>`}
+  </section>`;
+}
+
+/** Shows how far a standby is behind its source. */
+function standby({ state, source, lagRevisions, lagSeconds, verifiedRevision, problem }) {
+  const tone = state === 'Diverged' ? 'bad' : problem ? 'warn' : state === 'Following' ? 'good' : 'busy';
+  return html`<section aria-labelledby="standby"><h2 id="standby">Standby</h2>
+    <dl class="about">
+      <div><dt>State</dt><dd>${sign(tone)}${state}</dd></div>
+      <div><dt>Lag</dt><dd>${plural(Number(lagRevisions), 'revision')}, ${span(lagSeconds * 1000)}</dd></div>
+      <div><dt>Data verified</dt><dd>${verifiedRevision === '0' ? 'not yet' : `at revision ${count(verifiedRevision)}`}</dd></div>
+      <div><dt>Source</dt><dd>${foreign(source.join(', '))}</dd></div>
+    </dl>
+    ${problem ? html`<p>${foreign(sentence(problem))}</p>` : nothing}
+    <p class="muted">This cluster refuses writes until it is promoted.</p>
   </section>`;
 }
 
@@ -117,8 +135,9 @@ function versions(members) {
 }
 
 /** Lists the unhealthy conditions that the page's header and the operator's section do not already show. */
-function wrong(cluster) {
-  const said = ['Ready', 'Progressing'];
+function wrong(cluster, mode) {
+  // A cluster of kvorum up always runs on one machine and has no backups.
+  const said = ['Ready', 'Progressing', ...(mode === 'local' ? ['BackupHealthy', 'FaultDomainsSpread'] : [])];
   const found = cluster.conditions.filter(({ good, type, message }) => !good && message && message !== cluster.message && !said.includes(type));
   return found.length
     ? html`<section aria-labelledby="wrong" class="wrong"><h2 id="wrong">Other problems</h2>

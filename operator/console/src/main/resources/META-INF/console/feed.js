@@ -1,4 +1,4 @@
-import { Refused } from './api.js';
+import { LOGIN_REQUIRED, Refused } from './api.js';
 
 /** Parses a text/event-stream response into events. */
 export class Events {
@@ -32,7 +32,7 @@ function event(block) {
 const SILENCE = 15_000; // The server sends a heartbeat every 5 s.
 const STEADY = 10_000;
 const WAITS = [1, 2, 4, 8, 15, 30].map((seconds) => seconds * 1000);
-const FINAL = [400, 401, 403, 404, 410];
+const FINAL = [400, 401, 403, 404, 410, LOGIN_REQUIRED];
 
 /** Returns the backoff after this many lost connections: about 30 s at most, with jitter. */
 export function pause(losses, random = Math.random()) {

@@ -25,13 +25,18 @@ export function verdict(cluster) {
   if (!stopped && cluster.members > 0 && cluster.leader === null && !['Pending', 'Bootstrapping', 'Restoring', 'Deleting'].includes(cluster.phase)) {
     return { tone: 'bad', word: 'No leader' };
   }
+  if (!stopped && cluster.writesRefused) {
+    return { tone: 'bad', word: 'Writes refused' };
+  }
   return tone === 'good' && !cluster.healthy ? { tone: 'warn', word: 'Needs attention' } : { tone, word };
 }
 
 /** Returns a one-line summary of a cluster's health. */
 export function summary(cluster) {
   if (cluster.message) {
-    return sentence(cluster.message);
+    // The verdict beside it already says that writes are refused.
+    const said = verdict(cluster).word === 'Writes refused' ? /^writes are refused(, because|:) /i : '';
+    return sentence(cluster.message.replace(said, ''));
   }
   const { quorum } = cluster;
   if (!quorum) {

@@ -1,4 +1,6 @@
 import { html, nothing } from './lit-html/lit-html.js';
+import { LOGIN_REQUIRED } from './api.js';
+import { create } from './editor.js';
 import { Entry } from './entry.js';
 import { Changes } from './watch.js';
 import { connection, foreign, head, notice, table, trouble, waiting } from './parts.js';
@@ -51,8 +53,8 @@ export class KeysPage {
         this.#turn(null);
       }
     }
-    if (before.key !== route.key || before.revision !== route.revision) {
-      this.#turn(route.key ? new Entry(this.#app, this.#path, route) : null);
+    if (before.key !== route.key || before.revision !== route.revision || before.from !== route.from) {
+      this.#turn(route.key ? new Entry(this.#app, this.#path, route, () => this.#read(this.#route)) : null);
     }
     this.#app.changed();
   }
@@ -65,10 +67,17 @@ export class KeysPage {
 
   #watch() {
     if (this.#route.key) {
-      history.pushState(null, '', address({ ...this.#route, key: '', revision: '' }));
+      history.pushState(null, '', address({ ...this.#route, key: '', revision: '', from: '' }));
       this.#app.arrive();
     }
     this.#turn(new Changes(this.#app, this.#path, this.#route.prefix, this.#list.revision, () => this.#turn(null)));
+  }
+
+  #create() {
+    create(this.#app, this.#path, this.#route.prefix, (key) => {
+      location.hash = address({ ...this.#route, key, revision: '', from: '' });
+      this.#read(this.#route);
+    });
   }
 
   async #read({ prefix, after }) {
@@ -88,7 +97,8 @@ export class KeysPage {
 
   view() {
     const { error } = this.#list;
-    if (error?.status === 403) {
+    // A store user may be refused one prefix and allowed another, and so keeps the search field.
+    if (error?.status === LOGIN_REQUIRED || (error?.status === 403 && this.#app.account.user === null)) {
       return html`${head(this.#route)}${trouble(error, () => this.#read(this.#route))}`;
     }
     return html`${connection(this.#beside?.feed)}${head(this.#route)}
@@ -122,16 +132,17 @@ export class KeysPage {
       <input id="prefix" name="prefix" type="search" autocomplete="off" autocapitalize="none" spellcheck="false" placeholder="all"
         .value=${this.#route.prefix} @input=${type}>
       <button type="button" @click=${() => this.#watch()}>Watch</button>
+      ${this.#app.account.may.edit ? html`<button type="button" @click=${() => this.#create()}>New key…</button>` : nothing}
     </form>`;
   }
 
   #keys() {
-    const { items, more, revision } = this.#list;
+    const { items, more, revision, stale } = this.#list;
     const { prefix, after, key } = this.#route;
     if (!items) {
       return waiting;
     }
-    const there = (change) => address({ ...this.#route, revision: '', ...change });
+    const there = (change) => address({ ...this.#route, revision: '', from: '', ...change });
     if (!items.length && !after) {
       return prefix
         ? notice('rest', 'No such key', html`No key begins with ${foreign(prefix)}.`)
@@ -141,7 +152,8 @@ export class KeysPage {
       const id = base64url(bytesOf(item.key));
       return html`<a href=${there({ key: id })} aria-current=${id === key ? 'true' : nothing}>${foreign(line(item.key))}</a>`;
     };
-    return html`${table(
+    return html`${stale ? html`<p class="former">The cluster has no leader. These are the keys of one member, and may be out of date.</p>` : nothing}
+      ${table(
         'Keys',
         [
           { title: 'Key', cell: link },

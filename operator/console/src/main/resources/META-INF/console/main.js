@@ -1,13 +1,21 @@
 import { html, nothing, render } from './lit-html/lit-html.js';
+import { repeat } from './lit-html/directives/repeat.js';
+import { Account } from './account.js';
 import { Api } from './api.js';
 import { Feed } from './feed.js';
 import { ClusterPage } from './cluster.js';
 import { ClustersPage } from './clusters.js';
+import { GraphsPage } from './graphs.js';
 import { KeysPage } from './keys.js';
+import { LeasesPage } from './leases.js';
+import { LoadPage } from './load.js';
+import { ServicesPage } from './services.js';
 import { SignInPage } from './signin.js';
+import { UsagePage } from './usage.js';
 import { notice, ring, trouble, waiting } from './parts.js';
-import { parse } from './route.js';
+import { parse, resource } from './route.js';
 
+const PAGES = { clusters: ClustersPage, cluster: ClusterPage, graphs: GraphsPage, load: LoadPage, usage: UsagePage, keys: KeysPage, leases: LeasesPage, services: ServicesPage };
 const UNSEEN = 30_000;
 const [bar, page, news] = ['bar', 'page', 'news'].map((id) => document.getElementById(id));
 
@@ -18,6 +26,8 @@ const plain = (title, content) => ({ title, live: null, close() {}, view: () => 
 class Console {
   api = new Api('api/v1/', sessionStorage);
   me = null;
+  account = null; // The Account of the cluster that is shown.
+  #dialog = null;
   #screen = plain('Kvorum', waiting);
   #route = {};
   #feeds = [];
@@ -29,8 +39,7 @@ class Console {
     this.changed();
     try {
       this.me = await this.api.get('me');
-      this.#route = {};
-      this.arrive();
+      this.reopen();
     } catch (error) {
       if (error.status === 401) {
         this.signIn(this.api.token ? error.message : '');
@@ -53,6 +62,7 @@ class Console {
   signIn(message) {
     this.me = null;
     this.api.token = null;
+    this.#enter(null);
     this.#show(
       new SignInPage(message ? `${message[0].toUpperCase()}${message.slice(1)}.`.replace('..', '.') : '', (token) => {
         this.api.token = token;
@@ -73,6 +83,7 @@ class Console {
     const route = parse(location.hash);
     const same = ['page', 'namespace', 'name'].every((field) => route[field] === this.#route[field]);
     this.#route = route;
+    this.#enter(route.name ? resource(route) : null);
     if (same && this.#screen.go) {
       this.#screen.go(route);
       return;
@@ -80,22 +91,35 @@ class Console {
     this.#show(this.#open(route));
   }
 
-  #open(route) {
-    switch (route.page) {
-      case 'clusters':
-        return new ClustersPage(this);
-      case 'cluster':
-        return new ClusterPage(this, route);
-      case 'keys':
-        return new KeysPage(this, route);
-      default:
-        return plain('Page not found', notice('rest', 'This page does not exist', html`Go to <a href="#/">all clusters</a>.`));
+  /** Opens the current page again, after the user's permissions have changed. */
+  reopen() {
+    this.#route = {};
+    this.arrive();
+  }
+
+  #enter(cluster) {
+    if (cluster !== (this.account?.path ?? null)) {
+      this.account?.close();
+      this.account = cluster && new Account(this, cluster);
     }
+  }
+
+  /** Shows a dialog, or none. */
+  ask(dialog) {
+    this.#dialog = dialog;
+    this.changed();
+  }
+
+  #open(route) {
+    return Object.hasOwn(PAGES, route.page)
+      ? new PAGES[route.page](this, route)
+      : plain('Page not found', notice('rest', 'This page does not exist', html`Go to <a href="#/">all clusters</a>.`));
   }
 
   #show(screen) {
     this.#screen.close();
     this.#screen = screen;
+    this.#dialog = null;
     this.#arrived = true;
     this.changed();
   }
@@ -147,7 +171,8 @@ class Console {
     const held = page.contains(document.activeElement) && document.activeElement !== page;
     document.title = `${screen.title} – Kvorum`;
     render(this.#head(), bar);
-    render(screen.view(), page);
+    // A new dialog gets new elements, so that it keeps no input of the previous one.
+    render(html`${screen.view()}${repeat(this.#dialog ? [this.#dialog] : [], (dialog) => dialog, (dialog) => dialog.view())}`, page);
     page.querySelector('dialog:not([open])')?.showModal();
     if (this.#arrived) {
       this.#arrived = false;
@@ -162,6 +187,7 @@ class Console {
     const { live } = this.#screen;
     return html`<a class="brand" href="#/">${ring('brand', ['leader', 'follower', 'follower'])}Kvorum</a>
       ${live === null ? nothing : html`<span class="live ${live ? 'on' : ''}">${live ? 'Live' : 'Not live'}</span>`}
+      ${this.account?.view()}
       ${this.me
         ? html`<span class="who" title=${`Kvorum ${this.me.version}`}>${this.me.name}</span>
             ${this.api.token ? html`<button type="button" class="plain" @click=${() => this.signIn('')}>Sign out</button>` : nothing}`
@@ -184,6 +210,7 @@ document.addEventListener('visibilitychange', () => {
     app.rest(false);
   }
 });
+addEventListener('login', () => app.account.ask());
 addEventListener('hashchange', () => app.arrive());
 document.querySelector('.skip').addEventListener('click', (event) => {
   event.preventDefault();

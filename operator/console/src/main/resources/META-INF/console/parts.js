@@ -1,7 +1,8 @@
 import { html, nothing, svg } from './lit-html/lit-html.js';
-import { parts } from './bytes.js';
-import { ago, span } from './words.js';
-import { address } from './route.js';
+import { LOGIN_REQUIRED } from './api.js';
+import { line, parts } from './bytes.js';
+import { ago, bytes, sentence, span } from './words.js';
+import { TABS, address } from './route.js';
 
 /** Components that several pages use. */
 
@@ -30,10 +31,10 @@ export function ring(tone, roles) {
   </svg>`;
 }
 
-/** Shows a gauge of `used` out of `whole`, and highlights the part `within`. */
-export function bar(whole, used, within) {
-  const share = (part) => `${Math.min(100, (100 * part) / whole)}%`;
-  return html`<svg class="gauge ${used >= 0.9 * whole ? 'full' : ''}" aria-hidden="true">
+/** Shows a gauge of `used` out of `whole`, and highlights the part `within`. If `whole` is a limit, the gauge turns red near it. */
+export function bar(whole, used, within, limit = true) {
+  const share = (part) => `${Math.min(100, (100 * part) / whole || 0)}%`;
+  return html`<svg class="gauge ${limit && used >= 0.9 * whole ? 'full' : ''}" aria-hidden="true">
     <rect class="whole" width="100%" height="100%" rx="3"/>
     <rect class="used" width=${share(used)} height="100%" rx="3"/>
     <rect class="within" width=${share(within ?? used)} height="100%" rx="3"/>
@@ -68,6 +69,34 @@ export function table(label, columns, rows) {
   </table>`;
 }
 
+/** Shows a change in one line: the beginning of its value, or what kind of value it is. */
+export function glance({ type, value, size, secret, kind }) {
+  if (type === 'delete') {
+    return html`<strong>deleted</strong>`;
+  }
+  const text = secret ? html`<span class="muted">Secret (hidden)</span>` : kind ? html`<span class="muted">${foreign(kind)}</span>` : foreign(line(value).slice(0, 200));
+  return html`<span class="glance">${text}</span><span class="muted">${bytes(size)}</span>`;
+}
+
+/** Shows a drop-down list. `options` maps values to their labels. */
+export function choice(label, options, value, choose) {
+  return html`<label class="choice">${label}
+    <select @change=${({ target }) => choose(target.value)}>${Object.entries(options).map(([one, text]) => html`<option value=${one} .selected=${one === value}>${text}</option>`)}</select>
+  </label>`;
+}
+
+/** Shows a search field. `find` is called with its text. */
+export function search(label, value, placeholder, find) {
+  const submit = (event) => {
+    event.preventDefault();
+    find(new FormData(event.target).get('text'));
+  };
+  return html`<form role="search" class="choice" @submit=${submit}>
+    <label class="choice">${label} <input name="text" class="key" autocomplete="off" autocapitalize="none" spellcheck="false" placeholder=${placeholder} .value=${value}></label>
+    <button>Show</button>
+  </form>`;
+}
+
 /** Explains why a page or section is empty, and what to do. */
 export function notice(tone, title, text, more = nothing) {
   return html`<div class="notice">${sign(tone)}<div><p class="title">${title}</p><p>${text}</p>${more}</div></div>`;
@@ -81,6 +110,12 @@ export function trouble(error, retry) {
   switch (error.status) {
     case 403:
       return notice('rest', 'Permission denied', error.message, again);
+    case LOGIN_REQUIRED: {
+      const ask = ({ target }) => target.dispatchEvent(new Event('login', { bubbles: true }));
+      return notice('rest', 'Log in to the store', error.message, html`<p><button type="button" @click=${ask}>Log in…</button></p>`);
+    }
+    case 501:
+      return notice('rest', 'This needs a newer release of the store', html`${sentence(error.message)}. Upgrade the cluster to see it.`, again);
     case 404:
     case 410:
       return notice('rest', 'Not found', error.message, again);
@@ -110,5 +145,5 @@ export function head(route, tone = '', beside = nothing, below = nothing) {
     html`<a href=${address({ page: target, namespace, name })} aria-current=${page === target ? 'page' : nothing}>${text}</a>`;
   return html`<nav class="trail" aria-label="Breadcrumb"><a href="#/">Clusters</a> <span aria-hidden="true">/</span> ${namespace}</nav>
     <div class="head ${tone}">${beside}<div><h1 tabindex="-1">${name}</h1>${below}</div></div>
-    <nav class="tabs" aria-label="Pages of ${name}">${tab('cluster', 'Status')}${tab('keys', 'Keys')}</nav>`;
+    <nav class="tabs" aria-label="Pages of ${name}">${Object.entries(TABS).map(([target, text]) => tab(target, text))}</nav>`;
 }

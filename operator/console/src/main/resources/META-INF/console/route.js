@@ -1,9 +1,13 @@
 /**
  * Converts between routes and the fragment of the URL:
- * `#/`, `#/NAMESPACE/CLUSTER`, `#/NAMESPACE/CLUSTER/keys?prefix=&after=&key=&revision=`.
+ * `#/`, `#/NAMESPACE/CLUSTER`, `#/NAMESPACE/CLUSTER/TAB?prefix=&after=&key=&revision=&from=&id=`.
  * A prefix is kept as it was typed. Keys are in base64url, as the server expects them.
  */
-const QUERY = ['prefix', 'after', 'key', 'revision'];
+const QUERY = ['prefix', 'after', 'key', 'revision', 'from', 'id'];
+const REVISIONS = ['revision', 'from'];
+
+/** The pages of a cluster, with their titles. */
+export const TABS = { cluster: 'Status', graphs: 'Graphs', load: 'Load', usage: 'Usage', keys: 'Keys', leases: 'Leases', services: 'Services' };
 
 export function parse(hash) {
   const [path, query = ''] = hash.replace(/^#?\/?/, '').split('?', 2);
@@ -17,14 +21,15 @@ export function parse(hash) {
     return { page: 'unknown' };
   }
   const [namespace, name, view, ...more] = parts;
-  if (!namespace || !name || more.length || (view && view !== 'keys')) {
+  if (!namespace || !name || more.length || (view && !Object.hasOwn(TABS, view))) {
     return { page: 'unknown' };
   }
   if (!view) {
     return { page: 'cluster', namespace, name };
   }
   const asked = new URLSearchParams(query);
-  return { page: 'keys', namespace, name, ...Object.fromEntries(QUERY.map((field) => [field, asked.get(field) ?? ''])) };
+  const given = (field) => (REVISIONS.includes(field) && !/^\d+$/.test(asked.get(field)) ? '' : (asked.get(field) ?? ''));
+  return { page: view, namespace, name, ...Object.fromEntries(QUERY.map((field) => [field, given(field)])) };
 }
 
 export function address(route) {
@@ -36,7 +41,7 @@ export function address(route) {
     return cluster;
   }
   const query = new URLSearchParams(QUERY.filter((field) => route[field]).map((field) => [field, route[field]]));
-  return `${cluster}/keys${query.size ? `?${query}` : ''}`;
+  return `${cluster}/${route.page}${query.size ? `?${query}` : ''}`;
 }
 
 /** Returns the API path of a cluster. */

@@ -1,4 +1,5 @@
 import { html, nothing } from './lit-html/lit-html.js';
+import { Dialog } from './dialog.js';
 import { sign } from './parts.js';
 
 /** The actions that a user can request. An action with `member` lets the user choose a member. */
@@ -16,13 +17,10 @@ const TASKS = {
   backUp: { button: 'Back up', text: 'A backup is taken from a follower to the cluster’s destination.' },
 };
 
-/** The action buttons of a cluster, and their confirmation dialog. */
+/** The action buttons of a cluster. */
 export class Tasks {
   #app;
   #path;
-  #asked = null;
-  #sending = false;
-  #error = '';
   #made = '';
 
   constructor(app, path) {
@@ -36,68 +34,38 @@ export class Tasks {
       return nothing;
     }
     return html`<div class="tasks" role="group" aria-label="Actions">
-        ${allowed.map((task) => html`<button type="button" @click=${() => this.#ask(task)}>${TASKS[task].button}…</button>`)}
+        ${allowed.map((task) => html`<button type="button" @click=${() => this.#ask(task, cluster)}>${TASKS[task].button}…</button>`)}
       </div>
-      ${this.#made ? html`<p class="made">${sign('good')}${this.#made}</p>` : nothing}
-      ${this.#asked ? this.#question(cluster) : nothing}`;
+      ${this.#made ? html`<p class="made">${sign('good')}${this.#made}</p>` : nothing}`;
   }
 
-  #ask(task) {
-    this.#asked = task;
-    this.#error = '';
-    this.#made = '';
-    this.#app.changed();
-  }
-
-  #question(cluster) {
-    const { button, text, member, any, able = () => true } = TASKS[this.#asked];
-    const closed = () => {
-      this.#asked = null;
-      this.#app.changed();
-    };
-    return html`<dialog aria-labelledby="question" @close=${closed}>
-      <form @submit=${(event) => this.#send(event)}>
-        <h2 id="question">${button}: ${cluster.name}</h2>
-        <p>${text}</p>
-        ${member
-          ? html`<label>${member}
-              <select name="member"><option value="">${any}</option>${cluster.memberList.filter(able).map(({ name }) => html`<option value=${name}>${name}</option>`)}</select>
-            </label>`
-          : nothing}
-        ${this.#asked === 'backUp'
-          ? html`<label>Type <select name="type"><option value="Full">Full</option><option value="Delta">Incremental (delta)</option></select></label>
-              <label class="check"><input type="checkbox" name="verify" checked> Verify the backup by restoring it</label>`
-          : nothing}
-        ${this.#error ? html`<p class="error" role="alert">${sign('bad')}${this.#error}</p>` : nothing}
-        <div class="answers">
-          <button type="button" @click=${(event) => event.target.closest('dialog').close()}>Cancel</button>
-          <button class="main" ?disabled=${this.#sending}>${this.#sending ? 'Sending…' : button}</button>
-        </div>
-      </form>
-    </dialog>`;
-  }
-
-  async #send(event) {
-    event.preventDefault();
-    const form = event.target;
-    const given = new FormData(form);
-    const task = this.#asked;
-    this.#sending = true;
-    this.#error = '';
-    this.#app.changed();
-    try {
-      const { name } =
-        task === 'backUp'
-          ? await this.#app.api.post(`${this.#path}/backups`, { type: given.get('type'), verify: given.has('verify') })
-          : await this.#app.api.post(`${this.#path}/operations`, { type: task, ...(given.get('member') ? { member: given.get('member') } : {}) });
+  #ask(task, cluster) {
+    const { button } = TASKS[task];
+    const done = ({ name }) => {
       this.#made = `${name} was created. The operator starts it when no other change is in progress.`;
       this.#app.say(this.#made);
-      form.closest('dialog').close();
-    } catch (error) {
-      this.#error = error.message;
-    } finally {
-      this.#sending = false;
-      this.#app.changed();
-    }
+    };
+    this.#made = '';
+    this.#app.ask(new Dialog(this.#app, { title: `${button}: ${cluster.name}`, button, body: () => question(task, cluster), send: (given) => this.#send(task, given), done }));
   }
+
+  #send(task, given) {
+    return task === 'backUp'
+      ? this.#app.api.post(`${this.#path}/backups`, { type: given.get('type'), verify: given.has('verify') })
+      : this.#app.api.post(`${this.#path}/operations`, { type: task, ...(given.get('member') ? { member: given.get('member') } : {}) });
+  }
+}
+
+function question(task, cluster) {
+  const { text, member, any, able = () => true } = TASKS[task];
+  return html`<p>${text}</p>
+    ${member
+      ? html`<label>${member}
+          <select name="member"><option value="">${any}</option>${cluster.memberList.filter(able).map(({ name }) => html`<option value=${name}>${name}</option>`)}</select>
+        </label>`
+      : nothing}
+    ${task === 'backUp'
+      ? html`<label>Type <select name="type"><option value="Full">Full</option><option value="Delta">Incremental (delta)</option></select></label>
+          <label class="check"><input type="checkbox" name="verify" checked> Verify the backup by restoring it</label>`
+      : nothing}`;
 }

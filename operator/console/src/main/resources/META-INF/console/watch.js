@@ -1,7 +1,7 @@
 import { html, nothing } from './lit-html/lit-html.js';
-import { foreign, trouble } from './parts.js';
+import { foreign, glance, trouble } from './parts.js';
 import { base64url, line, typed } from './bytes.js';
-import { bytes, count, plural } from './words.js';
+import { count, plural } from './words.js';
 
 const KEPT = 200;
 
@@ -43,10 +43,10 @@ export class Changes {
     if (this.feed.state === 'refused') {
       return trouble(this.feed.error, this.#leave);
     }
-    const change = ({ at, revision, type, key, value, size }) => html`<li>
-      <span class="muted"><time datetime=${at.toISOString()}>${at.toLocaleTimeString()}</time> ${count(revision)}</span>
-      <span class="key">${foreign(line(key))}</span>
-      ${type === 'delete' ? html`<strong>deleted</strong>` : html`<span class="glance">${foreign(line(value).slice(0, 200))}</span><span class="muted">${bytes(size)}</span>`}
+    const change = (one) => html`<li>
+      <span class="muted"><time datetime=${one.at.toISOString()}>${one.at.toLocaleTimeString()}</time> ${count(one.revision)}</span>
+      <span class="key">${foreign(line(one.key))}</span>
+      ${glance(one)}
     </li>`;
     return html`<p class="back"><button type="button" class="plain" @click=${this.#leave}>Stop</button></p>
       <h2 tabindex="-1">Changes ${this.#prefix ? html`under ${foreign(this.#prefix)}` : nothing}</h2>

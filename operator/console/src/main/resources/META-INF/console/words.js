@@ -15,6 +15,16 @@ export function count(number) {
   return BigInt(number).toLocaleString('en-US');
 }
 
+/** Formats a rate or another measured number, with decimals only if it is small. */
+export function amount(number) {
+  return number.toLocaleString('en-US', { maximumFractionDigits: number < 1 ? 2 : number < 10 ? 1 : 0 });
+}
+
+/** Formats a latency. */
+export function duration(seconds) {
+  return seconds < 1 ? `${amount(seconds * 1000)} ms` : `${amount(seconds)} s`;
+}
+
 export function plural(number, thing, things = `${thing}s`) {
   return `${count(number)} ${number === 1 ? thing : things}`;
 }

@@ -59,7 +59,8 @@ final class ActionFactory {
             yield "restart";
           }
           default ->
-              throw badRequest("\"type\" must be moveLeader, compact, defragment or restart");
+              throw ConsoleException.badRequest(
+                  "\"type\" must be moveLeader, compact, defragment or restart");
         };
     KvorumOperation operation = new KvorumOperation();
     operation.setMetadata(
@@ -74,7 +75,7 @@ final class ActionFactory {
     }
     if (cluster.getStatus() == null
         || cluster.getStatus().members().stream().noneMatch(one -> one.name().equals(name))) {
-      throw badRequest("\"member\" must be the name of a member of this cluster");
+      throw ConsoleException.badRequest("\"member\" must be the name of a member of this cluster");
     }
     return name;
   }
@@ -95,7 +96,7 @@ final class ActionFactory {
         switch (body.path("type").asText("Full")) {
           case "Full" -> KvorumBackupSpec.Type.FULL;
           case "Delta" -> KvorumBackupSpec.Type.DELTA;
-          default -> throw badRequest("\"type\" must be Full or Delta");
+          default -> throw ConsoleException.badRequest("\"type\" must be Full or Delta");
         };
     KvorumBackup backup = new KvorumBackup();
     backup.setMetadata(
@@ -116,9 +117,5 @@ final class ActionFactory {
 
   private String name(KvorumCluster cluster, String between) {
     return cluster.getMetadata().getName() + between + suffixes.get();
-  }
-
-  private static ConsoleException badRequest(String message) {
-    return new ConsoleException(HttpURLConnection.HTTP_BAD_REQUEST, message);
   }
 }

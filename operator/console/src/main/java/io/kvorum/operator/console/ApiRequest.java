@@ -1,21 +1,24 @@
 package io.kvorum.operator.console;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.ByteString;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.vertx.core.MultiMap;
 import io.vertx.ext.web.RoutingContext;
-import java.net.HttpURLConnection;
 import java.util.Base64;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 
 /**
  * A request to the console's API, detached from its connection.
  *
  * @param token the bearer token, or empty
+ * @param storeHeader the header with the token of a store user, or empty
  * @param path the path parameters
  */
-record ApiRequest(String token, Map<String, String> path, MultiMap query, String body) {
+record ApiRequest(
+    String token, String storeHeader, Map<String, String> path, MultiMap query, String body) {
   private static final String BEARER = "Bearer ";
 
   static ApiRequest of(RoutingContext context) {
@@ -23,12 +26,13 @@ record ApiRequest(String token, Map<String, String> path, MultiMap query, String
     boolean bearer = header != null && header.regionMatches(true, 0, BEARER, 0, BEARER.length());
     return new ApiRequest(
         bearer ? header.substring(BEARER.length()).strip() : "",
+        Objects.requireNonNullElse(context.request().getHeader("Kvorum-Store-Token"), ""),
         Map.copyOf(context.pathParams()),
         context.queryParams(),
         Objects.requireNonNullElse(context.body().asString(), ""));
   }
 
-  /** Omits the token, so that it cannot reach a log. */
+  /** Omits the tokens and the body, so that they cannot reach a log. */
   @Override
   public String toString() {
     return "Ask[path=" + path + "]";
@@ -51,15 +55,45 @@ record ApiRequest(String token, Map<String, String> path, MultiMap query, String
           ? ByteString.EMPTY
           : ByteString.copyFrom(Base64.getUrlDecoder().decode(text));
     } catch (IllegalArgumentException e) {
-      throw badRequest("\"" + name + "\" must be base64url");
+      throw ConsoleException.badRequest("\"" + name + "\" must be base64url");
     }
+  }
+
+  /** Returns the token that the store gave to the caller, if the caller has logged in there. */
+  Optional<String> storeToken() {
+    if (!storeHeader.matches("[A-Za-z0-9._=-]*")) {
+      throw ConsoleException.badRequest("the header Kvorum-Store-Token is not a token");
+    }
+    return storeHeader.isEmpty() ? Optional.empty() : Optional.of(storeHeader);
+  }
+
+  JsonNode json() {
+    return Json.object(body);
+  }
+
+  /** Returns a query parameter, or the empty string if it is absent. */
+  String text(String name) {
+    return Objects.requireNonNullElse(query.get(name), "");
+  }
+
+  /** Returns the query parameter {@code limit}, raised to 1. */
+  int limit(int defaultValue, int max) {
+    return (int) Math.max(1, number("limit", defaultValue, max));
+  }
+
+  /** Parses the id of a lease or a member. */
+  static long id(String name, String text) {
+    if (!text.matches("[0-9a-fA-F]{1,16}")) {
+      throw ConsoleException.badRequest("\"" + name + "\" must be a hexadecimal id");
+    }
+    return Long.parseUnsignedLong(text, 16);
   }
 
   /** Like {@link #bytes}, but the parameter is required. */
   ByteString requiredBytes(String name) {
     ByteString bytes = bytes(name);
     if (bytes.isEmpty()) {
-      throw badRequest("\"" + name + "\" is missing");
+      throw ConsoleException.badRequest("\"" + name + "\" is missing");
     }
     return bytes;
   }
@@ -82,10 +116,6 @@ record ApiRequest(String token, Map<String, String> path, MultiMap query, String
     } catch (NumberFormatException e) {
       // The error below names the valid range.
     }
-    throw badRequest("\"" + name + "\" must be a number from 0 to " + max);
-  }
-
-  private static ConsoleException badRequest(String message) {
-    return new ConsoleException(HttpURLConnection.HTTP_BAD_REQUEST, message);
+    throw ConsoleException.badRequest("\"" + name + "\" must be a number from 0 to " + max);
   }
 }

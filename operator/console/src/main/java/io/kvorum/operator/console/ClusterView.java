@@ -14,6 +14,7 @@ import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import io.kvorum.operator.plan.Plan;
 import io.kvorum.operator.plan.Situation;
+import io.kvorum.operator.plan.StorageHealth;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -77,6 +78,7 @@ final class ClusterView {
         cluster.getMetadata().getName(),
         Api.word(status.phase()),
         isReady(status),
+        refusesWrites(status),
         cluster.getSpec().replicas(),
         status.quorum() == null ? 0 : number(status.quorum().healthyVoters()),
         status.leader() == null ? null : emptyToNull(status.leader().name()),
@@ -95,6 +97,12 @@ final class ClusterView {
         withLiveState(summary(inputs.cluster()), quorum),
         status.members().stream().map(this::member).toList(),
         quorum.orElse(null),
+        inputs.store().alarms().stream()
+            .map(
+                alarm ->
+                    new Responses.Alarm(alarm.kind().name(), Long.toHexString(alarm.memberId())))
+            .toList(),
+        standby().orElse(null),
         activity(),
         status.conditions().stream().map(ClusterView::condition).toList(),
         status.certificates().stream().map(this::certificate).toList(),
@@ -110,6 +118,17 @@ final class ClusterView {
 
   private static boolean isReady(KvorumClusterStatus status) {
     return status.condition("Ready").map(ClusterView::isTrue).orElse(false);
+  }
+
+  /** Whether the conditions report an alarm. */
+  private static boolean refusesWrites(KvorumClusterStatus status) {
+    return status.conditions().stream()
+        .map(Condition::reason)
+        .anyMatch(
+            reason ->
+                reason.endsWith("Alarm") && !reason.equals("NoAlarm")
+                    || reason.equals(StorageHealth.State.QUOTA_EXCEEDED.reason())
+                    || reason.equals(StorageHealth.State.VOLUME_FULL.reason()));
   }
 
   private static boolean isTrue(Condition condition) {
@@ -163,6 +182,9 @@ final class ClusterView {
             && leader.isPresent()
             && now.healthy() == now.voters()
             && inputs.store().alarms().isEmpty(),
+        inputs.store().answers().isEmpty()
+            ? stored.writesRefused()
+            : !inputs.store().alarms().isEmpty(),
         stored.members(),
         now.healthy(),
         leader.map(MemberAnswer::member).orElse(null),
@@ -261,6 +283,24 @@ final class ClusterView {
       case VOTING -> "The member does not respond.";
       case null -> "The member does not respond.";
     };
+  }
+
+  private Optional<Responses.Standby> standby() {
+    return inputs
+        .store()
+        .standby()
+        .leader()
+        .or(() -> Optional.ofNullable(status.standby()))
+        .filter(standby -> standby.state().readOnly())
+        .map(
+            standby ->
+                new Responses.Standby(
+                    Api.word(standby.state()),
+                    standby.source(),
+                    standby.lagRevisions().toString(),
+                    standby.lagSeconds(),
+                    standby.verifiedRevision().toString(),
+                    standby.problem()));
   }
 
   private Responses.Activity activity() {

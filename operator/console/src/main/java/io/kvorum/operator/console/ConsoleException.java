@@ -1,5 +1,7 @@
 package io.kvorum.operator.console;
 
+import java.net.HttpURLConnection;
+
 /** A failed request. The message is sent to the caller. */
 public final class ConsoleException extends RuntimeException {
   private static final long serialVersionUID = 1L;
@@ -14,6 +16,10 @@ public final class ConsoleException extends RuntimeException {
   public ConsoleException(int status, String message) {
     super(message);
     this.status = status;
+  }
+
+  static ConsoleException badRequest(String message) {
+    return new ConsoleException(HttpURLConnection.HTTP_BAD_REQUEST, message);
   }
 
   int status() {

@@ -1,11 +1,9 @@
 package io.kvorum.operator.console;
 
-import com.google.protobuf.ByteString;
 import io.kvorum.operator.api.KvorumBackup;
 import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
-import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
@@ -71,6 +69,9 @@ public final class ConsoleServer implements AutoCloseable {
   private static final int MISDIRECTED = 421;
   private static final int BODY_BYTES = 16 << 10;
 
+  /** Room for a key and the largest value that the console shows whole, in base64. */
+  private static final int VALUE_BODY_BYTES = 384 << 10;
+
   /** Keys are passed in the URL, so the request line can be long. */
   private static final int REQUEST_LINE_BYTES = 16 << 10;
 
@@ -79,17 +80,14 @@ public final class ConsoleServer implements AutoCloseable {
 
   private static final int IDLE_SECONDS = 60;
   private static final int LISTEN_TIMEOUT_SECONDS = 10;
-  private static final int KEYS_DEFAULT = 100;
-  private static final int HISTORY_DEFAULT = 50;
-  private static final int HISTORY_MAX = 100;
 
   private final Vertx vertx;
   private final Options settings;
-  private final Authorizer authorizer;
   private final ClusterSource source;
   private final StoreConnections connections;
   private final ClusterQueries queries;
-  private final KeyReader keys;
+  private final StoreRoutes store;
+  private final MetricsSampler sampler;
   private final ActionFactory actions =
       new ActionFactory(() -> UUID.randomUUID().toString().substring(0, 8));
   private final RequestDispatcher dispatcher;
@@ -100,21 +98,32 @@ public final class ConsoleServer implements AutoCloseable {
    *
    * @param mode kubernetes, local or endpoints
    * @param version the operator's version
-   * @param actions whether callers may request operations and backups
+   * @param actions whether callers may change anything
    * @param loopback whether requests must name a loopback host
    */
-  public record Options(String mode, String version, boolean actions, boolean loopback) {}
+  public record Options(String mode, String version, boolean actions, boolean loopback) {
+    /** Whether the cluster's credentials are the caller's own, and not an operator's. */
+    boolean callersCredentials() {
+      return mode.equals("endpoints");
+    }
+
+    void requireActions() {
+      if (!actions) {
+        throw new ConsoleException(HttpURLConnection.HTTP_FORBIDDEN, "this console is read-only");
+      }
+    }
+  }
 
   /** Creates a server that does not listen until {@link #listen} is called. */
   public ConsoleServer(
       Vertx vertx, Options settings, Authorizer authorizer, ClusterSource source, Clock clock) {
     this.vertx = vertx;
     this.settings = settings;
-    this.authorizer = authorizer;
     this.source = source;
     this.connections = new StoreConnections(source, clock);
     this.queries = new ClusterQueries(authorizer, source, connections, settings.actions(), clock);
-    this.keys = new KeyReader(connections);
+    this.store = new StoreRoutes(new StoreGate(authorizer, queries, connections, settings));
+    this.sampler = new MetricsSampler(vertx, source, clock);
     this.dispatcher = new RequestDispatcher(authorizer);
   }
 
@@ -132,6 +141,7 @@ public final class ConsoleServer implements AutoCloseable {
         .setMaxHeaderSize(HEADER_BYTES)
         .setHttp2ClearTextEnabled(false);
     server = await(vertx.createHttpServer(options).requestHandler(router()).listen());
+    sampler.start();
     return server.actualPort();
   }
 
@@ -188,6 +198,16 @@ public final class ConsoleServer implements AutoCloseable {
           context, MISDIRECTED, "open the console at the URL that was printed");
       return;
     }
+    // Another site cannot send the bearer token, because it is no cookie. This check also holds
+    // behind a proxy that adds the token to every request.
+    String site = context.request().getHeader("Sec-Fetch-Site");
+    if (context.request().method().equals(HttpMethod.POST)
+        && site != null
+        && !site.equals("same-origin")) {
+      RequestDispatcher.refuse(
+          context, HttpURLConnection.HTTP_FORBIDDEN, "only the console's own pages may send this");
+      return;
+    }
     context.next();
   }
 
@@ -208,28 +228,27 @@ public final class ConsoleServer implements AutoCloseable {
         });
     get(
         router,
-        CLUSTER + "/keys",
-        (caller, request) -> Json.text(page(readable(caller, request), request)));
-    get(
-        router,
-        CLUSTER + "/key",
-        (caller, request) -> Json.text(pair(readable(caller, request), request)));
-    get(
-        router,
-        CLUSTER + "/history",
-        (caller, request) -> Json.text(history(readable(caller, request), request)));
-    stream(
-        router,
-        CLUSTER + "/watch",
+        CLUSTER + "/graphs",
         (caller, request) -> {
-          KvorumCluster cluster = readable(caller, request);
-          WatchCreateRequest wanted = watch(request);
-          return out ->
-              LiveUpdates.keys(
-                  out, keys, cluster, wanted, () -> readable(dispatcher.caller(request), request));
+          queries.find(caller, ConsolePermission.VIEW, request.cluster());
+          return Json.text(sampler.graphs(request.cluster()));
         });
-    post(router, CLUSTER + "/operations", this::operate);
-    post(router, CLUSTER + "/backups", this::backUp);
+    store.reads().forEach((path, handler) -> get(router, CLUSTER + "/" + path, handler));
+    stream(
+        router, CLUSTER + "/watch", (caller, request) -> store.watch(caller, request, dispatcher));
+    store
+        .posts()
+        .forEach(
+            (path, handler) ->
+                post(
+                    router,
+                    CLUSTER + "/" + path,
+                    VALUE_BODY_BYTES,
+                    HttpURLConnection.HTTP_OK,
+                    handler));
+    post(
+        router, CLUSTER + "/operations", BODY_BYTES, HttpURLConnection.HTTP_CREATED, this::operate);
+    post(router, CLUSTER + "/backups", BODY_BYTES, HttpURLConnection.HTTP_CREATED, this::backUp);
   }
 
   private void get(Router router, String path, RequestDispatcher.Handler handler) {
@@ -242,11 +261,12 @@ public final class ConsoleServer implements AutoCloseable {
     router.get(API + path).handler(context -> dispatcher.stream(context, handler));
   }
 
-  private void post(Router router, String path, RequestDispatcher.Handler handler) {
+  private void post(
+      Router router, String path, int bodyBytes, int status, RequestDispatcher.Handler handler) {
     router
         .route(HttpMethod.POST, API + path)
-        .handler(BodyHandler.create(false).setBodyLimit(BODY_BYTES))
-        .handler(context -> dispatcher.respond(context, HttpURLConnection.HTTP_CREATED, handler));
+        .handler(BodyHandler.create(false).setBodyLimit(bodyBytes))
+        .handler(context -> dispatcher.respond(context, status, handler));
   }
 
   private Responses.Session me(Caller caller) {
@@ -263,50 +283,16 @@ public final class ConsoleServer implements AutoCloseable {
     return queries.cluster(dispatcher.caller(request), request.cluster());
   }
 
-  private KvorumCluster readable(Caller caller, ApiRequest request) {
-    return queries.find(caller, ConsolePermission.KEYS, request.cluster());
-  }
-
-  private Responses.Keys page(KvorumCluster cluster, ApiRequest request) {
-    int limit = (int) Math.max(1, request.number("limit", KEYS_DEFAULT, KeyReader.PAGE));
-    return keys.page(cluster, request.bytes("prefix"), request.bytes("after"), limit);
-  }
-
-  private Responses.Pair pair(KvorumCluster cluster, ApiRequest request) {
-    return keys.pair(
-        cluster, request.requiredBytes("key"), request.number("revision", 0, Long.MAX_VALUE));
-  }
-
-  private Responses.History history(KvorumCluster cluster, ApiRequest request) {
-    int limit = (int) Math.max(1, request.number("limit", HISTORY_DEFAULT, HISTORY_MAX));
-    return keys.history(cluster, request.requiredBytes("key"), limit);
-  }
-
-  private static WatchCreateRequest watch(ApiRequest request) {
-    long after = request.number("after", -1, Long.MAX_VALUE - 1);
-    WatchCreateRequest.Builder wanted =
-        WatchCreateRequest.newBuilder().setFragment(true).setStartRevision(after + 1);
-    ByteString key = request.bytes("key");
-    if (!key.isEmpty()) {
-      return wanted.setKey(key).build();
-    }
-    ByteString prefix = request.bytes("prefix");
-    return wanted
-        .setKey(prefix.isEmpty() ? KeyValues.ALL : prefix)
-        .setRangeEnd(KeyValues.prefixEnd(prefix))
-        .build();
-  }
-
   private String operate(Caller caller, ApiRequest request) {
     KvorumCluster cluster = changeable(caller, ConsolePermission.OPERATE, request.cluster());
-    KvorumOperation operation = actions.operation(cluster, Json.object(request.body()));
+    KvorumOperation operation = actions.operation(cluster, request.json());
     source.create(request.cluster(), operation, caller);
     return Json.text(new Responses.Created(operation.getMetadata().getName()));
   }
 
   private String backUp(Caller caller, ApiRequest request) {
     KvorumCluster cluster = changeable(caller, ConsolePermission.BACK_UP, request.cluster());
-    KvorumBackup backup = actions.backup(cluster, Json.object(request.body()));
+    KvorumBackup backup = actions.backup(cluster, request.json());
     source.create(request.cluster(), backup, caller);
     return Json.text(new Responses.Created(backup.getMetadata().getName()));
   }
@@ -314,9 +300,7 @@ public final class ConsoleServer implements AutoCloseable {
   /** A caller who changes a cluster must also be allowed to view it. */
   private KvorumCluster changeable(
       Caller caller, ConsolePermission permission, ClusterRef cluster) {
-    if (!settings.actions()) {
-      throw new ConsoleException(HttpURLConnection.HTTP_FORBIDDEN, "this console is read-only");
-    }
+    settings.requireActions();
     queries.find(caller, ConsolePermission.VIEW, cluster);
     return queries.find(caller, permission, cluster);
   }
@@ -324,6 +308,7 @@ public final class ConsoleServer implements AutoCloseable {
   /** Closes all streams, and then stops listening. */
   @Override
   public void close() {
+    sampler.close();
     dispatcher.close();
     if (server != null) {
       await(server.close());

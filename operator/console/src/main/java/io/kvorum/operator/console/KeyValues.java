@@ -70,15 +70,28 @@ final class KeyValues {
         pair.getVersion(),
         Long.toString(pair.getCreateRevision()),
         Long.toString(pair.getModRevision()),
-        pair.getLease() == 0 ? null : Long.toHexString(pair.getLease()));
+        lease(pair));
   }
 
-  /** Returns a key with its value. */
-  static Responses.Pair pair(KeyValue pair) {
+  static String lease(KeyValue pair) {
+    return pair.getLease() == 0 ? null : Long.toHexString(pair.getLease());
+  }
+
+  /**
+   * Returns a key with its value.
+   *
+   * @param reveal whether the caller has asked to see the value even if it is a Secret
+   */
+  static Responses.Pair pair(KeyValue pair, boolean reveal) {
+    boolean secret = KubernetesValues.isSecret(pair);
+    boolean shown = reveal || !secret;
     return new Responses.Pair(
         key(pair, true),
-        bytes(truncate(pair.getValue(), VALUE_BYTES_MAX)),
-        pair.getValue().size() > VALUE_BYTES_MAX);
+        shown ? bytes(truncate(pair.getValue(), VALUE_BYTES_MAX)) : null,
+        pair.getValue().size() > VALUE_BYTES_MAX,
+        secret,
+        KubernetesValues.describe(pair.getValue()).orElse(null),
+        shown ? KubernetesYaml.of(pair.getValue()).orElse(null) : null);
   }
 
   /** Returns a put as an entry of a key's history. */
@@ -88,7 +101,8 @@ final class KeyValues {
 
   /** Returns a deletion as an entry of a key's history. */
   static Responses.Change delete(long revision) {
-    return new Responses.Change(Long.toString(revision), "delete", null, null, false, null);
+    return new Responses.Change(
+        Long.toString(revision), "delete", null, null, false, null, false, null);
   }
 
   /** Converts a watch event. */
@@ -98,16 +112,19 @@ final class KeyValues {
     return event.getType() == Event.EventType.PUT
         ? change("put", key, pair)
         : new Responses.Change(
-            Long.toString(pair.getModRevision()), "delete", key, null, false, null);
+            Long.toString(pair.getModRevision()), "delete", key, null, false, null, false, null);
   }
 
   private static Responses.Change change(String type, Responses.Bytes key, KeyValue pair) {
+    boolean secret = KubernetesValues.isSecret(pair);
     return new Responses.Change(
         Long.toString(pair.getModRevision()),
         type,
         key,
-        bytes(truncate(pair.getValue(), PREVIEW_BYTES_MAX)),
+        secret ? null : bytes(truncate(pair.getValue(), PREVIEW_BYTES_MAX)),
         pair.getValue().size() > PREVIEW_BYTES_MAX,
-        (long) pair.getValue().size());
+        (long) pair.getValue().size(),
+        secret,
+        KubernetesValues.describe(pair.getValue()).orElse(null));
   }
 }

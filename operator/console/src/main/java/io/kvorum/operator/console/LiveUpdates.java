@@ -2,7 +2,6 @@ package io.kvorum.operator.console;
 
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.WatchEnd;
-import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.store.GrpcKeys.KeyWatch;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
@@ -52,30 +51,25 @@ final class LiveUpdates {
    * @param allowed throws if the caller has lost access
    */
   static void keys(
-      EventStream out,
-      KeyReader keys,
-      KvorumCluster cluster,
-      WatchCreateRequest request,
-      Runnable allowed) {
-    String name = ClusterSource.ref(cluster).toString();
-    try (KeyWatch watch = keys.follow(cluster, request)) {
+      EventStream out, StoreSession store, WatchCreateRequest request, Runnable allowed) {
+    try (KeyWatch watch = store.follow(request)) {
       while (out.open()) {
         allowed.run();
         Optional<WatchResponse> next = watch.next(POLL_INTERVAL.multipliedBy(POLLS_PER_HEARTBEAT));
         if (next.isEmpty()) {
-          keys.keepAlive(cluster);
+          store.keepAlive();
           out.comment();
           continue;
         }
         if (next.get().getCanceled()) {
-          throw KeyReader.refusal(name, WatchEnd.of(next.get()));
+          throw store.refusal(WatchEnd.of(next.get()));
         }
         for (Event event : next.get().getEventsList()) {
           out.send("change", Json.text(KeyValues.change(event)));
         }
       }
     } catch (StatusRuntimeException e) {
-      throw KeyReader.refusal(name, e.getStatus());
+      throw store.refusal(e.getStatus());
     }
   }
 }

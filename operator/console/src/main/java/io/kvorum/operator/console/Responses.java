@@ -23,6 +23,7 @@ final class Responses {
       String name,
       String phase,
       boolean healthy,
+      boolean writesRefused,
       int members,
       int ready,
       String leader,
@@ -38,6 +39,8 @@ final class Responses {
       @JsonUnwrapped Summary summary,
       List<Member> memberList,
       Quorum quorum,
+      List<Alarm> alarms,
+      Standby standby,
       Activity action,
       List<ClusterCondition> conditions,
       List<Certificate> certificates,
@@ -60,6 +63,18 @@ final class Responses {
       String message,
       String node,
       String zone) {}
+
+  /** A raised alarm. Its member may be down, or may have been removed. */
+  record Alarm(String alarm, String memberId) {}
+
+  /** A cluster that follows another one. The field is null for any other cluster. */
+  record Standby(
+      String state,
+      List<String> source,
+      String lagRevisions,
+      long lagSeconds,
+      String verifiedRevision,
+      String problem) {}
 
   record Quorum(int voters, int healthy, int required, int mayFail) {}
 
@@ -99,7 +114,8 @@ final class Responses {
   @JsonInclude(JsonInclude.Include.NON_NULL)
   record Bytes(String text, String base64) {}
 
-  record Keys(String revision, boolean more, List<Key> items) {}
+  /** A page is stale if it was read from a member that has no leader. */
+  record Keys(String revision, boolean more, boolean stale, List<Key> items) {}
 
   /** A key without its value. The size is null if the page was too large to read with values. */
   record Key(
@@ -110,18 +126,33 @@ final class Responses {
       String modRevision,
       String lease) {}
 
-  record Pair(@JsonUnwrapped Key about, Bytes value, boolean truncated) {}
+  /**
+   * A key with its value.
+   *
+   * @param value null for a Secret that the caller has not asked to see
+   * @param kind describes a value that kube-apiserver stored in a binary format
+   * @param yaml the decoded Kubernetes object
+   */
+  record Pair(
+      @JsonUnwrapped Key about,
+      Bytes value,
+      boolean truncated,
+      boolean secret,
+      String kind,
+      String yaml) {}
 
   record History(List<Change> items, boolean more, boolean compacted) {}
 
-  /** A put or a deletion. The history of a single key omits the key. */
+  /** A put or a deletion. The history of a single key omits the key. A Secret has no value here. */
   record Change(
       String revision,
       String type,
       @JsonInclude(JsonInclude.Include.NON_NULL) Bytes key,
       Bytes value,
       boolean truncated,
-      Long size) {}
+      Long size,
+      boolean secret,
+      String kind) {}
 
   /** The name of the object that a request created. */
   record Created(String name) {}

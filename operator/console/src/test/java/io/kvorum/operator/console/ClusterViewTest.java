@@ -105,6 +105,31 @@ class ClusterViewTest {
     assertThat(seen.summary().message())
         .isEqualTo("Writes are refused: the NOSPACE alarm is raised.");
     assertThat(seen.memberList().get(1).alarms()).containsExactly("NOSPACE");
+    assertThat(seen.summary().writesRefused()).isTrue();
+    assertThat(seen.alarms()).containsExactly(new Responses.Alarm("NOSPACE", "2"));
+  }
+
+  @Test
+  void aStandbyIsShownUntilItIsPromoted() {
+    String status = "{standby: {state: Following, source: [a], lagRevisions: 7, lagSeconds: 2}}";
+
+    assertThat(portrait(status, List.of()).standby())
+        .isEqualTo(new Responses.Standby("Following", List.of("a"), "7", 2, "0", ""));
+    assertThat(portrait(status.replace("Following", "Promoted"), List.of()).standby()).isNull();
+  }
+
+  @Test
+  void theListKnowsFromTheStatusThatWritesAreRefused() {
+    FakeClusterSource source = new FakeClusterSource();
+    for (String reason :
+        List.of("QuotaExceeded", "VolumeFull", "NoSpaceAlarm", "CorruptAlarm", "NoAlarm")) {
+      String status = "{conditions: [{type: Any, status: 'False', reason: " + reason + "}]}";
+      assertThat(
+              ClusterView.summary(source.cluster(source.put("shop", "kv", status)).orElseThrow())
+                  .writesRefused())
+          .as(reason)
+          .isEqualTo(!reason.equals("NoAlarm"));
+    }
   }
 
   @Test

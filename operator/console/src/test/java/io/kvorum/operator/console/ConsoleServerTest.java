@@ -38,6 +38,8 @@ class ConsoleServerTest {
   private static final String RUNNING =
       "{phase: Running, members: [{name: kv-0, role: Leader, phase: Voting}],"
           + " conditions: [{type: Ready, status: 'True', reason: AllHealthy}]}";
+  private static final String STORE_TOKEN = "Kvorum-Store-Token";
+  private static final String PUT = "{\"key\":\"YQ\",\"value\":\"Yg\",\"revision\":\"7\"}";
   private static Vertx vertx;
   private static HttpClient client;
 
@@ -178,7 +180,19 @@ class ConsoleServerTest {
           .with("b", ByteString.copyFrom(new byte[300_000]));
       source.members = List.of(keys.endpoint());
 
-      for (String path : List.of("keys", "key?key=YQ", "history?key=YQ", "watch")) {
+      for (String path :
+          List.of(
+              "keys",
+              "key?key=YQ",
+              "history?key=YQ",
+              "watch",
+              "diff?key=YQ",
+              "usage",
+              "quotas",
+              "load",
+              "leases",
+              "lease?id=1",
+              "services?prefix=YQ")) {
         assertThat(get("clusters/shop/kv/" + path, "ann-token").statusCode()).isEqualTo(403);
       }
       assertThat(keys.reads).as("reads for somebody who may not").hasValue(0);
@@ -342,6 +356,113 @@ class ConsoleServerTest {
         .contains("\"members\":[\"kv-0\"]");
     assertThat(found("clusters/shop/kv", "ann-token").at("/may/operate").asBoolean()).isTrue();
     assertThat(found("clusters/shop/kv", "ben-token").at("/may/operate").asBoolean()).isFalse();
+  }
+
+  /** Sends a request about the cluster shop/kv, which is a POST if it has a body. */
+  private int status(String path, String caller, String body, String... headers) throws Exception {
+    HttpRequest.Builder request = request("clusters/shop/kv/" + path, caller + "-token");
+    if (!body.isEmpty()) {
+      request.POST(HttpRequest.BodyPublishers.ofString(body));
+    }
+    if (headers.length > 0) {
+      request.headers(headers);
+    }
+    // On a busy machine, the console's first observation of the member can time out.
+    while (true) {
+      int status =
+          client.send(request.build(), HttpResponse.BodyHandlers.discarding()).statusCode();
+      if (status != 503 || !body.isEmpty()) {
+        return status;
+      }
+      Thread.sleep(100);
+    }
+  }
+
+  @Test
+  void keysAreChangedOnlyWithActionsAndPermissionAndFromTheConsolesOwnPages() throws Exception {
+    authorizer.give("ann", shop, ConsolePermission.KEYS, ConsolePermission.EDIT);
+    authorizer.give("ben", shop, ConsolePermission.KEYS, ConsolePermission.OPERATE);
+    authorizer.give("eve", shop, ConsolePermission.EDIT);
+    try (FakeMember member = new FakeMember(false)) {
+      source.members = List.of(member.endpoint());
+      serve(false, false);
+      assertThat(status("put", "ann", PUT)).isEqualTo(403);
+      assertThat(found("clusters/shop/kv/access", "ann-token").path("edit").asBoolean()).isFalse();
+      server.close();
+
+      serve(true, false);
+      for (String path : List.of("put", "delete", "disarm")) {
+        assertThat(status(path, "ben", PUT)).isEqualTo(403);
+        assertThat(status(path, "eve", PUT)).isEqualTo(403);
+      }
+      assertThat(status("put", "ann", PUT, "Sec-Fetch-Site", "same-site")).isEqualTo(403);
+      assertThat(status("put", "ann", "{\"key\":\"YQ\",\"value\":\"\"}"))
+          .as("without a revision")
+          .isEqualTo(400);
+      assertThat(member.served).isEmpty();
+
+      assertThat(status("put", "ann", PUT, "Sec-Fetch-Site", "same-origin")).isEqualTo(200);
+      assertThat(member.served).hasSize(1);
+    }
+  }
+
+  @Test
+  void aChangeNeverRunsAsTheOperator() throws Exception {
+    authorizer.give("ann", shop, ConsolePermission.KEYS, ConsolePermission.EDIT);
+    try (FakeMember member = new FakeMember(true)) {
+      source.members = List.of(member.endpoint());
+      serve(true, false);
+
+      assertThat(status("put", "ann", PUT)).isEqualTo(428);
+      assertThat(status("delete", "ann", PUT, STORE_TOKEN, "expired.1")).isEqualTo(428);
+      assertThat(status("put", "ann", PUT, STORE_TOKEN, FakeMember.TOKEN)).isEqualTo(200);
+      assertThat(member.served).containsExactly("Txn " + FakeMember.TOKEN);
+    }
+  }
+
+  @Test
+  void aCallerWhoMayOnlyLogInReadsOnlyAsThatStoreUser() throws Exception {
+    authorizer.give("ann", shop, ConsolePermission.LOG_IN);
+    authorizer.give("ben", shop, ConsolePermission.VIEW);
+    try (FakeMember member = new FakeMember(true)) {
+      source.members = List.of(member.endpoint());
+      serve(false, false);
+
+      assertThat(status("login", "ben", "{}")).isEqualTo(403);
+      assertThat(status("keys", "ben", "", STORE_TOKEN, FakeMember.TOKEN)).isEqualTo(403);
+      assertThat(status("keys", "ann", "")).isEqualTo(428);
+      assertThat(status("keys", "ann", "", STORE_TOKEN, "expired.1")).isEqualTo(428);
+      assertThat(post("clusters/shop/kv/login", "ann-token", "{}").body())
+          .contains(FakeMember.TOKEN);
+      assertThat(status("keys", "ann", "", STORE_TOKEN, FakeMember.TOKEN)).isEqualTo(200);
+      assertThat(member.served).containsExactly("Range " + FakeMember.TOKEN);
+    }
+  }
+
+  @Test
+  void aStoreTokenOpensNothingWhileAuthenticationIsOff() throws Exception {
+    authorizer.give("ann", shop, ConsolePermission.LOG_IN);
+    try (FakeMember member = new FakeMember(false)) {
+      source.members = List.of(member.endpoint());
+      serve(false, false);
+
+      assertThat(status("keys", "ann", "", STORE_TOKEN, "any")).isEqualTo(403);
+      assertThat(member.served).isEmpty();
+    }
+  }
+
+  @Test
+  void anOlderReleaseIsNamedAsTheReasonForMissingPages() throws Exception {
+    authorizer.give("ann", shop, ConsolePermission.KEYS);
+    try (FakeMember member = new FakeMember(false)) {
+      source.members = List.of(member.endpoint());
+      serve(false, false);
+
+      for (String path : List.of("usage", "quotas", "load")) {
+        assertThat(status(path, "ann", "")).isEqualTo(501);
+      }
+      assertThat(status("graphs", "ann", "")).as("without VIEW").isEqualTo(403);
+    }
   }
 
   @Test

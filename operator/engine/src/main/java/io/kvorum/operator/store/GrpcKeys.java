@@ -1,14 +1,16 @@
 package io.kvorum.operator.store;
 
+import io.grpc.Channel;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.AbstractBlockingStub;
 import io.grpc.stub.BlockingClientCall;
+import io.grpc.stub.ClientCalls;
 import io.kvorum.client.WatchEnd;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
-import io.kvorum.protocol.etcdserverpb.RangeRequest;
-import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.etcdserverpb.WatchGrpc;
 import io.kvorum.protocol.etcdserverpb.WatchProgressRequest;
@@ -22,16 +24,20 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
 /**
- * Reads and watches keys with the operator's credentials, and never writes. If a member is
+ * Sends the console's requests, with the operator's credentials or a user's token. If a member is
  * unreachable, the next is tried, up to three in all. Thread-safe.
  */
 public final class GrpcKeys {
   /** The deadline ends a watch that was never closed. */
   private static final Duration WATCH_DEADLINE = Duration.ofHours(1);
 
+  /** Three attempts fit into the 20 seconds that a page waits. */
+  private static final Duration CALL_DEADLINE = Duration.ofSeconds(6);
+
   private static final int MEMBERS_TRIED_MAX = 3;
 
   private final GrpcStoreAdmin store;
+  private final Optional<String> token;
 
   /**
    * Uses the connections and credentials of the given client.
@@ -39,23 +45,49 @@ public final class GrpcKeys {
    * @param store whose connections and credentials are used
    */
   public GrpcKeys(GrpcStoreAdmin store) {
+    this(store, Optional.empty());
+  }
+
+  private GrpcKeys(GrpcStoreAdmin store, Optional<String> token) {
     this.store = store;
+    this.token = token;
+  }
+
+  /** Returns a client that sends this token, and never logs in with the operator's password. */
+  public GrpcKeys as(String userToken) {
+    return new GrpcKeys(store, Optional.of(userToken));
   }
 
   /**
-   * Reads a range.
+   * Sends a unary request.
    *
    * @param bytesMax the size limit of the response; see {@link io.kvorum.client.Calls#isTooLarge}
    * @throws StatusRuntimeException the error of the last member that was tried
    */
-  public RangeResponse range(List<Endpoint> members, RangeRequest request, int bytesMax) {
+  public <Q, A> A call(
+      List<Endpoint> members, MethodDescriptor<Q, A> method, Q request, int bytesMax) {
     return withFailover(
         members,
         endpoint ->
-            store.call(
+            callMember(
                 endpoint,
+                // Any stub will do, because only its channel and options are used.
                 KVGrpc::newBlockingStub,
-                stub -> stub.withMaxInboundMessageSize(bytesMax).range(request)));
+                CALL_DEADLINE,
+                stub ->
+                    ClientCalls.blockingUnaryCall(
+                        stub.getChannel(),
+                        method,
+                        stub.getCallOptions().withMaxInboundMessageSize(bytesMax),
+                        request)));
+  }
+
+  private <S extends AbstractBlockingStub<S>, T> T callMember(
+      Endpoint endpoint, Function<Channel, S> stub, Duration limit, Function<S, T> what) {
+    return token.isEmpty()
+        ? store.call(endpoint, stub, limit, what)
+        : store.callWithToken(
+            endpoint, token.get(), stub, made -> what.apply(made.withDeadlineAfter(limit)));
   }
 
   /**
@@ -67,7 +99,7 @@ public final class GrpcKeys {
     return withFailover(
         members,
         endpoint ->
-            store.call(
+            callMember(
                 endpoint,
                 WatchGrpc::newBlockingV2Stub,
                 WATCH_DEADLINE,

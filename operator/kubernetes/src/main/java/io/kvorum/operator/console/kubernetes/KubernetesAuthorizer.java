@@ -56,6 +56,8 @@ public final class KubernetesAuthorizer implements Authorizer {
 
   private static final Resource CLUSTERS = new Resource(Api.GROUP, "kvorumclusters", "");
   private static final Resource KEYS = new Resource(Api.GROUP, "kvorumclusters", "keys");
+  private static final Resource LOGIN = new Resource(Api.GROUP, "kvorumclusters", "login");
+  private static final Resource ALARMS = new Resource(Api.GROUP, "kvorumclusters", "alarms");
   private static final Resource OPERATIONS = new Resource(Api.GROUP, "kvorumoperations", "");
   private static final Resource BACKUPS = new Resource(Api.GROUP, "kvorumbackups", "");
   private static final Resource SCHEDULES = new Resource(Api.GROUP, "kvorumbackupschedules", "");
@@ -99,6 +101,9 @@ public final class KubernetesAuthorizer implements Authorizer {
       case BACKUPS -> may(new AccessQuery(caller, "list", BACKUPS, namespace, ANY));
       case SCHEDULES -> may(new AccessQuery(caller, "list", SCHEDULES, namespace, ANY));
       case KEYS -> may(new AccessQuery(caller, "get", KEYS, namespace, cluster.name()));
+      case LOG_IN -> may(new AccessQuery(caller, "create", LOGIN, namespace, cluster.name()));
+      case EDIT -> may(new AccessQuery(caller, "update", KEYS, namespace, cluster.name()));
+      case DISARM -> may(new AccessQuery(caller, "delete", ALARMS, namespace, cluster.name()));
       case OPERATE -> may(new AccessQuery(caller, "create", OPERATIONS, namespace, ANY));
       case BACK_UP -> may(new AccessQuery(caller, "create", BACKUPS, namespace, ANY));
     };

@@ -90,6 +90,7 @@ class ConsoleRbacIT extends ApiServerFixture {
   void theRolesOfTheChartGiveWhatTheySay() throws Exception {
     ClusterRef here = new ClusterRef(namespace, "kv");
     Caller viewer = caller("viewer", "-console-viewer");
+    Caller editor = caller("editor", "-console-login", "-console-editor");
     Caller reader = caller("reader", "-console-keys");
     Caller nobody = caller("nobody");
 
@@ -104,6 +105,9 @@ class ConsoleRbacIT extends ApiServerFixture {
             ConsolePermission.SCHEDULES);
     assertThat(rights(new KubernetesAuthorizer(client), reader, here))
         .containsExactly(ConsolePermission.KEYS);
+    assertThat(rights(new KubernetesAuthorizer(client), editor, here))
+        .containsExactly(
+            ConsolePermission.LOG_IN, ConsolePermission.EDIT, ConsolePermission.DISARM);
     assertThat(rights(authorizer, nobody, here)).isEmpty();
     assertThat(rights(authorizer, viewer, new ClusterRef("default", "kv"))).isEmpty();
     assertThat(authorizer.authenticate("nonsense")).isEmpty();

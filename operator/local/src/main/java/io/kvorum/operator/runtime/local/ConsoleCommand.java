@@ -26,7 +26,8 @@ import picocli.CommandLine.Option;
     abbreviateSynopsis = true,
     description = {
       "Serves the web console for a running Kvorum cluster on 127.0.0.1, until Ctrl-C. The console"
-          + " is read-only. If authentication is enabled, the user needs the role root.",
+          + " is read-only without --actions. If authentication is enabled, the user needs the role"
+          + " root.",
     },
     footer = "%nThe connection flags can also be set as variables, such as ETCDCTL_ENDPOINTS.")
 public final class ConsoleCommand implements Callable<Integer> {
@@ -71,6 +72,9 @@ public final class ConsoleCommand implements Callable<Integer> {
       description = "port of the console (default: 2382; another is used if it is taken)")
   private int port = 2382;
 
+  @Option(names = "--actions", description = "let the console change keys and disarm alarms")
+  private boolean actions;
+
   @Option(
       names = {"-h", "--help"},
       usageHelp = true,
@@ -103,7 +107,9 @@ public final class ConsoleCommand implements Callable<Integer> {
               String name = ((OptionSpec) argument).longestName().substring(2);
               String variable = "ETCDCTL_" + name.replace('-', '_').toUpperCase(Locale.ROOT);
               String value = environment.getOrDefault(variable, "");
-              return value.isEmpty() || name.equals("port") || name.equals("help") ? null : value;
+              return value.isEmpty() || List.of("port", "actions", "help").contains(name)
+                  ? null
+                  : value;
             })
         .execute(arguments);
   }
@@ -141,7 +147,7 @@ public final class ConsoleCommand implements Callable<Integer> {
         }
         failure = estate.refresh();
       }
-      UpOptions.Console options = new UpOptions.Console(true, port, false);
+      UpOptions.Console options = new UpOptions.Console(true, port, actions);
       Optional<LocalConsole> console =
           LocalConsole.open(options, "endpoints", estate.version(), estate, clock, out);
       if (console.isEmpty()) {

@@ -310,12 +310,12 @@ final class EndpointClusterSource implements ClusterSource, AutoCloseable {
 
   @Override
   public void create(ClusterRef cluster, KvorumOperation operation, Caller caller) {
-    throw new UnsupportedOperationException("kvorum console is read-only");
+    throw new UnsupportedOperationException("kvorum console has no operator");
   }
 
   @Override
   public void create(ClusterRef cluster, KvorumBackup backup, Caller caller) {
-    throw new UnsupportedOperationException("kvorum console is read-only");
+    throw new UnsupportedOperationException("kvorum console has no operator");
   }
 
   @Override

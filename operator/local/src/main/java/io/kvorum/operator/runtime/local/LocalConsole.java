@@ -36,10 +36,12 @@ final class LocalConsole implements AutoCloseable {
 
     private final byte[] token;
     private final boolean actions;
+    private final boolean managed;
 
-    TokenAuthorizer(String token, boolean actions) {
+    TokenAuthorizer(String token, boolean actions, boolean managed) {
       this.token = token.getBytes(StandardCharsets.UTF_8);
       this.actions = actions;
+      this.managed = managed;
     }
 
     @Override
@@ -53,8 +55,9 @@ final class LocalConsole implements AutoCloseable {
     @Override
     public boolean may(Caller caller, ConsolePermission permission, ClusterRef cluster) {
       return switch (permission) {
-        case VIEW, EVENTS, KEYS -> true;
-        case OPERATE -> actions;
+        case VIEW, EVENTS, KEYS, LOG_IN -> true;
+        case EDIT, DISARM -> actions;
+        case OPERATE -> actions && managed;
         // A local cluster has no backups.
         case BACKUPS, SCHEDULES, BACK_UP -> false;
       };
@@ -90,7 +93,7 @@ final class LocalConsole implements AutoCloseable {
         new ConsoleServer(
             vertx,
             new ConsoleServer.Options(mode, version, wanted.actions(), true),
-            new TokenAuthorizer(token, wanted.actions()),
+            new TokenAuthorizer(token, wanted.actions(), mode.equals("local")),
             source,
             clock);
     LocalConsole console = new LocalConsole(vertx, server);

@@ -41,7 +41,7 @@ record UpOptions(Optional<Path> file, int members, Path data, int basePort, Cons
         --data DIR        directory for data and logs, kept for the next start (default ./kvorum-data)
         --base-port PORT  client port of the first member (default 2379); the other members' ports are 20000, 30000, ... higher
         --console PORT    port of the web console, or off (default: the first member's client port + 3)
-        --console-actions let the console transfer the leadership, restart members, defragment and compact
+        --console-actions let the console change keys, disarm alarms, transfer the leadership, restart members, defragment and compact
       """;
 
   private static final List<Integer> SIZES = List.of(1, 3, 5, 7);

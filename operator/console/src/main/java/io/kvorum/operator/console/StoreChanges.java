@@ -1,0 +1,179 @@
+package io.kvorum.operator.console;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.client.Calls;
+import io.kvorum.operator.workload.Declaration.ClusterRef;
+import io.kvorum.protocol.etcdserverpb.AlarmRequest;
+import io.kvorum.protocol.etcdserverpb.AlarmResponse;
+import io.kvorum.protocol.etcdserverpb.AlarmType;
+import io.kvorum.protocol.etcdserverpb.Compare;
+import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
+import io.kvorum.protocol.etcdserverpb.KVGrpc;
+import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
+import io.kvorum.protocol.etcdserverpb.PutRequest;
+import io.kvorum.protocol.etcdserverpb.RequestOp;
+import io.kvorum.protocol.etcdserverpb.TxnRequest;
+import io.kvorum.protocol.etcdserverpb.TxnResponse;
+import java.net.HttpURLConnection;
+import java.util.Base64;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/** Changes keys and disarms alarms for a caller who is already authorized. */
+final class StoreChanges {
+  private static final Logger LOG = Logger.getLogger(StoreChanges.class.getName());
+  private static final int LOGGED_KEY_BYTES = 256;
+
+  private final StoreSession store;
+  private final Caller caller;
+  private final ClusterRef cluster;
+
+  /** The store's revision after a change. */
+  record Changed(String revision) {}
+
+  StoreChanges(StoreSession store, Caller caller, ClusterRef cluster) {
+    this.store = store;
+    this.caller = caller;
+    this.cluster = cluster;
+  }
+
+  /**
+   * Creates a key, or replaces its value and keeps its lease.
+   *
+   * @param body has {@code key} and {@code value} in base64url, and {@code revision}: the key's mod
+   *     revision as the caller saw it, or 0 if the key must not exist
+   */
+  Changed put(JsonNode body) {
+    ByteString key = key(body);
+    long revision = revision(body);
+    PutRequest.Builder put =
+        PutRequest.newBuilder()
+            .setKey(key)
+            .setValue(bytes(body, "value"))
+            .setIgnoreLease(revision != 0);
+    return ifUnchanged(
+        key,
+        revision,
+        RequestOp.newBuilder().setRequestPut(put),
+        revision == 0 ? "created" : "edited");
+  }
+
+  /** Deletes one key. The body has {@code key} and {@code revision}, as for {@link #put}. */
+  Changed delete(JsonNode body) {
+    ByteString key = key(body);
+    long revision = revision(body);
+    if (revision == 0) {
+      throw ConsoleException.badRequest("\"revision\" must be the mod revision of the key");
+    }
+    return ifUnchanged(
+        key,
+        revision,
+        RequestOp.newBuilder().setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key)),
+        "deleted");
+  }
+
+  /** Disarms one alarm. The body has {@code alarm}, and the {@code member}'s hexadecimal id. */
+  Changed disarm(JsonNode body) {
+    AlarmType alarm =
+        switch (body.path("alarm").asText()) {
+          case "NOSPACE" -> AlarmType.NOSPACE;
+          case "CORRUPT" -> AlarmType.CORRUPT;
+          default -> throw ConsoleException.badRequest("\"alarm\" must be NOSPACE or CORRUPT");
+        };
+    long member = ApiRequest.id("member", body.path("member").asText());
+    AlarmResponse response =
+        send(
+            MaintenanceGrpc.getAlarmMethod(),
+            AlarmRequest.newBuilder()
+                .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
+                .setAlarm(alarm)
+                .setMemberID(member)
+                .build());
+    log("disarmed the " + alarm + " alarm of member " + Long.toHexString(member));
+    return new Changed(Long.toString(response.getHeader().getRevision()));
+  }
+
+  private Changed ifUnchanged(
+      ByteString key, long revision, RequestOp.Builder change, String verb) {
+    TxnResponse response =
+        send(
+            KVGrpc.getTxnMethod(),
+            TxnRequest.newBuilder()
+                .addCompare(
+                    Compare.newBuilder()
+                        .setKey(key)
+                        .setTarget(Compare.CompareTarget.MOD)
+                        .setResult(Compare.CompareResult.EQUAL)
+                        .setModRevision(revision))
+                .addSuccess(change)
+                .build());
+    if (!response.getSucceeded()) {
+      throw new ConsoleException(
+          HttpURLConnection.HTTP_CONFLICT,
+          revision == 0
+              ? "nothing was changed, because the key already exists"
+              : "nothing was changed, because the key was changed or deleted after revision "
+                  + revision);
+    }
+    String name = TextFormat.escapeBytes(KeyValues.truncate(key, LOGGED_KEY_BYTES));
+    log(verb + " the key \"" + name + "\"");
+    return new Changed(Long.toString(response.getHeader().getRevision()));
+  }
+
+  private <Q, A> A send(MethodDescriptor<Q, A> method, Q request) {
+    try {
+      return store.write(method, request);
+    } catch (StatusRuntimeException e) {
+      Status.Code code = e.getStatus().getCode();
+      if (code == Status.Code.DEADLINE_EXCEEDED || code == Status.Code.UNAVAILABLE) {
+        throw new ConsoleException(
+            HttpURLConnection.HTTP_UNAVAILABLE,
+            "the store did not confirm the change, but may have applied it; check before you try"
+                + " again: "
+                + Calls.reason(e.getStatus()));
+      }
+      throw e;
+    }
+  }
+
+  /** The store does not know who uses the console, so this log is the only record of that. */
+  private void log(String change) {
+    LOG.log(
+        Level.INFO,
+        "console user {0} {1} in cluster {2}",
+        new Object[] {caller.name(), change, cluster});
+  }
+
+  private static ByteString key(JsonNode body) {
+    ByteString key = bytes(body, "key");
+    if (key.isEmpty()) {
+      throw ConsoleException.badRequest("\"key\" must not be empty");
+    }
+    return key;
+  }
+
+  private static ByteString bytes(JsonNode body, String name) {
+    try {
+      if (body.path(name).isTextual()) {
+        return ByteString.copyFrom(Base64.getUrlDecoder().decode(body.path(name).asText()));
+      }
+    } catch (IllegalArgumentException e) {
+      // The error below covers this case too.
+    }
+    throw ConsoleException.badRequest("\"" + name + "\" must be base64url");
+  }
+
+  private static long revision(JsonNode body) {
+    String text = body.path("revision").asText();
+    if (!text.matches("[0-9]{1,18}")) {
+      throw ConsoleException.badRequest(
+          "\"revision\" must be the mod revision of the key, or 0 for a new key");
+    }
+    return Long.parseLong(text);
+  }
+}
