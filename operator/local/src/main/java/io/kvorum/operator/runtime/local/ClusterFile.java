@@ -147,7 +147,8 @@ final class ClusterFile {
     }
     if (spec.backup() != null || (bootstrap != null && !onlySnapshot) || spec.wantsFinalBackup()) {
       faults.add(
-          "spec.backup, spec.bootstrap and spec.deletion.finalBackup work only on Kubernetes;"
+          "spec.backup, spec.bootstrap other than etcdSnapshot, and spec.deletion.finalBackup"
+              + " work only on Kubernetes;"
               + " to take a backup here, run kvorum backup --endpoints=URL --destination=DIRECTORY");
     }
     if (before != null) {
