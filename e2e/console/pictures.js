@@ -141,5 +141,5 @@ test('pictures', { timeout: 900_000 }, async (t) => {
       await call('kv/put', { key: base64(`uploads/${number}`), value: base64(Buffer.alloc(1_000_000)) });
     }
   }, /database space exceeded/);
-  await take('full', 'light', 610, '', shows(/raise spec.quotaBytes/));
+  await take('full', 'light', 610, '', () => page.locator('.verdict.bad').filter({ hasText: 'raise spec.quotaBytes' }).waitFor());
 });
