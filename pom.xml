@@ -87,6 +87,7 @@
     <grpc.version>1.81.0</grpc.version>
     <spring-boot.version>3.5.7</spring-boot.version>
     <spring-cloud-commons.version>4.3.0</spring-cloud-commons.version>
+    <record-builder.version>52</record-builder.version>
     <reactor.version>3.7.12</reactor.version>
     <chronicle-map.version>2026.1</chronicle-map.version>
     <assertj.version>3.27.7</assertj.version>

@@ -10,9 +10,6 @@
   <artifactId>kvorum-operator-api</artifactId>
   <name>Kvorum operator API</name>
   <description>The Java types and the CRDs of Kvorum's custom resources, for use with the Fabric8 Kubernetes client.</description>
-  <properties>
-    <record-builder.version>52</record-builder.version>
-  </properties>
   <dependencies>
     <dependency>
       <groupId>io.fabric8</groupId>
