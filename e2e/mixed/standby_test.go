@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -299,4 +300,14 @@ func TestStandbyFollowsOverMutualTLSWithACertificateAsLogin(t *testing.T) {
 	s := running(t, *server, 1, "--standby-of", secure, "--standby-cacert", cert, "--standby-cert", cert, "--standby-key", key).Members[0]
 	awaitVerified(t, s, 2)
 	sameContent(t, o, s)
+}
+
+func TestStandbyWithoutACompleteCopyIsNotExported(t *testing.T) {
+	s := standbyOf(t, 1, newSwitch(t).member).Members[0]
+	awaitLogged(t, s, "the standby cannot follow its source")
+	must(t, s.Stop(limit))
+	out, err := exec.CommandContext(t.Context(), *server, "export", s.Dir, filepath.Join(t.TempDir(), "export.db")).CombinedOutput()
+	if err == nil || !strings.Contains(string(out), "no consistent data") {
+		t.Fatalf("export: %v: %s", err, out)
+	}
 }

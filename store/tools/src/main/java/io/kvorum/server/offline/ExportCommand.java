@@ -48,6 +48,10 @@ public final class ExportCommand implements Callable<Integer> {
   public Integer call() throws IOException, DataDirectory.RefusedException {
     try (OfflineMember member = OfflineMember.open(dataDir, walDir);
         FrozenState state = member.freeze()) {
+      if (state.machine().getStandby().getSeeding()) {
+        err.println("export: this member of a standby was stopped while it loaded a snapshot, so it has no consistent data; start it and let it finish");
+        return 1;
+      }
       if (member.uncertain() > 0) {
         err.println("export: warning: " + member.uncertain() + " entries at the end of the log are left out: this member does not know whether they were committed");
       }
