@@ -10,18 +10,24 @@ import (
 	"time"
 )
 
-// BenchmarkStandby measures how a standby of three members keeps up with etcd, and how long writes pause at the promotion:
+// BenchmarkStandby measures how a standby keeps up with etcd, and how long writes pause at the promotion:
 //
 //	go test ./mixed -run '^$' -bench Standby -benchtime 1x -server PATH/kvorum -peers DIR
 func BenchmarkStandby(b *testing.B) {
+	for _, members := range []int{1, 3} {
+		b.Run(fmt.Sprint(members, "-members"), func(b *testing.B) { measureStandby(b, members) })
+	}
+}
+
+func measureStandby(b *testing.B, members int) {
 	const (
 		writers = 256
 		rate    = 5_000
-		seconds = 30
+		seconds = 40
 	)
 	old := running(b, etcd(), 1)
 	o := old.Members[0]
-	standby := standbyOf(b, 3, o, "--standby-compare-interval=0")
+	standby := standbyOf(b, members, o, "--standby-compare-interval=0")
 	s := standby.Members[0]
 	awaitState(b, s, "following")
 	source, copied := login(b, "root", o), login(b, "root", s)
@@ -40,18 +46,20 @@ func BenchmarkStandby(b *testing.B) {
 			}
 		})
 	}
-	// The lag is the time until the standby has a revision that the source had.
-	var worst time.Duration
+	// The lag is the time until the standby has a revision that the source had. In the first half, its JVMs are cold.
+	var worst [2]time.Duration
 	for time.Since(began) < seconds*time.Second {
 		revision := revisionOf(b, source)
 		asked := time.Now()
 		await(b, s, "the revision", func() bool { return revisionOf(b, copied) >= revision })
-		worst = max(worst, time.Since(asked))
+		half := min(1, asked.Sub(began)/(seconds/2*time.Second))
+		worst[half] = max(worst[half], time.Since(asked))
 		time.Sleep(200 * time.Millisecond)
 	}
 	group.Wait()
 	b.ReportMetric(float64(written.Load())/time.Since(began).Seconds(), "writes/s")
-	b.ReportMetric(worst.Seconds(), "s-worst-lag")
+	b.ReportMetric(worst[0].Seconds(), "s-lag-cold")
+	b.ReportMetric(worst[1].Seconds(), "s-lag-warm")
 
 	address := newSwitch(b, o)
 	client := login(b, "root", address.member)

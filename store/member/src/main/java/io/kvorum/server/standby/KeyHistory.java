@@ -2,6 +2,7 @@ package io.kvorum.server.standby;
 
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
+import io.kvorum.client.Calls;
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.etcdserverpb.HashKVResponse;
 import io.kvorum.protocol.mvccpb.KeyValue;
@@ -9,6 +10,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * The keys of one cluster, as far as a comparison needs them. Both methods throw {@link
@@ -32,8 +34,11 @@ public interface KeyHistory {
    */
   static void compare(KeyHistory source, KeyHistory copy, long revision) throws DivergedException {
     try {
-      HashKVResponse theirs = source.hash(revision);
+      // Writes pause during a promotion, so both clusters hash at the same time.
+      CompletableFuture<HashKVResponse> asked =
+          CompletableFuture.supplyAsync(() -> source.hash(revision), Thread::startVirtualThread);
       HashKVResponse ours = copy.hash(revision);
+      HashKVResponse theirs = Calls.join(asked);
       if (Math.max(1, theirs.getCompactRevision()) == Math.max(1, ours.getCompactRevision())) {
         if (theirs.getHash() != ours.getHash()) {
           throw new DivergedException(
