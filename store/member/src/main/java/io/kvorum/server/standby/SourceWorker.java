@@ -30,7 +30,7 @@ final class SourceWorker implements AutoCloseable {
   /** Work that ends only with an exception. */
   @FunctionalInterface
   interface Work {
-    /** Calls {@code worked} whenever all is well. */
+    /** Calls {@code worked} after each step that succeeds, which resets the backoff. */
     void run(RemoteCluster source, Runnable worked) throws IOException, InterruptedException;
   }
 
