@@ -478,6 +478,8 @@
             <systemPropertyVariables>
               <java.util.logging.manager>${log.manager}</java.util.logging.manager>
               <junit.jupiter.execution.timeout.mode>disabled_on_debug</junit.jupiter.execution.timeout.mode>
+              <junit.jupiter.execution.timeout.thread.mode.default>SEPARATE_THREAD</junit.jupiter.execution.timeout.thread.mode.default>
+              <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
             </systemPropertyVariables>
           </configuration>
           <!-- Each lane has its own folders, so that the lanes can run at the same time. -->
@@ -525,7 +527,7 @@
                 <failIfNoTests>${kvorum.integration.required}</failIfNoTests>
                 <tempDir>integration-tmp</tempDir>
                 <reportsDirectory>${project.build.directory}/integration-reports</reportsDirectory>
-                <!-- JUnit's timeout only interrupts a test; this limit ends one that ignores the interrupt. -->
+                <!-- This limit ends a hang outside of test and lifecycle methods, which JUnit does not time. -->
                 <forkedProcessTimeoutInSeconds>1800</forkedProcessTimeoutInSeconds>
                 <systemPropertyVariables>
                   <junit.jupiter.execution.timeout.default>5m</junit.jupiter.execution.timeout.default>
@@ -562,6 +564,8 @@
               <java.util.logging.manager>${log.manager}</java.util.logging.manager>
               <junit.jupiter.execution.timeout.default>5m</junit.jupiter.execution.timeout.default>
               <junit.jupiter.execution.timeout.mode>disabled_on_debug</junit.jupiter.execution.timeout.mode>
+              <junit.jupiter.execution.timeout.thread.mode.default>SEPARATE_THREAD</junit.jupiter.execution.timeout.thread.mode.default>
+              <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
             </systemPropertyVariables>
           </configuration>
         </plugin>

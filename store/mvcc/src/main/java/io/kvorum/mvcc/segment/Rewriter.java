@@ -39,7 +39,8 @@ final class Rewriter {
   /** What waits to be started, at most one: a later request joins it. Guarded by this. */
   private Request waiting;
 
-  private record Request(RevisionLog.Liveness liveness, boolean all, CompletableFuture<Void> done) {}
+  /** @param resets identifies the chain that the liveness describes */
+  private record Request(RevisionLog.Liveness liveness, long resets, boolean all, CompletableFuture<Void> done) {}
 
   /** What the last request knew of each segment; it holds no references. Rewrite thread only. */
   private Map<Segment, SegmentLiveness> known = Map.of();
@@ -60,12 +61,12 @@ final class Rewriter {
     this.nanoTime = nanoTime;
   }
 
-  /** Queues a rewrite; completes when it took effect for readers, or was abandoned by an install. */
+  /** Queues a rewrite, which includes the segments that are not sealed yet; completes when it took effect for readers, or was abandoned by an install. */
   synchronized CompletableFuture<Void> request(RevisionLog.Liveness liveness, boolean all) {
     if (waiting != null) {
-      waiting = new Request(liveness, all || waiting.all(), waiting.done());
+      waiting = new Request(liveness, chain.resets(), all || waiting.all(), waiting.done());
     } else {
-      waiting = new Request(liveness, all, new CompletableFuture<>());
+      waiting = new Request(liveness, chain.resets(), all, new CompletableFuture<>());
       thread.execute(this::run);
     }
     return waiting.done();
@@ -89,6 +90,12 @@ final class Rewriter {
       waiting = null;
     }
     try {
+      if (request.liveness() != EVERYTHING) {
+        SegmentedRevisionLog.await(checkpointer.sealed());
+      }
+      if (request.resets() != chain.resets()) {
+        throw new Abandoned();
+      }
       try (Run run = new Run(request)) {
         run.all();
       }
@@ -108,7 +115,7 @@ final class Rewriter {
   private final class Run implements AutoCloseable {
     private final RevisionLog.Liveness liveness;
     private final boolean defragment;
-    private final long resets = chain.resets();
+    private final long resets;
     private final Pace pace = new Pace(nanoTime);
     private final RecordCheck check = new RecordCheck();
 
@@ -121,6 +128,7 @@ final class Rewriter {
     Run(Request request) {
       liveness = request.liveness();
       defragment = request.all();
+      resets = request.resets();
       known = resets == knownResets ? known : Map.of();
       knownResets = resets;
       SegmentSet set = chain.pin();

@@ -31,7 +31,7 @@ import java.util.concurrent.TimeUnit;
  * other recovery: an active segment is never opened again.
  *
  * <p>Threads: the caller's appending thread; one that seals and writes manifests; one that allocates files and unmaps them; one that rewrites. Readers use none of
- * them and wait for none.
+ * them and wait for none. Holders of locks wait for the first two, so their futures are only joined: they get no callbacks and never leave this package.
  */
 public final class SegmentedRevisionLog implements RevisionLog {
   /** An active segment is forced in steps of this many bytes, so that no force takes long enough to hold up the raft log's. */
@@ -289,7 +289,7 @@ public final class SegmentedRevisionLog implements RevisionLog {
     rewriter.merge();
   }
 
-  private static <T> T await(CompletableFuture<T> work) throws IOException {
+  static <T> T await(CompletableFuture<T> work) throws IOException {
     try {
       return work.join();
     } catch (CompletionException e) {
@@ -316,7 +316,7 @@ public final class SegmentedRevisionLog implements RevisionLog {
         spares.shrink(nextSize());
       }
     }
-    return checkpointer.sealed().thenCompose(sealed -> rewriter.request(liveness, all));
+    return rewriter.request(liveness, all);
   }
 
   @Override

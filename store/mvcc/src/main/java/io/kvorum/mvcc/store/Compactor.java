@@ -9,7 +9,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
@@ -80,12 +79,7 @@ final class Compactor implements AutoCloseable {
     running = waiting;
     waiting = null;
     CompletableFuture<Void> pass = running;
-    try {
-      worker.execute(() -> run(pass));
-    } catch (RejectedExecutionException e) {
-      running = null;
-      pass.completeExceptionally(e);
-    }
+    worker.execute(() -> run(pass));
   }
 
   /** Completes with the last pass that was requested. */
@@ -93,11 +87,11 @@ final class Compactor implements AutoCloseable {
     return lastRequested.copy();
   }
 
-  /** A rewrite of everything, behind the passes that were requested. */
+  /** A rewrite of everything, behind the passes that were requested. The caller may be an event loop, so it takes no lock of the store. */
   CompletableFuture<Void> defragment() {
     return physical()
         .handle((done, failure) -> null)
-        .thenCompose(ignored -> store.rewrite(true))
+        .thenComposeAsync(ignored -> store.rewrite(true), worker)
         .thenRun(store::republishIfIdle);
   }
 
@@ -135,14 +129,15 @@ final class Compactor implements AutoCloseable {
 
   /** How many revisions were taken out. Their bytes are those of the state at the beginning, which later rewrites cannot take away while it is pinned. */
   private long index() {
-    StoreView pinned = store.pin();
+    VersionedStore.PassStart start = store.beginPass();
+    StoreView pinned = start.pinned();
     if (pinned == null) {
       return 0;
     }
     long removed = 0;
-    long generation = store.generation();
+    long generation = start.generation();
     try {
-      long number = store.nextPass();
+      long number = start.number();
       OptionalLong earlierFloor = hashes.earlierFloor(pinned.floor());
       RevisionSet died = new RevisionSet(pinned.floor());
       Dropped dropped = new Dropped();

@@ -384,8 +384,17 @@ public final class VersionedStore implements MvccStore {
     }
   }
 
-  long nextPass() {
-    return passes.incrementAndGet();
+  /** @param pinned null when the store is closed */
+  record PassStart(StoreView pinned, long generation, long number) {}
+
+  /** Takes the lock, so that the view and the generation belong to the same side of an install. */
+  PassStart beginPass() {
+    writer.lock();
+    try {
+      return new PassStart(pin(), generation, passes.incrementAndGet());
+    } finally {
+      writer.unlock();
+    }
   }
 
   long generation() {

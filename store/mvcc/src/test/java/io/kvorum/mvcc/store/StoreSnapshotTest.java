@@ -34,7 +34,7 @@ class StoreSnapshotTest {
     return "key%04d".formatted(i).getBytes(StandardCharsets.UTF_8);
   }
 
-  private static void write(MvccStore store, long seed, int transactions) {
+  static void write(MvccStore store, long seed, int transactions) {
     Random random = new Random(seed);
     for (int i = 0; i < transactions; i++) {
       WriteTxn txn = store.begin();
@@ -48,7 +48,7 @@ class StoreSnapshotTest {
     store.publish();
   }
 
-  private static void ship(SnapshotFiles snapshot, MvccStore to, Path into) throws IOException {
+  static void ship(SnapshotFiles snapshot, MvccStore to, Path into) throws IOException {
     Files.createDirectories(into);
     List<String> missing = to.missing(snapshot.entries());
     for (String name : missing) {

@@ -374,10 +374,10 @@ final class RaftLoop {
     }
   }
 
-  /** What was queued while the thread ended would wait for ever. */
+  /** What was queued while the thread ended would wait for ever. The caller may hold a lock that the callbacks take, so another thread runs them. */
   void cancelLate() {
     if (ended) {
-      cancel();
+      Thread.startVirtualThread(this::cancel);
     }
   }
 
