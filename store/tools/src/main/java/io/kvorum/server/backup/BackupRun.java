@@ -218,7 +218,12 @@ final class BackupRun {
     long fromRevision = last.map(backup -> backup.manifest().span().toRevision()).orElse(begun.getCheckpointRevision());
     List<BackupManifest.Segment> segments = chain.isPresent() ? List.of() : segments(running);
     Optional<BackupManifest.State> state = chain.isPresent() ? Optional.empty() : Optional.of(state(running));
-    LogShipping log = new LogShipping(repository, fromRevision, begun.getRevision(), chain.map(Chain::lastHex).orElse(""), settings);
+    BackupManifest.Source source =
+        new BackupManifest.Source(
+            MemberIds.hex(begun.getHeader().getClusterId()), MemberIds.hex(begun.getHeader().getMemberId()), begun.getMemberName(), begun.getVersion(),
+            begun.getFeatureLevel(),
+            history(begun));
+    LogShipping log = new LogShipping(repository, fromRevision, begun.getRevision(), source.mayHaveBeenStandby(), chain.map(Chain::lastHex).orElse(""), settings);
     running.log(fromIndex + 1, log);
     log.end();
     sentBytes += log.sentBytes();
@@ -231,10 +236,7 @@ final class BackupRun {
     return new BackupManifest(
         settings.id,
         settings.type,
-        new BackupManifest.Source(
-            MemberIds.hex(begun.getHeader().getClusterId()), MemberIds.hex(begun.getHeader().getMemberId()), begun.getMemberName(), begun.getVersion(),
-            begun.getFeatureLevel(),
-            history(begun)),
+        source,
         started,
         Instant.now(),
         new BackupManifest.Span(

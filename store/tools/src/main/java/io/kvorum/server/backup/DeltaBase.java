@@ -1,31 +1,27 @@
 package io.kvorum.server.backup;
 
 import io.kvorum.protocol.v1.BackupBeginResponse;
-import io.kvorum.protocol.v1.BackupLogEntry;
 import io.kvorum.raft.Entry;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.BackupManifest;
 import io.kvorum.server.backup.repository.Chain;
 import io.kvorum.server.backup.repository.HistoryBackups;
-import io.kvorum.server.backup.repository.Kind;
 import io.kvorum.server.backup.repository.PublishedBackup;
 import io.kvorum.server.backup.repository.Repository;
+import io.kvorum.server.backup.service.ChainMarks;
 import java.io.IOException;
-import java.io.InputStream;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Finds the chain that a delta continues, and makes sure that the member has the same history.
  *
- * <p>If the chain and the member both have a history id, the ids decide. Otherwise the chain's last
- * log entry is compared with the member's: it carries the leader's clock and a request id, so two
- * histories do not share it. If the member no longer has that entry, only a member without a
- * history id may continue the chain, and a restore then checks the result ({@link Restoring}).
+ * <p>Equal history ids and terms prove nothing, because a disk that was rolled back or cloned keeps
+ * the id and reaches the same terms again. The chain's last entry with a time, and all after it,
+ * must therefore be in the member's log. That entry carries the leader's clock and a request id, so
+ * two histories do not share it. A member that no longer has it cannot continue the chain.
  */
 final class DeltaBase {
   private static final Comparator<PublishedBackup> BY_COMPLETION =
@@ -76,63 +72,47 @@ final class DeltaBase {
     BackupBeginResponse begun = running.begun;
     String last = chain.last().id();
     BackupManifest.Span end = chain.last().manifest().span();
-    long revisions = begun.getRevision() - end.toRevision();
-    if (revisions < 0 || revisions > begun.getIndex() - end.toIndex()) {
+    if (begun.getRevision() < end.toRevision()) {
       throw otherHistory(last);
     }
     String memberId = begun.getHistoryId();
     if (!memberId.isEmpty() && chain.history().filter(h -> !h.id().equals(memberId)).isPresent()) {
       throw otherHistory(last);
     }
-    if (!memberId.isEmpty() && chain.last().manifest().source().history().isPresent()) {
-      return;
+    ChainLog log = new ChainLog(repository, chain);
+    Optional<Entry> timed = log.lastWithTime(Long.MAX_VALUE);
+    BackupManifest.Span start = chain.full().manifest().span();
+    long first = timed.map(Entry::index).orElse(start.fromIndex());
+    if (first == 0 || end.toIndex() - first >= ChainMarks.COMPARED_ENTRIES) {
+      throw unconfirmed(last);
     }
-    Optional<Entry> kept = lastEntryWithTime(repository, chain);
-    Optional<BackupLogEntry> live =
-        kept.isEmpty() ? Optional.empty() : running.entry(kept.get().index());
-    if (live.isPresent() && !isSame(kept.get(), live.get())) {
-      throw otherHistory(last);
+    // Of the checkpoint's entry, a full backup has only the time.
+    if (timed.isEmpty()
+        && memberEntry(running, first, last).timeMillis() != start.fromTime().toEpochMilli()) {
+      throw unconfirmed(last);
     }
-    if (live.isEmpty() && !memberId.isEmpty()) {
-      throw gap(
-          "backup " + last + " has no history id, and the member's log cannot confirm its history");
+    for (Entry kept : log.entries(first, end.toIndex())) {
+      if (!ChainLog.isSame(kept, memberEntry(running, kept.index(), last))) {
+        throw otherHistory(last);
+      }
     }
   }
 
-  /**
-   * Skips entries without a time: a leader's first entry has no time and no data, so it is equal in
-   * many histories.
-   */
-  private static Optional<Entry> lastEntryWithTime(Repository repository, Chain chain)
+  private static Entry memberEntry(RunningBackup running, long index, String backup)
       throws IOException {
-    AtomicReference<Entry> found = new AtomicReference<>();
-    for (BackupManifest.LogChunk chunk : chain.log().reversed()) {
-      try (InputStream in = Restoring.open(repository, Kind.LOG, chunk.hex())) {
-        LogChunks.read(
-            in,
-            entry -> {
-              if (entry.timeMillis() > 0) {
-                found.set(entry);
-              }
-              return true;
-            });
-      }
-      if (found.get() != null) {
-        break;
-      }
-    }
-    return Optional.ofNullable(found.get());
+    return LogChunks.entry(running.entry(index).orElseThrow(() -> unconfirmed(backup)));
   }
 
-  private static boolean isSame(Entry kept, BackupLogEntry live) {
-    return kept.term() == live.getTerm()
-        && kept.timeMillis() == live.getTimeMillis()
-        && Arrays.equals(kept.data(), live.getData().toByteArray());
+  private static BackupException unconfirmed(String backup) {
+    return gap("the member's WAL cannot confirm that it continues backup " + backup);
   }
 
   static BackupException otherHistory(String backup) {
     return gap(
-        "backup " + backup + " is of another history: the cluster was restored or founded again");
+        "backup "
+            + backup
+            + " is of another history: the cluster was restored or founded again, or its disks were"
+            + " rolled back or cloned");
   }
 
   private static BackupException gap(String why) {

@@ -60,6 +60,14 @@ final class LogChunks {
     }
   }
 
+  static Entry entry(BackupLogEntry entry) throws IOException {
+    EntryType[] types = EntryType.values();
+    if (entry.getType() < 0 || entry.getType() >= types.length) {
+      throw new IOException("the log chunk contains an unexpected entry of type " + entry.getType());
+    }
+    return new Entry(entry.getTerm(), entry.getIndex(), types[entry.getType()], entry.getTimeMillis(), entry.getData().toByteArray());
+  }
+
   /** Sees one entry. */
   @FunctionalInterface
   interface Visitor {
@@ -96,11 +104,7 @@ final class LogChunks {
       if (entry == null) {
         return true;
       }
-      EntryType[] types = EntryType.values();
-      if (entry.getType() < 0 || entry.getType() >= types.length) {
-        throw new IOException("the log chunk contains an unexpected entry of type " + entry.getType());
-      }
-      if (!visitor.visit(new Entry(entry.getTerm(), entry.getIndex(), types[entry.getType()], entry.getTimeMillis(), entry.getData().toByteArray()))) {
+      if (!visitor.visit(entry(entry))) {
         return false;
       }
     }

@@ -10,6 +10,7 @@ import io.kvorum.raft.MembershipChange;
 import io.kvorum.raft.SnapshotMeta;
 import io.kvorum.server.apply.Alarms;
 import io.kvorum.server.apply.Machine;
+import io.kvorum.server.apply.StandbyState;
 import io.kvorum.server.apply.WaitingCalls;
 import io.kvorum.server.auth.AuthState;
 import io.kvorum.server.backup.repository.Target;
@@ -27,6 +28,7 @@ final class LogReplay {
 
   private final MvccStore store;
   private final Members members;
+  private final StandbyState standby = new StandbyState();
   private final Machine machine;
   private final Target target;
   private long term;
@@ -36,7 +38,7 @@ final class LogReplay {
   LogReplay(MvccStore store, Genesis genesis, Target target) {
     this.store = store;
     this.members = new Members(genesis);
-    this.machine = new Machine(new Machine.Parts(store, new Lessor(System::nanoTime), members, new Alarms(), new AuthState()), WaitingCalls.NONE, List.of());
+    this.machine = new Machine(new Machine.Parts(store, new Lessor(System::nanoTime), members, new Alarms(), new AuthState(), standby), WaitingCalls.NONE, List.of());
     this.target = target;
     this.term = store.checkpoint().term();
   }
@@ -88,7 +90,7 @@ final class LogReplay {
     } catch (InvalidProtocolBufferException deeplyNested) {
       return entry;
     }
-    if (!(target instanceof Target.AtRevision at) || !request.getStandby().hasChanges()) {
+    if (!(target instanceof Target.AtRevision at) || !request.getStandby().hasChanges() || standby.get().getSeeding()) {
       return entry;
     }
     LogRequest.Builder cut = request.toBuilder();
@@ -97,9 +99,9 @@ final class LogReplay {
     return new Entry(entry.term(), entry.index(), entry.type(), entry.timeMillis(), cut.build().toByteArray());
   }
 
-  /** Whether the revision that is wanted is there. */
+  /** Whether the revision that is wanted is there. A standby that loads a snapshot has it only when that is complete. */
   private boolean reached() {
-    return target instanceof Target.AtRevision at && store.revision() >= at.revision();
+    return target instanceof Target.AtRevision at && store.revision() >= at.revision() + (standby.get().getSeeding() ? 1 : 0);
   }
 
   private void publish() throws IOException {

@@ -16,12 +16,14 @@ import java.util.List;
  * Cuts the log into chunks and keeps them. Where a cut falls depends on the first entry and the entries behind it alone.
  *
  * <p>Which revision an entry made shows only when it is applied. So a chunk tells bounds: the state behind it has at most as many revisions more as it has entries.
+ * For a standby, the only bound is the backup's last revision.
  */
 final class LogShipping implements RunningBackup.LogSink {
   private final Repository repository;
   private final BackupRun.Settings settings;
   private final Progress progress;
   private final long toRevision;
+  private final boolean standby;
   private final List<BackupManifest.LogChunk> chunks = new ArrayList<>();
   private LogChunks.Filling filling = new LogChunks.Filling();
   private String previousHex;
@@ -31,10 +33,11 @@ final class LogShipping implements RunningBackup.LogSink {
   private long sentBytes;
 
   /** @param previousHex of the last chunk before */
-  LogShipping(Repository repository, long fromRevision, long toRevision, String previousHex, BackupRun.Settings settings) throws IOException {
+  LogShipping(Repository repository, long fromRevision, long toRevision, boolean standby, String previousHex, BackupRun.Settings settings) throws IOException {
     this.repository = repository;
     this.revision = fromRevision;
     this.toRevision = toRevision;
+    this.standby = standby;
     this.previousHex = previousHex;
     this.settings = settings;
     this.progress = Progress.unattended(settings.err(), "log", 0, System::nanoTime);
@@ -49,7 +52,7 @@ final class LogShipping implements RunningBackup.LogSink {
       firstMillis = firstMillis == 0 ? entry.getTimeMillis() : firstMillis;
       filling.add(entry, lastMillis);
       if (filling.full()) {
-        keep(Math.min(toRevision, revision + filling.entries));
+        keep(standby ? toRevision : Math.min(toRevision, revision + filling.entries));
       }
     }
   }

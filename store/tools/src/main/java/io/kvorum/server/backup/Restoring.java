@@ -48,8 +48,8 @@ import java.util.stream.Collectors;
  *   <li>For a new cluster the revision is moved on and marked compacted, and a checkpoint at log index 1 makes it durable: every member of the new cluster begins with the same one.
  * </ol>
  *
- * <p>Older releases could attach a delta to a chain of another history. Only the hash at the end of the chain shows that, so a chain with a delta that has no history id is first
- * replayed to its end, also when the target is earlier.
+ * <p>Older releases could attach a delta to a chain of another history, also under the same history id if a disk was rolled back. Only the hash at the end of a backup shows that. If the target
+ * is in a delta, the chain is therefore first replayed to the end of that delta.
  *
  * <p>Needs room for the segments twice while it runs.
  */
@@ -92,15 +92,43 @@ public final class Restoring {
    * @throws BackupException {@code CONTENT_CORRUPT}, {@code HASH_MISMATCH}, {@code NOT_FOUND}
    */
   public Restored run(Path store, Path received) throws IOException {
-    if (!(target instanceof Target.Latest) && !chain.isOneHistory()) {
-      err.println("checking the whole chain up to backup " + chain.last().id() + " first, because it has deltas without a history id");
+    Chain needed = upToTarget();
+    if (!(target instanceof Target.Latest) && needed.backups().size() > 1) {
+      err.println("checking the chain up to the end of backup " + needed.last().id() + " first");
       Files.createDirectories(received);
       try {
-        new Restoring(repository, chain, new Target.Latest(), err).run(received.resolve("store"), received.resolve("received"));
+        new Restoring(repository, needed, new Target.Latest(), err).build(received.resolve("store"), received.resolve("received"));
       } finally {
         FileTrees.delete(received);
       }
     }
+    Restored restored = new Restoring(repository, needed, target, err).build(store, received);
+    if (restored.state().getStandby().getSeeding()) {
+      throw new BackupException(Reason.NOT_FOUND, "at that point the cluster was a standby that was loading a snapshot, so it had no consistent data; choose an earlier or later one");
+    }
+    if (target instanceof Target.AtRevision at && restored.revision() != at.revision()) {
+      throw new BackupException(
+          Reason.NOT_FOUND,
+          "the cluster was never at " + target + ", because a reseed or a forced promotion skipped it; choose revision " + restored.revision() + ", or one from before that event");
+    }
+    return restored;
+  }
+
+  /** The chain up to the backup in which the replay stops. */
+  private Chain upToTarget() {
+    int before = (int) chain.backups().stream().takeWhile(backup -> !stopsIn(backup.manifest())).count();
+    return new Chain(chain.backups().subList(0, Math.min(before + 1, chain.backups().size())));
+  }
+
+  private boolean stopsIn(BackupManifest backup) {
+    return switch (target) {
+      case Target.Latest _ -> false;
+      case Target.AtRevision at -> backup.span().toRevision() >= at.revision();
+      case Target.AtTime at -> backup.log().stream().anyMatch(chunk -> chunk.lastTime().isAfter(at.time()));
+    };
+  }
+
+  private Restored build(Path store, Path received) throws IOException {
     BackupState state = state();
     try (MvccStore opened = VersionedStore.open(store, MvccOptions.DEFAULT)) {
       if (!state.getManifest().isEmpty()) {
@@ -162,6 +190,11 @@ public final class Restoring {
     LogReplay replay = new LogReplay(store, Genesis.of(genesis), target);
     Progress progress = Progress.unattended(err, "log", chain.log().stream().mapToLong(BackupManifest.LogChunk::bytes).sum(), System::nanoTime);
     for (PublishedBackup backup : chain.backups()) {
+      if (target instanceof Target.Latest && backup.equals(chain.last()) && compactsAfterDeltas()) {
+        try (ReadView view = store.view()) {
+          compare(view.hash(0), replay.index());
+        }
+      }
       if (!replay(backup, replay, progress)) {
         break;
       }
@@ -172,13 +205,16 @@ public final class Restoring {
     }
     progress.end();
     replay.finish();
-    if (replay.state().getStandby().getSeeding()) {
-      throw new BackupException(Reason.NOT_FOUND, "at that point the cluster was a standby that was loading a snapshot, so it had no consistent data; choose an earlier or later one");
-    }
     try (ReadView view = store.view()) {
       ReadView.HashResult hash = view.hash(0);
       return new Restored(view.revision(), hash, replay.index(), compare(hash, replay.index()), replay.state());
     }
+  }
+
+  /** Whether the last backup has a compaction, which can remove the evidence against an earlier delta from the final hash. */
+  private boolean compactsAfterDeltas() {
+    List<PublishedBackup> backups = chain.backups();
+    return backups.size() > 2 && backups.get(backups.size() - 2).manifest().span().compactRevision() != chain.last().manifest().span().compactRevision();
   }
 
   /** Applies the log of one backup, and returns whether the target needs more. */
@@ -189,7 +225,9 @@ public final class Restoring {
         content = in.readAllBytes();
       }
       progress.advance(content.length);
-      if (!replay.apply(content, chunk.lastRevision())) {
+      // Older releases noted too low a revision for the chunks of a standby.
+      long lastRevision = backup.manifest().source().mayHaveBeenStandby() ? backup.manifest().span().toRevision() : chunk.lastRevision();
+      if (!replay.apply(content, lastRevision)) {
         return false;
       }
     }
@@ -202,25 +240,28 @@ public final class Restoring {
     return new BackupException(
         Reason.HASH_MISMATCH,
         "the chain mixes two histories and cannot be restored: backup " + delta.id() + " does not continue backup " + previous + " (" + evidence
-            + "), probably because the cluster was restored between them. Restore backup " + previous + " or a full backup with --id");
+            + "), probably because the cluster was restored or its disks were rolled back between them. Restore backup " + previous + " or a full backup with --id");
   }
 
   /** Whether the live member told a hash of this very state. */
   private boolean compare(ReadView.HashResult found, long index) throws BackupException {
+    boolean compared = false;
     for (var backup : chain.backups()) {
       BackupManifest.ContentHash told = backup.manifest().contentHash();
-      if (backup.manifest().span().toIndex() == index) {
+      // A standby's entry is applied only up to the target.
+      boolean partly = target instanceof Target.AtRevision at && at.revision() < told.revision();
+      if (backup.manifest().span().toIndex() == index && !partly) {
         if (told.revision() != found.hashRevision() || told.compactRevision() != Math.max(0, found.compactRevision()) || told.hash() != Integer.toUnsignedLong(found.hash())) {
           throw new BackupException(
               Reason.HASH_MISMATCH,
               "the content hash of backup " + backup.id() + " is " + Integer.toUnsignedLong(found.hash()) + " at revision " + found.hashRevision() + " compacted at "
                   + found.compactRevision() + "; the member had " + told.hash() + " at revision " + told.revision() + " compacted at " + told.compactRevision()
-                  + (chain.isOneHistory() ? "" : ". The chain may mix two histories, if the cluster was restored between two of its backups"));
+                  + (backup.equals(chain.full()) ? "" : ". The chain may mix two histories, if the cluster was restored or its disks were rolled back between two of its backups. Restore an earlier backup or a full backup with --id"));
         }
-        return true;
+        compared = true;
       }
     }
-    return false;
+    return compared;
   }
 
   /**

@@ -6,6 +6,7 @@ import io.kvorum.mvcc.FailPoint;
 import io.kvorum.protocol.internal.MachineState;
 import io.kvorum.server.auth.RootPassword;
 import io.kvorum.server.backup.DiskFullErrors;
+import io.kvorum.server.backup.ForkCheck;
 import io.kvorum.server.backup.RepositoryCommand;
 import io.kvorum.server.backup.Restoring;
 import io.kvorum.server.backup.Selection;
@@ -125,6 +126,9 @@ public final class RestoreCommand extends RepositoryCommand {
       err.println("restore: reading backup " + selection.chain().last().id() + " of " + selection.history().name());
       try (StagedDirectory staged = StagedDirectory.create(dataDir)) {
         Restoring.Restored restored = new Restoring(repository, selection.chain(), selection.target(), err).run(staged.store(), staged.received());
+        if (id == null) {
+          ForkCheck.run(repository, selection, restored.index(), err);
+        }
         long begins = Restoring.found(staged.store(), withRootPassword(restored, genesis), genesis, selection.history().origin(), bump, markCompacted);
         JsonObject json = json(selection.chain().last().id(), restored, begins, genesis);
         staged.note(NOTE, asked(genesis) + "\n" + json);

@@ -25,6 +25,9 @@ import java.util.regex.Pattern;
  */
 public final class ChainMarks {
   private static final Log LOG = Log.of(ChainMarks.class);
+  /** The most entries at the end of a chain that the next delta compares with the member's log. They are kept too. */
+  public static final int COMPARED_ENTRIES = 64;
+
   static final int CHAINS_MAX = 4;
   static final long SILENCE_MILLIS = TimeUnit.DAYS.toMillis(2);
   private static final Pattern NAME = Pattern.compile("[0-9A-Za-z._-]{1,64}");
@@ -64,6 +67,11 @@ public final class ChainMarks {
     return UUID.nameUUIDFromBytes(place.getBytes(StandardCharsets.UTF_8)).toString();
   }
 
+  /** Returns the first entry that a delta needs after a backup that ends at this index. */
+  static long firstKept(long index) {
+    return Math.max(1, index + 1 - COMPARED_ENTRIES);
+  }
+
   /** Whether it can be the name of a chain. */
   static boolean isName(String chain) {
     return NAME.matcher(chain).matches();
@@ -85,7 +93,7 @@ public final class ChainMarks {
 
   private void put(String chain, long index, long heard) {
     drop(marks.stream().filter(mark -> mark.chain.equals(chain)).toList());
-    marks.add(new Mark(chain, index, heard, holds.hold(index + 1)));
+    marks.add(new Mark(chain, index, heard, holds.hold(firstKept(index))));
     marks.sort(Comparator.comparingLong(Mark::heardMillis).reversed());
     drop(List.copyOf(marks.subList(Math.min(CHAINS_MAX, marks.size()), marks.size())));
   }

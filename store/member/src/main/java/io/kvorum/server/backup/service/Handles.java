@@ -65,7 +65,7 @@ public final class Handles implements AutoCloseable {
   Begun begin(String run, long afterIndex, long afterTerm, int limitSeconds) throws InterruptedException {
     endFormer(run);
     reserve();
-    LogHolds.Hold hold = member.log().holds().hold(afterIndex + 1);
+    LogHolds.Hold hold = member.log().holds().hold(ChainMarks.firstKept(afterIndex));
     SnapshotFiles files = null;
     MemberState.Frozen frozen = null;
     Handle handle = null;
@@ -81,7 +81,7 @@ public final class Handles implements AutoCloseable {
         throw gap("log entry " + afterIndex + " of term " + afterTerm + " no longer exists on this member, whose log starts at " + member.log().firstIndex());
       }
       if (files != null) {
-        hold.moveTo(files.checkpoint().index() + 1);
+        hold.moveTo(ChainMarks.firstKept(files.checkpoint().index()));
       }
       int limit = limitSeconds <= 0 ? LIMIT_SECONDS : Math.min(limitSeconds, LIMIT_SECONDS_MAX);
       handle = new Handle(newId(), run, frozen, files, hold, limit, nanoTime);

@@ -61,6 +61,13 @@ public record BackupManifest(
    * @param history empty if the member or the backup command was of an older release
    */
   public record Source(String clusterId, String memberId, String memberName, String kvorumVersion, int featureLevel, Optional<History> history) {
+    private static final int STANDBY_FEATURE_LEVEL = 4;
+
+    /** Whether the cluster may have been a standby, in whose log one entry can make any number of revisions. */
+    public boolean mayHaveBeenStandby() {
+      return featureLevel >= STANDBY_FEATURE_LEVEL;
+    }
+
     /** A source without a history id. */
     public Source(String clusterId, String memberId, String memberName, String kvorumVersion, int featureLevel) {
       this(clusterId, memberId, memberName, kvorumVersion, featureLevel, Optional.empty());
@@ -86,7 +93,7 @@ public record BackupManifest(
    */
   public record Span(
       long fromIndex, long toIndex, long term, long fromRevision, long toRevision, Instant fromTime, Instant toTime, long compactRevision) {
-    /** True only if its two ends are of different histories. */
+    /** True only for a standby, or if its two ends are of different histories. */
     public boolean hasMoreRevisionsThanEntries() {
       return toRevision - fromRevision > toIndex - fromIndex;
     }

@@ -43,14 +43,14 @@ public record Chain(List<PublishedBackup> backups) {
     return backups.reversed().stream().flatMap(backup -> backup.manifest().source().history().stream()).findFirst();
   }
 
-  /** Whether each delta is known to continue the history of the backup before it. A delta without a history id may have been taken after a restore. */
+  /** Whether each delta has a history id. One without it may have been taken after a restore. */
   public boolean isOneHistory() {
     return backups.stream().skip(1).allMatch(delta -> delta.manifest().source().history().isPresent());
   }
 
-  /** The first delta that cannot continue the backup before it, because it has more revisions than log entries. An entry makes at most one revision. */
+  /** The first delta that cannot continue the backup before it, because it has more revisions than log entries. Only a standby's entry makes more than one revision. */
   public Optional<PublishedBackup> firstForeignDelta() {
-    return backups.stream().skip(1).filter(delta -> delta.manifest().span().hasMoreRevisionsThanEntries()).findFirst();
+    return backups.stream().skip(1).filter(delta -> !delta.manifest().source().mayHaveBeenStandby() && delta.manifest().span().hasMoreRevisionsThanEntries()).findFirst();
   }
 
   /** The log of the whole chain, in order. */
@@ -185,9 +185,9 @@ public record Chain(List<PublishedBackup> backups) {
     throw new BackupException(Reason.NOT_FOUND, "no chain of backups contains " + target + "; covered: " + ranges);
   }
 
-  /** Whether {@link #reaching} finds a chain. */
-  static boolean anyReaches(Collection<PublishedBackup> backups, Target target) {
-    return backups.stream().filter(backup -> backup.manifest().type() == Type.FULL).flatMap(full -> from(full, backups).stream()).anyMatch(chain -> chain.covers(target));
+  /** All chains that contain the target. */
+  public static List<Chain> covering(Collection<PublishedBackup> backups, Target target) {
+    return backups.stream().filter(backup -> backup.manifest().type() == Type.FULL).flatMap(full -> from(full, backups).stream()).filter(chain -> chain.covers(target)).toList();
   }
 
   /** All chains that begin with it and cannot go on: more than one when two deltas go on from the same backup. */

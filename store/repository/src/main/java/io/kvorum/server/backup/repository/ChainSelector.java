@@ -46,7 +46,9 @@ public final class ChainSelector {
     if (target instanceof Target.AtRevision) {
       String clusterId = best.full().manifest().source().clusterId();
       List<HistoryBackups> containing =
-          candidates.stream().filter(group -> Chain.anyReaches(group.backups(), target)).toList();
+          candidates.stream()
+              .filter(group -> !Chain.covering(group.backups(), target).isEmpty())
+              .toList();
       if (containing.stream().anyMatch(group -> !group.clusterId().equals(clusterId))
           || containing.stream().filter(group -> group.history().isPresent()).count() > 1) {
         throw ambiguous("several histories contain " + target, containing);

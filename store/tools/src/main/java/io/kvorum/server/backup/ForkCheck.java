@@ -1,0 +1,76 @@
+package io.kvorum.server.backup;
+
+import io.kvorum.raft.Entry;
+import io.kvorum.server.backup.repository.BackupException;
+import io.kvorum.server.backup.repository.BackupManifest;
+import io.kvorum.server.backup.repository.Chain;
+import io.kvorum.server.backup.repository.Repository;
+import io.kvorum.server.backup.repository.Target;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.util.Optional;
+
+/**
+ * Refuses to choose between chains that disagree about the target. After a disk was rolled back or
+ * cloned, two chains with one history id can hold different states for a revision or a time. Both
+ * existed, and only the user knows which one is meant.
+ */
+public final class ForkCheck {
+  private ForkCheck() {}
+
+  /**
+   * Compares the selected chain with each other one that contains the target.
+   *
+   * @param index the last entry that the restore has applied
+   * @throws IllegalArgumentException if the user has to name a backup
+   */
+  public static void run(Repository repository, Selection selection, long index, PrintStream err)
+      throws IOException {
+    Chain chosen = selection.chain();
+    for (Chain other : Chain.covering(selection.history().backups(), selection.target())) {
+      try {
+        if (!other.backups().contains(chosen.last())
+            && disagrees(repository, selection, index, other)) {
+          throw new IllegalArgumentException(
+              "backups "
+                  + chosen.last().id()
+                  + " and "
+                  + other.last().id()
+                  + " hold different states for "
+                  + selection.target()
+                  + ", probably because a member's disk was rolled back or cloned; choose one with"
+                  + " --id");
+        }
+      } catch (BackupException unreadable) {
+        if (unreadable.reason() != BackupException.Reason.CONTENT_CORRUPT) {
+          throw unreadable;
+        }
+        err.println(
+            "warning: cannot compare with backup "
+                + other.last().id()
+                + ": "
+                + unreadable.getMessage());
+      }
+    }
+  }
+
+  private static boolean disagrees(
+      Repository repository, Selection selection, long index, Chain other) throws IOException {
+    ChainLog ours = new ChainLog(repository, selection.chain());
+    ChainLog theirs = new ChainLog(repository, other);
+    long ourCheckpoint = selection.chain().full().manifest().span().fromIndex();
+    BackupManifest.Span theirStart = other.full().manifest().span();
+    return switch (selection.target()) {
+      case Target.Latest _ -> false;
+      // A chain whose checkpoint is at the revision lacks the entry that made it.
+      case Target.AtRevision at ->
+          index > ourCheckpoint
+              && theirStart.fromRevision() < at.revision()
+              && !theirs.contains(ours.entries(index, index).getFirst());
+      case Target.AtTime at -> {
+        Optional<Entry> last = theirs.lastWithTime(at.time().toEpochMilli());
+        yield last.isPresent() && last.get().index() > ourCheckpoint && !ours.contains(last.get());
+      }
+    };
+  }
+}
