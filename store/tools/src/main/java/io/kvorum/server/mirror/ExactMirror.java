@@ -119,16 +119,34 @@ final class ExactMirror {
   }
 
   private static boolean isStandby(RemoteCluster cluster) {
+    StandbyStatus.State state = standbyStatus(cluster).getState();
+    return state != StandbyStatus.State.NONE && state != StandbyStatus.State.PROMOTED;
+  }
+
+  /** A destination that was restored from the source after the promotion is past the gap. */
+  private static void requireNoSkippedRevisions(StandbyStatus source, long start)
+      throws DivergedException {
+    if (source.getSkippedRevisions() > 0
+        && start < source.getPromotedRevision() + source.getSkippedRevisions()) {
+      throw new DivergedException(
+          "the source was promoted with --force at revision "
+              + source.getPromotedRevision()
+              + " and skipped "
+              + source.getSkippedRevisions()
+              + " revisions, which a mirror cannot repeat. The destination is at revision "
+              + start
+              + ", and may have writes that the source lacks");
+    }
+  }
+
+  private static StandbyStatus standbyStatus(RemoteCluster cluster) {
     try {
-      StandbyStatus.State state =
-          cluster
-              .call(StandbyGrpc.getStatusMethod(), StandbyStatusRequest.getDefaultInstance())
-              .getStatus()
-              .getState();
-      return state != StandbyStatus.State.NONE && state != StandbyStatus.State.PROMOTED;
+      return cluster
+          .call(StandbyGrpc.getStatusMethod(), StandbyStatusRequest.getDefaultInstance())
+          .getStatus();
     } catch (StatusRuntimeException failed) {
       if (failed.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
-        return false;
+        return StandbyStatus.newBuilder().setState(StandbyStatus.State.NONE).build();
       }
       throw failed;
     }
@@ -138,6 +156,7 @@ final class ExactMirror {
       throws IOException, EventStream.CompactedException {
     long start = destination.header().getRevision();
     long target = source.header().getRevision();
+    requireNoSkippedRevisions(standbyStatus(source), start);
     if (start > target) {
       throw new DivergedException(
           "the destination is at revision " + start + ", but the source only at " + target);

@@ -1,15 +1,14 @@
 package io.kvorum.server.mirror;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.etcdserverpb.Compare;
-import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseRevokeRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveRequest;
-import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
@@ -20,28 +19,29 @@ import io.kvorum.protocol.mvccpb.KeyValue;
 import io.kvorum.server.standby.DivergedException;
 import io.kvorum.server.standby.RemoteCluster;
 import java.io.IOException;
-import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
  * Repeats one revision of the source as one request, so that the destination gives its changes the
  * same revision and order.
+ *
+ * <p>Events can be far larger than the request that made them. While the destination refuses a
+ * request for its size, the writer tries the next of these:
+ *
+ * <ol>
+ *   <li>one operation for each event, if they are few;
+ *   <li>the revocation of a lease;
+ *   <li>the smaller forms of {@link RevisionPlan};
+ *   <li>the smallest form without the condition that guards against a repeated attempt.
+ * </ol>
  */
 final class RevisionWriter {
-  /**
-   * etcd's default for --max-txn-ops. A nested transaction may have as many operations as its
-   * parent leaves over.
-   */
-  private static final int OPERATIONS_MAX = 128;
-
-  private static final int NESTED_MAX = OPERATIONS_MAX / 2;
-  private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
-
   private final RemoteCluster destination;
 
   RevisionWriter(RemoteCluster destination) {
@@ -50,25 +50,42 @@ final class RevisionWriter {
 
   /** Writes the events, and returns the lease that it has revoked to do so, if any. */
   OptionalLong write(long revision, List<Event> events) throws IOException {
-    boolean large = events.size() > OPERATIONS_MAX;
-    OptionalLong lease = large ? leaseOfAll(events) : OptionalLong.empty();
-    ResponseHeader header =
-        lease.isPresent()
-            ? destination
-                .call(
-                    LeaseGrpc.getLeaseRevokeMethod(),
-                    LeaseRevokeRequest.newBuilder().setID(lease.getAsLong()).build())
-                .getHeader()
-            : transact(
-                revision,
-                events,
-                large
-                    ? nested(withRanges(events))
-                    : events.stream().map(RevisionWriter::operation).toList());
+    RevisionPlan.Before before = new DestinationKeys(destination, revision - 1);
+    List<Compare> guard = guard(revision, events);
+    if (events.size() <= RevisionPlan.OPERATIONS_MAX
+        && transact(
+            revision, guard, RevisionPlan.operations(events, RevisionPlan.Form.PLAIN, before))) {
+      return OptionalLong.empty();
+    }
+    OptionalLong lease = leaseOfAll(events, before);
+    if (lease.isPresent()) {
+      LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(lease.getAsLong()).build();
+      requireRevision(
+          destination.call(LeaseGrpc.getLeaseRevokeMethod(), request).getHeader(), revision);
+      return lease;
+    }
+    if (transact(
+        revision, guard, RevisionPlan.operations(events, RevisionPlan.Form.RANGES, before))) {
+      return OptionalLong.empty();
+    }
+    List<RequestOp> smallest = RevisionPlan.operations(events, RevisionPlan.Form.SMALLEST, before);
+    if (transact(revision, guard, smallest) || transact(revision, List.of(), smallest)) {
+      return OptionalLong.empty();
+    }
+    throw new IOException(
+        "revision "
+            + revision
+            + " has "
+            + events.size()
+            + " changes and does not fit into one request; raise --max-txn-ops and"
+            + " --max-request-bytes on the destination");
+  }
+
+  private static void requireRevision(ResponseHeader header, long revision)
+      throws DivergedException {
     if (header.getRevision() != revision) {
       throw otherWriter(header.getRevision(), revision);
     }
-    return lease;
   }
 
   static DivergedException otherWriter(long found, long expected) {
@@ -80,49 +97,92 @@ final class RevisionWriter {
             + ", so a client has written to it or one of its leases has expired");
   }
 
-  private ResponseHeader transact(long revision, List<Event> events, List<RequestOp> operations)
-      throws IOException {
-    // An earlier attempt that timed out may still arrive. This condition lets only one of them take
-    // effect.
-    Event guard =
-        events.stream().filter(event -> !isDelete(event)).findFirst().orElse(events.getFirst());
-    Compare.Builder notYet =
-        Compare.newBuilder()
-            .setKey(guard.getKv().getKey())
-            .setTarget(Compare.CompareTarget.MOD)
-            .setResult(Compare.CompareResult.LESS)
-            .setModRevision(revision);
+  /**
+   * An earlier attempt that timed out may still arrive. These conditions let only one of them take
+   * effect. A revision that only creates keys and deletes them again leaves nothing to test, and
+   * its repetition shows as another writer.
+   */
+  private static List<Compare> guard(long revision, List<Event> events) {
+    Set<ByteString> created = new HashSet<>();
+    Set<ByteString> surviving = new LinkedHashSet<>();
+    for (Event event : events) {
+      ByteString key = event.getKv().getKey();
+      if (!RevisionPlan.isDelete(event)) {
+        surviving.add(key);
+        if (event.getKv().getVersion() == 1) {
+          created.add(key);
+        }
+      } else if (created.contains(key)) {
+        surviving.remove(key);
+      } else {
+        return List.of(
+            modified(key, Compare.CompareResult.GREATER, 0),
+            modified(key, Compare.CompareResult.LESS, revision));
+      }
+    }
+    return surviving.stream()
+        .limit(1)
+        .map(key -> modified(key, Compare.CompareResult.LESS, revision))
+        .toList();
+  }
+
+  private static Compare modified(ByteString key, Compare.CompareResult result, long revision) {
+    return Compare.newBuilder()
+        .setKey(key)
+        .setTarget(Compare.CompareTarget.MOD)
+        .setResult(result)
+        .setModRevision(revision)
+        .build();
+  }
+
+  /**
+   * Returns false if the request exceeds the destination's limits, in which case it has no effect.
+   */
+  private boolean transact(long revision, List<Compare> guard, List<RequestOp> operations)
+      throws DivergedException {
     try {
-      return destination
-          .call(
-              KVGrpc.getTxnMethod(),
-              TxnRequest.newBuilder().addCompare(notYet).addAllSuccess(operations).build())
-          .getHeader();
+      // A put of the largest size leaves no room for a transaction around it.
+      boolean bare =
+          guard.isEmpty() && operations.size() == 1 && operations.getFirst().hasRequestPut();
+      requireRevision(
+          bare
+              ? destination
+                  .call(KVGrpc.getPutMethod(), operations.getFirst().getRequestPut())
+                  .getHeader()
+              : destination
+                  .call(
+                      KVGrpc.getTxnMethod(),
+                      TxnRequest.newBuilder()
+                          .addAllCompare(guard)
+                          .addAllSuccess(operations)
+                          .build())
+                  .getHeader(),
+          revision);
+      return true;
     } catch (StatusRuntimeException refused) {
-      if (EtcdError.TOO_MANY_TXN_OPERATIONS.is(refused.getStatus())
-          || EtcdError.REQUEST_IS_TOO_LARGE.is(refused.getStatus())) {
-        throw new IOException(
-            "revision "
-                + revision
-                + " has "
-                + events.size()
-                + " changes and does not fit into one request; raise --max-txn-ops and"
-                + " --max-request-bytes on the destination",
-            refused);
+      if (exceedsLimits(refused.getStatus())) {
+        return false;
       }
       throw refused;
     }
   }
 
+  private static boolean exceedsLimits(Status status) {
+    // gRPC refuses a message that is far too large before the server sees it. Go and Java word that
+    // differently.
+    String text = String.valueOf(status.getDescription());
+    return EtcdError.TOO_MANY_TXN_OPERATIONS.is(status)
+        || EtcdError.REQUEST_IS_TOO_LARGE.is(status)
+        || (status.getCode() == Status.Code.RESOURCE_EXHAUSTED
+            && (text.contains("larger than max") || text.contains("exceeds maximum size")));
+  }
+
   /** Returns the lease whose revocation makes exactly these events. */
-  private OptionalLong leaseOfAll(List<Event> events) {
-    if (deleteRunEnd(events, 0) < events.size()) {
+  private OptionalLong leaseOfAll(List<Event> events, RevisionPlan.Before before) {
+    if (RevisionPlan.deleteRunEnd(events, 0) < events.size()) {
       return OptionalLong.empty();
     }
-    RangeResponse first =
-        destination.call(
-            KVGrpc.getRangeMethod(), RangeRequest.newBuilder().setKey(key(events, 0)).build());
-    long lease = first.getKvsCount() == 0 ? 0 : first.getKvs(0).getLease();
+    long lease = before.get(events.getFirst().getKv().getKey()).map(KeyValue::getLease).orElse(0L);
     if (lease == 0) {
       return OptionalLong.empty();
     }
@@ -139,100 +199,30 @@ final class RevisionWriter {
         : OptionalLong.empty();
   }
 
-  private List<RequestOp> withRanges(List<Event> events) {
-    NavigableSet<ByteString> puts = new TreeSet<>(ByteString.unsignedLexicographicalComparator());
-    events.stream()
-        .filter(event -> !isDelete(event))
-        .forEach(event -> puts.add(event.getKv().getKey()));
-    List<RequestOp> operations = new ArrayList<>();
-    for (int first = 0; first < events.size(); ) {
-      int end = Math.max(first + 1, deleteRunEnd(events, first));
-      addRanges(events.subList(first, end), puts, operations);
-      first = end;
+  /** Reads at a fixed revision, because an attempt that timed out may take effect meanwhile. */
+  private record DestinationKeys(RemoteCluster destination, long revision)
+      implements RevisionPlan.Before {
+    @Override
+    public OptionalLong count(ByteString from, ByteString end) {
+      try {
+        return OptionalLong.of(
+            read(RangeRequest.newBuilder().setKey(from).setRangeEnd(end).setCountOnly(true))
+                .getCount());
+      } catch (StatusRuntimeException refused) {
+        if (exceedsLimits(refused.getStatus())) {
+          return OptionalLong.empty();
+        }
+        throw refused;
+      }
     }
-    return operations;
-  }
 
-  /** Halves a run of deletions until each part is all that the destination has in its range. */
-  private void addRanges(
-      List<Event> run, NavigableSet<ByteString> puts, List<RequestOp> operations) {
-    if (run.size() == 1) {
-      operations.add(operation(run.getFirst()));
-      return;
+    @Override
+    public Optional<KeyValue> get(ByteString key) {
+      return read(RangeRequest.newBuilder().setKey(key)).getKvsList().stream().findFirst();
     }
-    ByteString from = key(run, 0);
-    ByteString end = key(run, run.size() - 1).concat(ZERO);
-    if (puts.subSet(from, end).isEmpty()
-        && destination
-                .call(
-                    KVGrpc.getRangeMethod(),
-                    RangeRequest.newBuilder()
-                        .setKey(from)
-                        .setRangeEnd(end)
-                        .setCountOnly(true)
-                        .build())
-                .getCount()
-            == run.size()) {
-      operations.add(
-          RequestOp.newBuilder()
-              .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(from).setRangeEnd(end))
-              .build());
-      return;
+
+    private RangeResponse read(RangeRequest.Builder request) {
+      return destination.call(KVGrpc.getRangeMethod(), request.setRevision(revision).build());
     }
-    addRanges(run.subList(0, run.size() / 2), puts, operations);
-    addRanges(run.subList(run.size() / 2, run.size()), puts, operations);
-  }
-
-  /** Returns the end of the deletions in ascending key order that begin at {@code first}. */
-  private static int deleteRunEnd(List<Event> events, int first) {
-    int end = first;
-    while (end < events.size()
-        && isDelete(events.get(end))
-        && (end == first
-            || ByteString.unsignedLexicographicalComparator()
-                    .compare(key(events, end - 1), key(events, end))
-                < 0)) {
-      end++;
-    }
-    return end;
-  }
-
-  private static List<RequestOp> nested(List<RequestOp> operations) {
-    if (operations.size() <= OPERATIONS_MAX || operations.size() > NESTED_MAX * NESTED_MAX) {
-      return operations;
-    }
-    List<RequestOp> groups = new ArrayList<>();
-    for (int first = 0; first < operations.size(); first += NESTED_MAX) {
-      List<RequestOp> group =
-          operations.subList(first, Math.min(operations.size(), first + NESTED_MAX));
-      groups.add(
-          RequestOp.newBuilder()
-              .setRequestTxn(TxnRequest.newBuilder().addAllSuccess(group))
-              .build());
-    }
-    return groups;
-  }
-
-  private static RequestOp operation(Event event) {
-    KeyValue pair = event.getKv();
-    return isDelete(event)
-        ? RequestOp.newBuilder()
-            .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(pair.getKey()))
-            .build()
-        : RequestOp.newBuilder()
-            .setRequestPut(
-                PutRequest.newBuilder()
-                    .setKey(pair.getKey())
-                    .setValue(pair.getValue())
-                    .setLease(pair.getLease()))
-            .build();
-  }
-
-  private static boolean isDelete(Event event) {
-    return event.getType() == Event.EventType.DELETE;
-  }
-
-  private static ByteString key(List<Event> events, int index) {
-    return events.get(index).getKv().getKey();
   }
 }
