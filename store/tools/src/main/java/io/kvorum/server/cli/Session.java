@@ -28,6 +28,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -79,12 +80,23 @@ final class Session implements AutoCloseable {
   /** Sends a request to one of these endpoints. */
   <Q, R> R call(List<Address> endpoints, Kind kind, MethodDescriptor<Q, R> method, Q request)
       throws IOException, InterruptedException {
+    return call(endpoints, kind, method, request, UnaryOperator.identity());
+  }
+
+  /** Sends a request to one of these endpoints, through a wrapper of its channel. */
+  <Q, R> R call(
+      List<Address> endpoints,
+      Kind kind,
+      MethodDescriptor<Q, R> method,
+      Q request,
+      UnaryOperator<Channel> wrapper)
+      throws IOException, InterruptedException {
     Member member = connect(endpoints);
     long deadline = System.nanoTime() + options.commandTimeout.toNanos();
     List<Address> untried = new ArrayList<>(endpoints);
     while (true) {
       try {
-        return member.connection().call(unary(kind, method, request, deadline));
+        return member.connection().call(unary(kind, method, request, deadline).compose(wrapper));
       } catch (StatusRuntimeException failed) {
         Status status = failed.getStatus();
         boolean repeatable =

@@ -20,7 +20,8 @@ import picocli.CommandLine.Command;
     name = "status",
     description = {
       "Shows the role, revision and size of the member at each endpoint.",
-      "The exit code is 1 if one does not respond, has no leader or reports an alarm."
+      "The exit code is 1 if one does not respond, has no leader or reports an alarm, or if the"
+          + " endpoints disagree about the cluster, its history, its members or its leader."
     })
 public final class StatusCommand extends EachMemberCommand {
   private static final List<String> HEADINGS =
@@ -47,6 +48,7 @@ public final class StatusCommand extends EachMemberCommand {
       }
       printer.flush();
       Set<String> problems = problems(replies.list());
+      problems.addAll(disagreements(session, replies.list()));
       problems.forEach(this::warn);
       return replies.complete() && problems.isEmpty() ? 0 : FAILED;
     }
@@ -92,6 +94,17 @@ public final class StatusCommand extends EachMemberCommand {
         status.getDbSizeQuota() > 0 ? Progress.size((double) status.getDbSizeQuota()) : "-");
   }
 
+  private static List<String> disagreements(Session session, List<Reply<StatusResponse>> replies)
+      throws InterruptedException {
+    if (replies.stream().map(r -> r.response().getHeader().getClusterId()).distinct().count() > 1) {
+      return List.of("the endpoints belong to different clusters");
+    }
+    List<Address> endpoints = replies.stream().map(Reply::endpoint).toList();
+    return endpoints.size() < 2
+        ? List.of()
+        : EndpointAgreement.problems(() -> EndpointAgreement.ask(session, endpoints));
+  }
+
   private static Set<String> problems(List<Reply<StatusResponse>> replies) {
     Set<String> problems = new LinkedHashSet<>();
     for (Reply<StatusResponse> reply : replies) {
@@ -106,9 +119,6 @@ public final class StatusCommand extends EachMemberCommand {
           problems.add(reply.endpoint() + ": " + error);
         }
       }
-    }
-    if (replies.stream().map(r -> r.response().getHeader().getClusterId()).distinct().count() > 1) {
-      problems.add("the endpoints belong to different clusters");
     }
     return problems;
   }
