@@ -88,7 +88,7 @@ public final class Bootstrap {
         throw new BootstrapException("member " + MemberIds.hex(self) + " has already been bootstrapped");
       }
     }
-    return new Genesis(MemberIds.cluster(ids.keySet()), self, founders, founders);
+    return new Genesis(MemberIds.cluster(ids.keySet()), self, founders, founders, Genesis.EMPTY_STATE);
   }
 
   private Genesis join() throws BootstrapException {
@@ -114,7 +114,7 @@ public final class Bootstrap {
           "the cluster's feature level is " + answer.getFeatureLevel() + ", but this version supports at most " + FeatureLevel.SUPPORTED + "; start this member with the version of the others");
     }
     List<Member> founders = answer.getFoundersList().stream().map(c -> Member.of(c, c.getIsLearner())).toList();
-    return new Genesis(answer.getClusterId(), ownId(members, prefix), founders, members);
+    return new Genesis(answer.getClusterId(), ownId(members, prefix), founders, members, answer.getInitialState());
   }
 
   private long ownId(List<Member> members, String prefix) throws BootstrapException {

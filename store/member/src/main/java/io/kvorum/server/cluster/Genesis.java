@@ -15,8 +15,18 @@ import java.util.TreeMap;
  * @param memberId unsigned
  * @param founders the members of the new cluster, all voters
  * @param contacts the members known when this one joined; whom to dial before the log has told. Equal to {@code founders} in a new cluster
+ * @param initialState a digest of the data that the cluster was restored or imported with, {@link #EMPTY_STATE} or {@link #UNKNOWN_STATE}
  */
-public record Genesis(long clusterId, long memberId, List<Member> founders, List<Member> contacts) {
+public record Genesis(long clusterId, long memberId, List<Member> founders, List<Member> contacts, long initialState) {
+  /** The cluster was converted from etcd, or an older release created this member or the one that it joined through. */
+  public static final long UNKNOWN_STATE = 0;
+
+  public static final long EMPTY_STATE = 1;
+
+  public Genesis(long clusterId, long memberId, List<Member> founders, List<Member> contacts) {
+    this(clusterId, memberId, founders, contacts, UNKNOWN_STATE);
+  }
+
   public Genesis {
     founders = List.copyOf(founders);
     contacts = List.copyOf(contacts);
@@ -24,7 +34,11 @@ public record Genesis(long clusterId, long memberId, List<Member> founders, List
 
   /** The same member, of another cluster. */
   public Genesis withClusterId(long id) {
-    return new Genesis(id, memberId, founders, contacts);
+    return new Genesis(id, memberId, founders, contacts, initialState);
+  }
+
+  public Genesis withInitialState(long digest) {
+    return new Genesis(clusterId, memberId, founders, contacts, digest);
   }
 
   /** The membership before the first entry of the log. */
@@ -46,6 +60,7 @@ public record Genesis(long clusterId, long memberId, List<Member> founders, List
         .setMemberId(memberId)
         .addAllFounders(founders.stream().map(Member::context).toList())
         .addAllContacts(contacts.stream().map(Member::context).toList())
+        .setInitialState(initialState)
         .build();
   }
 
@@ -54,6 +69,7 @@ public record Genesis(long clusterId, long memberId, List<Member> founders, List
         proto.getClusterId(),
         proto.getMemberId(),
         proto.getFoundersList().stream().map(c -> Member.of(c, c.getIsLearner())).toList(),
-        proto.getContactsList().stream().map(c -> Member.of(c, c.getIsLearner())).toList());
+        proto.getContactsList().stream().map(c -> Member.of(c, c.getIsLearner())).toList(),
+        proto.getInitialState());
   }
 }

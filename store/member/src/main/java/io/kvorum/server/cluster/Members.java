@@ -83,6 +83,7 @@ public final class Members implements MemberState {
   public MembersResponse describe() {
     ClusterView now = view;
     return MembersResponse.newBuilder()
+        .setInitialState(genesis.initialState())
         .setClusterId(now.clusterId())
         .addAllMembers(now.members().values().stream().map(Member::stored).toList())
         .setFeatureLevel(now.featureLevel())

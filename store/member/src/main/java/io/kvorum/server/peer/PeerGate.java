@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
- * Checks who calls on the peer port: the right cluster, meant for this member, not removed. Only the question who the members are is open to
+ * Checks who calls on the peer port: the right cluster and initial data, meant for this member, not removed. Only the question who the members are is open to
  * anyone, for a member that joins has no id yet.
  */
 final class PeerGate implements ServerInterceptor {
@@ -58,6 +58,11 @@ final class PeerGate implements ServerInterceptor {
           "remote-peer-cluster-id", MemberIds.hex(cluster),
           "error", PeerIdentity.CLUSTER_MISMATCH);
       return refuse(call, Status.FAILED_PRECONDITION.withDescription(PeerIdentity.CLUSTER_MISMATCH));
+    }
+    Long initialState = id(headers.get(PeerIdentity.INITIAL_STATE));
+    if (initialState != null && self.contradicts(initialState)) {
+      LOG.warn("refused a peer", "remote-peer-id", MemberIds.hex(from), "error", PeerIdentity.STATE_MISMATCH);
+      return refuse(call, Status.FAILED_PRECONDITION.withDescription(PeerIdentity.STATE_MISMATCH));
     }
     if (members.view().isRemoved(from)) {
       return refuse(call, Status.FAILED_PRECONDITION.withDescription(PeerIdentity.REMOVED));

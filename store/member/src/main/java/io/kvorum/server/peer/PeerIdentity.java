@@ -1,6 +1,7 @@
 package io.kvorum.server.peer;
 
 import io.grpc.Metadata;
+import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.MemberIds;
 import java.util.List;
 import java.util.function.Supplier;
@@ -11,11 +12,13 @@ import java.util.function.Supplier;
  * @param clusterId unsigned
  * @param memberId unsigned
  * @param peerUrls where it is reached now
+ * @param initialState see {@link Genesis#initialState}
  */
-public record PeerIdentity(long clusterId, long memberId, Supplier<List<String>> peerUrls) {
+public record PeerIdentity(long clusterId, long memberId, Supplier<List<String>> peerUrls, long initialState) {
   static final Metadata.Key<String> CLUSTER = key("kvorum-cluster-id");
   static final Metadata.Key<String> FROM = key("kvorum-from");
   static final Metadata.Key<String> TO = key("kvorum-to");
+  static final Metadata.Key<String> INITIAL_STATE = key("kvorum-initial-state");
   static final Metadata.Key<String> URLS = key("kvorum-peer-urls");
 
   /** Present if the caller reads messages from the response side of its stream ({@link ReturnPath}). */
@@ -23,7 +26,18 @@ public record PeerIdentity(long clusterId, long memberId, Supplier<List<String>>
 
   static final String CLUSTER_MISMATCH = "cluster ID mismatch";
   static final String MEMBER_MISMATCH = "member ID mismatch";
+  static final String STATE_MISMATCH =
+      "the members began with different data; restore or import all of them from the same backup, to the same point and with the same options";
   static final String REMOVED = "the member has been permanently removed from the cluster";
+
+  public PeerIdentity(long clusterId, long memberId, Supplier<List<String>> peerUrls) {
+    this(clusterId, memberId, peerUrls, Genesis.UNKNOWN_STATE);
+  }
+
+  /** Raft takes equal log positions for equal data, and all restored members begin at the same position. */
+  boolean contradicts(long otherInitialState) {
+    return initialState != Genesis.UNKNOWN_STATE && otherInitialState != Genesis.UNKNOWN_STATE && initialState != otherInitialState;
+  }
 
   private static Metadata.Key<String> key(String name) {
     return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
@@ -35,6 +49,7 @@ public record PeerIdentity(long clusterId, long memberId, Supplier<List<String>>
     headers.put(CLUSTER, MemberIds.hex(clusterId));
     headers.put(FROM, MemberIds.hex(memberId));
     headers.put(TO, MemberIds.hex(to));
+    headers.put(INITIAL_STATE, MemberIds.hex(initialState));
     headers.put(URLS, String.join(",", peerUrls.get()));
     return headers;
   }

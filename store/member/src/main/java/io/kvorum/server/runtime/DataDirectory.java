@@ -370,6 +370,11 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
+  /** Whether a restore or an import has filled the store, and no member has started on it yet. */
+  boolean isFreshlyRestored() throws IOException, RefusedException {
+    return !read(member().resolve(MARKER)).containsKey(LOG) && !isEmpty(store());
+  }
+
   boolean isNew() {
     return created;
   }

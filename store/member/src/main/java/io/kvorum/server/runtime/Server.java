@@ -198,6 +198,7 @@ public final class Server implements AutoCloseable {
       if (config.cluster().discovery() instanceof Discovery.Registry) {
         LOG.warn("discovery token is ignored since cluster already initialized; valid logs are found", "wal-dir", directory.log().toString());
       }
+      RestoredMembership.check(config, directory, known);
       directory.guardAgainstEtcd();
       return known;
     }

@@ -124,7 +124,7 @@ public final class ImportCommand implements Callable<Integer> {
         }
       }
       Files.deleteIfExists(copy);
-      staged.finish(genesis);
+      staged.finish(genesis.withInitialState(InitialState.digest(staged.store(), result.hash())));
       tell(result, config, genesis);
       return 0;
     } catch (RefusedFileException | BackupException | IllegalArgumentException refused) {

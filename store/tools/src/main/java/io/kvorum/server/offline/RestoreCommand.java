@@ -132,7 +132,7 @@ public final class RestoreCommand extends RepositoryCommand {
         long begins = Restoring.found(staged.store(), withRootPassword(restored, genesis), genesis, selection.history().origin(), bump, markCompacted);
         JsonObject json = json(selection.chain().last().id(), restored, begins, genesis);
         staged.note(NOTE, asked(genesis) + "\n" + json);
-        staged.finish(genesis);
+        staged.finish(genesis.withInitialState(InitialState.digest(staged.store(), restored.hash().hash())));
         tell(dataDir, json);
         return json;
       } catch (IOException failed) {
