@@ -128,6 +128,12 @@ func (c *Cluster) Founding(initial string) {
 // Initial is the --initial-cluster value of the members that exist now.
 func (c *Cluster) Initial() string { return c.initial }
 
+// Identity gives the flags with which import and restore create a member's directory.
+func (c *Cluster) Identity(m *Member) []string {
+	return []string{"--data-dir", m.Dir, "--name", m.Name, "--initial-advertise-peer-urls", m.Peer,
+		"--initial-cluster", c.initial, "--initial-cluster-token", c.token}
+}
+
 // Start runs one member. It does not wait for it to serve.
 func (c *Cluster) Start(m *Member, env ...string) error {
 	log, err := os.OpenFile(m.LogTo, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)

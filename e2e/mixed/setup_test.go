@@ -135,11 +135,7 @@ func hasKey(t testing.TB, m *local.Member) {
 	}
 }
 
-// identity gives the flags with which import and restore create a member's directory.
-func identity(c *local.Cluster, m *local.Member) []string {
-	return []string{"--data-dir", m.Dir, "--name", m.Name, "--initial-advertise-peer-urls", m.Peer,
-		"--initial-cluster", c.Initial(), "--initial-cluster-token", filepath.Base(c.Dir)}
-}
+func identity(c *local.Cluster, m *local.Member) []string { return c.Identity(m) }
 
 func wipe(t testing.TB, m *local.Member) {
 	t.Helper()
