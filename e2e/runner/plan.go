@@ -23,9 +23,10 @@ var (
 )
 
 const (
-	lastRelease  = "6336d31"
-	firstRelease = "6848120"
-	maven        = "../mvnw -B --no-transfer-progress"
+	lastRelease   = "d7a6619"
+	secondRelease = "6336d31"
+	firstRelease  = "6848120"
+	maven         = "../mvnw -B --no-transfer-progress"
 	// With these options Maven writes no classes or jars, which other steps are using.
 	prebuilt = "-Dkvorum.prebuilt=true -Dkvorum.jar.phase=none"
 )
@@ -60,6 +61,7 @@ func newPlan(s settings) plan {
 			{name: "soak", run: `go test ./soak -count=1 -v -timeout 0 -server "$SERVER" -seed "$SEED" -rounds ` + pick(s, "20", "200"), needs: builtWithGo, cores: 1, jvm: quick},
 		}},
 		{"histories", reliability, "clients see nothing impossible while several faults overlap", histories(s)},
+		{"disasters", reliability, "a primary, its standby and their backups come through sequences of disasters", []step{disasters(s)}},
 		{"planted", extended, "the history checker finds bugs that are planted in the server", []step{
 			{name: "planted-bugs", run: `go run ./histories/planted -server "$JVM_BUILD/bin/kvorum" ` + pick(s, "-only lease", ""), needs: builtWithGo, requires: faultPrograms, cores: 1.2},
 		}},
@@ -82,7 +84,7 @@ func newPlan(s settings) plan {
 		}, step{name: "object-storage-tls", run: "TLS=1 backup/check.sh " + prebuilt, needs: []string{"package", "s3-server"}, cores: 0.5})},
 		{"upgrade", reliability, "data of earlier releases opens; members roll forward and back under load", onlyLong(s, []step{
 			upgrade(lastRelease),
-		}, upgrade(firstRelease))},
+		}, upgrade(secondRelease), upgrade(firstRelease))},
 		{"space", reliability, "full volumes lose nothing, and are freed as the manual says", []step{
 			{name: "space", run: `go test ./space -count=1 -timeout 0 -server "$SERVER"`, needs: builtWithGo, requires: []requirement{root}, cores: 1, jvm: quick},
 		}},
@@ -118,7 +120,7 @@ func newPlan(s settings) plan {
 			{name: "lint-prose", run: "../checks/prose.sh && python3 -B ../checks/prose/lint_test.py", requires: []requirement{gcc, python}},
 		}},
 		{"harness", unit, "the test tools and mvnw pass their own tests", []step{
-			{name: "harness", run: "go test -count=1 ./runner ./histories/... ./local ./mvnw\n" +
+			{name: "harness", run: "go test -count=1 ./runner ./histories/... ./disasters/ledger ./local ./mvnw\n" +
 				`go test -count=1 ./local/command -server "$PEERS_BIN/etcd"` + "\n" +
 				"for tool in docs bench; do python3 -B -m unittest discover -s $tool -p '*_test.py'; done",
 				needs: []string{"go-programs", "etcd"}, requires: []requirement{python, ip}, cores: 0.4},
@@ -165,7 +167,7 @@ func preparations(s settings) []step {
 		{name: "older-etcd", run: `[ -x "$PEERS_BIN/3.6/common.test" ] && [ -x "$PEERS_BIN/etcdctl34" ] || peers/build.sh "$PEERS_BIN" older`},
 		{name: "etcd-3.5", run: `[ -x "$PEERS_BIN/3.5/etcdutl" ] || peers/build.sh "$PEERS_BIN" 3.5`},
 	}
-	for _, release := range []string{lastRelease, firstRelease} {
+	for _, release := range []string{lastRelease, secondRelease, firstRelease} {
 		steps = append(steps, step{name: "build-" + release, run: "roll/build.sh " + release, after: built, requires: []requirement{history}})
 	}
 	for i := range steps {
@@ -204,6 +206,17 @@ func histories(s settings) []step {
 		history("histories-seed-303", fmt.Sprintf(seedOfBug, 3, 303)),
 		history("histories-seed-501", fmt.Sprintf(seedOfBug, 5, 501)),
 		history("histories-seed-503", fmt.Sprintf(seedOfBug, 5, 503)))
+}
+
+// shortDisasters has each kind of step, which a few drawn lifecycles would not.
+const shortDisasters = "kvorum/1/1/auth,upgrade,roll-back:source,restore:time,fail-back,reseed:source-lost " +
+	"etcd/1/1/auth,change-users+kill-both,delete-prefix,fill-quota,back-up:standby+kill-command,wipe:source,fail-back " +
+	"etcd/1/3/open,kill:source,partition:members,compact,replace-member:standby,reseed+kill-standby,promote:planned"
+
+func disasters(s settings) step {
+	return step{name: "disasters", needs: append([]string{"build-" + lastRelease}, builtWithEtcd...), cores: 1.2, jvm: quick,
+		run: `go test ./disasters -count=1 -v -timeout 0 -parallel 2 -server "$SERVER" -peers "$PEERS_BIN" -logs "$WORK" -seed "$SEED" ` +
+			`-old "$(roll/build.sh ` + lastRelease + `)" ` + pick(s, "-steps '"+shortDisasters+"'", "-disasters 300")}
 }
 
 func client(name string, requires ...requirement) step {
