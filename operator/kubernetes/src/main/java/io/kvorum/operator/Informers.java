@@ -17,6 +17,7 @@ import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.runtime.kubernetes.Caches;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +38,7 @@ public final class Informers implements Caches {
   private volatile InformerEventSource<KvorumBackupSchedule, KvorumCluster> schedules;
   private volatile InformerEventSource<Node, KvorumCluster> nodes;
   private final Map<ResourceID, List<String>> workloadProblems = new ConcurrentHashMap<>();
+  private final Map<ResourceID, CredentialsReport> credentials = new ConcurrentHashMap<>();
 
   List<EventSource<?, KvorumCluster>> sources(EventSourceContext<KvorumCluster> context) {
     clusters = context.getPrimaryCache();
@@ -124,6 +126,16 @@ public final class Informers implements Caches {
   @Override
   public List<KvorumBackupSchedule> schedules(String namespace) {
     return schedules.list(namespace, schedule -> true).toList();
+  }
+
+  /** Stores what the reconcile of a cluster's users has found. */
+  public void credentials(ResourceID cluster, Optional<CredentialsReport> report) {
+    credentials.compute(cluster, (_, _) -> report.orElse(null));
+  }
+
+  @Override
+  public Optional<CredentialsReport> credentials(String namespace, String cluster) {
+    return Optional.ofNullable(credentials.get(new ResourceID(cluster, namespace)));
   }
 
   /** Told by those that look after workloads. */

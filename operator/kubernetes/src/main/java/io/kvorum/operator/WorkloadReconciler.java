@@ -1,5 +1,6 @@
 package io.kvorum.operator;
 
+import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.javaoperatorsdk.operator.api.reconciler.Context;
 import io.javaoperatorsdk.operator.api.reconciler.ControllerConfiguration;
 import io.javaoperatorsdk.operator.api.reconciler.EventSourceContext;
@@ -8,7 +9,9 @@ import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.runtime.kubernetes.WorkloadRuntime;
+import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +37,7 @@ public final class WorkloadReconciler implements Reconciler<KvorumCluster> {
   private final Optional<UserInformers> users;
   private final Function<ResourceID, WorkloadRuntime> runtimes;
   private final BiConsumer<ResourceID, List<String>> problems;
+  private final BiConsumer<ResourceID, Optional<CredentialsReport>> credentials;
   private final Map<ResourceID, Unit> known = new ConcurrentHashMap<>();
 
   /** What one cluster needs from pass to pass. */
@@ -57,13 +61,16 @@ public final class WorkloadReconciler implements Reconciler<KvorumCluster> {
    * @param users empty where the API server does not serve KvorumUsers
    * @param runtimes makes what acts for a cluster
    * @param problems is told after each pass what its status should say
+   * @param credentials is told the same about the condition CredentialsKept
    */
   public WorkloadReconciler(
-      WorkloadInformers informers, Optional<UserInformers> users, Function<ResourceID, WorkloadRuntime> runtimes, BiConsumer<ResourceID, List<String>> problems) {
+      WorkloadInformers informers, Optional<UserInformers> users, Function<ResourceID, WorkloadRuntime> runtimes, BiConsumer<ResourceID, List<String>> problems,
+      BiConsumer<ResourceID, Optional<CredentialsReport>> credentials) {
     this.informers = informers;
     this.users = users;
     this.runtimes = runtimes;
     this.problems = problems;
+    this.credentials = credentials;
   }
 
   @Override
@@ -81,7 +88,17 @@ public final class WorkloadReconciler implements Reconciler<KvorumCluster> {
       return UpdateControl.noUpdate();
     }
     Unit unit = known.computeIfAbsent(id, one -> new Unit(runtimes.apply(one)));
-    WorkloadRuntime.Outcome outcome = unit.runtime.pass(cluster);
+    WorkloadRuntime.Outcome outcome;
+    try {
+      outcome = unit.runtime.pass(cluster);
+    } catch (KubernetesClientException e) {
+      if (e.getCode() != HttpURLConnection.HTTP_CONFLICT) {
+        throw e;
+      }
+      // The cached cluster was outdated.
+      return UpdateControl.<KvorumCluster>noUpdate().rescheduleAfter(FIRST_PAUSE);
+    }
+    credentials.accept(id, unit.runtime.credentials());
     problems.accept(id, outcome.problems());
     if (outcome.again() && !outcome.problems().isEmpty()) {
       LOG.log(Level.WARNING, "{0}: cannot set up the users of all workloads, trying again: {1}", new Object[] {id, outcome.problems()});
@@ -96,6 +113,7 @@ public final class WorkloadReconciler implements Reconciler<KvorumCluster> {
       Unit gone = present.contains(id) ? null : known.remove(id);
       if (gone != null) {
         problems.accept(id, List.of());
+        credentials.accept(id, Optional.empty());
         gone.runtime.close();
       }
     }

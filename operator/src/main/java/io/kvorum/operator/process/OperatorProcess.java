@@ -127,7 +127,7 @@ public final class OperatorProcess {
     made.register(
         new WorkloadReconciler(
             workloads, users, id -> new WorkloadRuntime(installation, workloads, users, settings.namespaces(), new ClusterRef(id.getNamespace().orElseThrow(), id.getName())),
-            informers::workloadProblems),
+            informers::workloadProblems, informers::credentials),
         override -> watch(override, settings));
     made.register(
         new AgentSecretReconciler(new OrphanedSecrets(client, clock)), override -> watch(override, settings).withReconciliationMaxInterval(LOOK_AT_ORPHANS));

@@ -24,4 +24,10 @@ import io.fabric8.kubernetes.model.annotation.Version;
 @AdditionalPrinterColumn(name = "Phase", jsonPath = ".status.phase", type = Type.STRING)
 @AdditionalPrinterColumn(name = "Step", jsonPath = ".status.step", type = Type.STRING)
 @AdditionalPrinterColumn(name = "Age", jsonPath = ".metadata.creationTimestamp", type = Type.DATE)
-public final class KvorumOperation extends CustomResource<KvorumOperationSpec, KvorumOperationStatus> implements Namespaced {}
+public final class KvorumOperation extends CustomResource<KvorumOperationSpec, KvorumOperationStatus> implements Namespaced {
+  /** Annotation of a promote operation. With "true", it does not wait to see whether clients still renew leases at the source. */
+  public static final String SKIP_LEASE_CHECK = Api.GROUP + "/skip-lease-check";
+
+  /** Annotation of a follow operation. With "true", the standby takes the keys and users of a source that it cannot prove to be right. */
+  public static final String ACCEPT_SOURCE = Api.GROUP + "/accept-source";
+}

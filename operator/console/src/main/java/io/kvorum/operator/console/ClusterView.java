@@ -10,6 +10,8 @@ import io.kvorum.operator.api.KvorumBackupStatus;
 import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.api.KvorumMemberStatus;
+import io.kvorum.operator.api.StandbyStatus;
+import io.kvorum.operator.observe.StandbyReport;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import io.kvorum.operator.plan.Plan;
@@ -163,7 +165,8 @@ final class ClusterView {
             .filter(member -> votes(member) && answer(member).isEmpty())
             .map(KvorumClusterStatus.Member::name)
             .collect(Collectors.joining(", "));
-    String message = stored.message();
+    Optional<String> split = inputs.store().disagreement().filter(_ -> !recovering());
+    String message = split.orElse(stored.message());
     if (message.isEmpty() && leader.isEmpty()) {
       message = "The cluster has no leader and cannot accept writes.";
     } else if (message.isEmpty() && !inputs.store().alarms().isEmpty()) {
@@ -171,14 +174,17 @@ final class ClusterView {
           "Writes are refused: the "
               + inputs.store().alarms().getFirst().kind()
               + " alarm is raised.";
+    } else if (message.isEmpty() && inputs.store().standby().details().stalled()) {
+      message = "The standby does not keep up with its source, so a failover may lose writes.";
     } else if (message.isEmpty() && !unreachable.isEmpty()) {
       message = "No response from " + unreachable + ".";
     }
     return new Responses.Summary(
         stored.namespace(),
         stored.name(),
-        stored.phase(),
+        split.isPresent() ? Api.word(KvorumClusterStatus.Phase.FAILED) : stored.phase(),
         stored.healthy()
+            && split.isEmpty()
             && leader.isPresent()
             && now.healthy() == now.voters()
             && inputs.store().alarms().isEmpty(),
@@ -190,6 +196,14 @@ final class ClusterView {
         leader.map(MemberAnswer::member).orElse(null),
         message,
         stored.version());
+  }
+
+  /** A quorum recovery and a restore begin another history on purpose. */
+  private boolean recovering() {
+    CurrentAction action = status.currentAction();
+    return action != null
+        && (action.type() == CurrentAction.Type.RECOVER_QUORUM
+            || action.type() == CurrentAction.Type.RESTORE_IN_PLACE);
   }
 
   /** Counts the voters that respond and know a leader. Returns empty if there are no voters. */
@@ -295,12 +309,19 @@ final class ClusterView {
         .map(
             standby ->
                 new Responses.Standby(
-                    Api.word(standby.state()),
+                    standbyState(standby.state()),
                     standby.source(),
                     standby.lagRevisions().toString(),
                     standby.lagSeconds(),
                     standby.verifiedRevision().toString(),
                     standby.problem()));
+  }
+
+  private String standbyState(StandbyStatus.State state) {
+    StandbyReport.Details details = inputs.store().standby().details();
+    String word =
+        state == StandbyStatus.State.SEEDING && details.hasData() ? "Reseeding" : Api.word(state);
+    return details.stalled() && state != StandbyStatus.State.DIVERGED ? word + ", stalled" : word;
   }
 
   private Responses.Activity activity() {

@@ -4,11 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.api.KvorumBackupSchedule;
+import io.kvorum.operator.observe.StandbyReport;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.observe.StoreState.ActiveAlarm;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
+import io.kvorum.operator.quota.QuotaState;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -60,8 +63,12 @@ class ClusterViewTest {
 
   private static Responses.Cluster portrait(
       String status, List<ActiveAlarm> alarms, MemberAnswer... answers) {
+    return portrait(
+        status, new StoreState(List.of(answers), Optional.empty(), alarms, Optional.empty()));
+  }
+
+  private static Responses.Cluster portrait(String status, StoreState store) {
     FakeClusterSource source = new FakeClusterSource();
-    StoreState store = new StoreState(List.of(answers), Optional.empty(), alarms, Optional.empty());
     return ClusterView.of(
         new ClusterView.Inputs(
             source.cluster(source.put("shop", "kv", status)).orElseThrow(),
@@ -203,5 +210,38 @@ class ClusterViewTest {
     assertThat(seen.summary().phase()).isEqualTo("Pending");
     assertThat(seen.summary().message()).contains("has not reconciled");
     assertThat(seen.quorum()).isNull();
+  }
+
+  @Test
+  void aStalledReseedIsShown() {
+    StandbyReport report =
+        new StandbyReport(
+            Optional.empty(),
+            new StandbyReport.Details(true, true, false, 0, Optional.empty()),
+            Optional.empty());
+    assertThat(
+            portrait("{standby: {state: Seeding}}", StoreState.UNKNOWN.withStandby(report))
+                .standby()
+                .state())
+        .isEqualTo("Reseeding, stalled");
+  }
+
+  @Test
+  void membersThatDisagreeAreAFailure() {
+    StoreState split =
+        new StoreState(
+            List.of(),
+            Optional.empty(),
+            List.of(),
+            Optional.empty(),
+            Optional.empty(),
+            Map.of(),
+            StandbyReport.UNKNOWN,
+            new QuotaState.Unknown(),
+            Optional.of("two leaders"));
+    Responses.Summary summary =
+        portrait("{phase: Running, members: [{name: kv-0, role: Voter}]}", split).summary();
+    assertThat(summary.phase()).isEqualTo("Failed");
+    assertThat(summary.message()).isEqualTo("two leaders");
   }
 }

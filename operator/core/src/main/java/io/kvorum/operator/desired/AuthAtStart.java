@@ -5,7 +5,7 @@ import io.fabric8.kubernetes.api.model.ContainerBuilder;
 import io.fabric8.kubernetes.api.model.Volume;
 import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.api.KvorumCluster;
-import io.kvorum.operator.api.KvorumClusterStatus;
+import io.kvorum.operator.api.StandbyStatus;
 import java.util.List;
 import java.util.Map;
 
@@ -29,18 +29,37 @@ public final class AuthAtStart {
 
   /** Whether authentication is wanted, and the data that a member starts with may lack it. */
   public static boolean isRequired(KvorumCluster cluster) {
-    KvorumClusterStatus status = cluster.known();
-    CurrentAction action = status.currentAction();
-    boolean pending =
-        action != null
-            && (action.type() == CurrentAction.Type.RESTORE_IN_PLACE
-                || action.type() == CurrentAction.Type.ENABLE_AUTH);
-    return cluster.getSpec().wantsAuth() && (pending || status.memory().rootSecret().isEmpty());
+    return cluster.getSpec().wantsAuth()
+        && (pending(cluster) || cluster.known().memory().rootSecret().isEmpty());
+  }
+
+  private static boolean pending(KvorumCluster cluster) {
+    CurrentAction action = cluster.known().currentAction();
+    return action != null
+        && (action.type() == CurrentAction.Type.RESTORE_IN_PLACE
+            || action.type() == CurrentAction.Type.ENABLE_AUTH);
+  }
+
+  /**
+   * Whether the data is known to have authentication: the cluster's own, or that of a standby's
+   * source.
+   */
+  public static boolean isInForce(KvorumCluster cluster) {
+    StandbyStatus standby = cluster.known().standby();
+    return !isRequired(cluster) || (standby != null && standby.authEnabled() && !pending(cluster));
   }
 
   /** Returns the entries for a member's ConfigMap. */
   static Map<String, String> configData(KvorumCluster cluster) {
-    return isRequired(cluster) ? Map.of(VARIABLE, MOUNT + "/" + Secrets.PASSWORD) : Map.of();
+    // A member reads the password at its start and sets it at the promotion, when it may be
+    // outdated. A source that needs a login passes its authentication on anyway.
+    boolean fromSource =
+        cluster.readOnlyStandby()
+            && StandbySource.withLogin(cluster.getSpec()).isPresent()
+            && !pending(cluster);
+    return isRequired(cluster) && !fromSource
+        ? Map.of(VARIABLE, MOUNT + "/" + Secrets.PASSWORD)
+        : Map.of();
   }
 
   static Container container(KvorumCluster cluster, String member, Container plain) {

@@ -70,7 +70,10 @@ public final class Monitoring {
         alert(
             "KvorumStandbyLagging", "min(kvorum_standby_lag_seconds" + jobs + ") > " + standby.maxLagSeconds() + " and " + state.formatted("following"), "5m",
             "warning", "The standby " + name + " lags behind its source, so a failover would lose writes."),
-        alert("KvorumStandbySeeding", state.formatted("seeding"), "30m", "warning", "The standby " + name + " has no complete copy of its source."),
+        alert(
+            "KvorumStandbyStalled", "max(kvorum_standby_stalled" + jobs + ") == 1 and min(kvorum_standby_lag_seconds" + jobs + ") > " + standby.maxLagSeconds(), "1m",
+            "warning", "The standby " + name + " does not keep up with its source. See its StandbyInSync condition."),
+        alert("KvorumStandbySeeding", state.formatted("seeding"), "30m", "warning", "The standby " + name + " is still loading a snapshot of its source."),
         alert("KvorumStandbyDiverged", state.formatted("diverged"), "1m", "critical", "The standby " + name + " has other data than its source and has stopped following."));
   }
 

@@ -176,13 +176,14 @@ public record Observation(
    * @param holdsLease this operator instance holds its leader lease (guard G1)
    * @param fleetRollouts how many other clusters are being rolled now
    * @param namespaceEnds the namespace is being deleted as well: nothing can be made in it any more
+   * @param credentials what is known about users that came from another cluster
    * @param workloadProblems why workloads that ask for an agent do not get all that they need
    * @param turn whose roll is waited for before the members take over the image repository that is now the installation's; empty when they run from it, or may
    * @param storageClassMissing a member needs a volume of the storage class that the specification names, and there is no such StorageClass
    */
   public record Facts(
       String templateHash, boolean templateByUser, String configHash, boolean configPublished, List<String> missingSecrets, Certificates certificates, boolean holdsLease,
-      int fleetRollouts, boolean namespaceEnds, List<String> workloadProblems, String turn, boolean storageClassMissing) {
+      int fleetRollouts, boolean namespaceEnds, List<String> workloadProblems, String turn, boolean storageClassMissing, Optional<CredentialsReport> credentials) {
     public Facts {
       missingSecrets = List.copyOf(missingSecrets);
       workloadProblems = List.copyOf(workloadProblems);
@@ -192,7 +193,7 @@ public record Observation(
     public Facts(
         String templateHash, boolean templateByUser, String configHash, boolean configPublished, List<String> missingSecrets, Certificates certificates,
         boolean holdsLease, int fleetRollouts, boolean namespaceEnds, List<String> workloadProblems) {
-      this(templateHash, templateByUser, configHash, configPublished, missingSecrets, certificates, holdsLease, fleetRollouts, namespaceEnds, workloadProblems, "", false);
+      this(templateHash, templateByUser, configHash, configPublished, missingSecrets, certificates, holdsLease, fleetRollouts, namespaceEnds, workloadProblems, "", false, Optional.empty());
     }
 
     /** In a namespace that stays. */

@@ -19,10 +19,11 @@ import java.util.Set;
  * @param failures by member name, why a member that was asked gave no answer; the text stays the same while the cause does
  * @param standby whether the cluster follows another one
  * @param quotas the quotas by prefix
+ * @param disagreement why the members that answered cannot be one cluster
  */
 public record StoreState(
     List<MemberAnswer> answers, Optional<MemberList> membership, List<ActiveAlarm> alarms, Optional<Boolean> authEnabled,
-    Optional<HashComparison> comparison, Map<String, String> failures, StandbyReport standby, QuotaState quotas) {
+    Optional<HashComparison> comparison, Map<String, String> failures, StandbyReport standby, QuotaState quotas, Optional<String> disagreement) {
 
   /** Nothing is known of the store. */
   public static final StoreState UNKNOWN = new StoreState(List.of(), Optional.empty(), List.of(), Optional.empty());
@@ -37,17 +38,17 @@ public record StoreState(
   public StoreState(
       List<MemberAnswer> answers, Optional<MemberList> membership, List<ActiveAlarm> alarms, Optional<Boolean> authEnabled,
       Optional<HashComparison> comparison, Map<String, String> failures) {
-    this(answers, membership, alarms, authEnabled, comparison, failures, StandbyReport.UNKNOWN, new QuotaState.Unknown());
+    this(answers, membership, alarms, authEnabled, comparison, failures, StandbyReport.UNKNOWN, new QuotaState.Unknown(), Optional.empty());
   }
 
   /** The same with this report. */
   public StoreState withStandby(StandbyReport other) {
-    return new StoreState(answers, membership, alarms, authEnabled, comparison, failures, other, quotas);
+    return new StoreState(answers, membership, alarms, authEnabled, comparison, failures, other, quotas, disagreement);
   }
 
   /** The same with these quotas. */
   public StoreState withQuotas(QuotaState other) {
-    return new StoreState(answers, membership, alarms, authEnabled, comparison, failures, standby, other);
+    return new StoreState(answers, membership, alarms, authEnabled, comparison, failures, standby, other, disagreement);
   }
 
   /** Without a comparison. */
@@ -57,12 +58,12 @@ public record StoreState(
 
   /** The same with other answers. */
   public StoreState withAnswers(List<MemberAnswer> others) {
-    return new StoreState(others, membership, alarms, authEnabled, comparison, failures, standby, quotas);
+    return new StoreState(others, membership, alarms, authEnabled, comparison, failures, standby, quotas, disagreement);
   }
 
   /** The same with this comparison. */
   public StoreState withComparison(Optional<HashComparison> other) {
-    return new StoreState(answers, membership, alarms, authEnabled, other, failures, standby, quotas);
+    return new StoreState(answers, membership, alarms, authEnabled, other, failures, standby, quotas, disagreement);
   }
 
   /**

@@ -104,10 +104,10 @@ public sealed interface Action {
   }
 
   /** Starts the promotion of a standby. A later observation has the result for this request. */
-  record PromoteStandby(String request, boolean force) implements Action {}
+  record PromoteStandby(String request, boolean force, boolean skipLeaseCheck) implements Action {}
 
   /** Starts to turn the cluster into a standby. A later observation has the result for this request. */
-  record FollowSource(String request) implements Action {}
+  record FollowSource(String request, boolean acceptSource) implements Action {}
 
   /** Begins to hash these members' data at a revision, one after the other; what comes of it is in a later observation. */
   record CompareData(List<String> members, long revision) implements Action {

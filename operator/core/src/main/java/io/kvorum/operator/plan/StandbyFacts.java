@@ -2,6 +2,7 @@ package io.kvorum.operator.plan;
 
 import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.Condition.Status;
+import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.api.StandbySpec;
 import io.kvorum.operator.api.StandbyStatus;
 import io.kvorum.operator.api.StandbyStatus.State;
@@ -9,6 +10,7 @@ import io.kvorum.operator.api.StandbyStatusBuilder;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.observe.Observation;
+import io.kvorum.operator.observe.StandbyReport;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -34,6 +36,8 @@ public final class StandbyFacts {
   public enum Reason {
     FOLLOWING,
     SEEDING,
+    RESEEDING,
+    STALLED,
     LAGGING,
     SOURCE_UNAVAILABLE,
     DIVERGED,
@@ -46,6 +50,7 @@ public final class StandbyFacts {
     /** Whether the cluster is a standby that could not take over without losing writes. */
     public boolean degraded() {
       return reason == Reason.LAGGING
+          || reason == Reason.STALLED
           || reason == Reason.SOURCE_UNAVAILABLE
           || reason == Reason.DIVERGED;
     }
@@ -67,7 +72,7 @@ public final class StandbyFacts {
         .orElse(seen.cluster().readOnlyStandby());
   }
 
-  /** Whether the standby is loading a snapshot, and so has no complete data. */
+  /** Whether the standby is loading a snapshot. Its data is then incomplete, or does not change. */
   public static boolean seeding(Situation situation) {
     return status(situation).filter(status -> status.state() == State.SEEDING).isPresent();
   }
@@ -75,6 +80,11 @@ public final class StandbyFacts {
   /** Returns what the leader has reported in this reconcile. */
   public static Optional<StandbyStatus> reported(Situation situation) {
     return situation.observation().store().standby().leader();
+  }
+
+  /** Returns the rest of the leader's report. */
+  public static StandbyReport.Details details(Situation situation) {
+    return situation.observation().store().standby().details();
   }
 
   /** Returns status.standby as this reconcile writes it. */
@@ -133,21 +143,8 @@ public final class StandbyFacts {
                 switch (status.state()) {
                   case PROMOTED -> Optional.empty();
                   case FOLLOWING -> Optional.of(following(situation, status));
-                  case SEEDING ->
-                      no(
-                          Reason.SEEDING,
-                          "the standby is loading a snapshot of the source and serves no keys yet"
-                              + detail(status));
-                  case DIVERGED ->
-                      no(
-                          Reason.DIVERGED,
-                          "the standby has stopped following, because the source has other data"
-                              + detail(status)
-                              + "; if spec.standby was wrong, correct it and run kubectl kvorum"
-                              + " follow "
-                              + name
-                              + "; otherwise delete this cluster and its PVCs, and create it"
-                              + " again");
+                  case SEEDING -> loading(situation, status);
+                  case DIVERGED -> no(Reason.DIVERGED, diverged(name, status));
                   case NONE ->
                       no(
                           Reason.NOT_FOLLOWING,
@@ -158,13 +155,48 @@ public final class StandbyFacts {
                 });
   }
 
-  private static Health following(Situation situation, StandbyStatus status) {
+  private static Optional<Health> loading(Situation situation, StandbyStatus status) {
+    if (!details(situation).hasData()) {
+      return no(
+          Reason.SEEDING,
+          "the standby is loading a snapshot of the source and serves no keys yet"
+              + detail(status));
+    }
+    boolean stalled =
+        details(situation).stalled() && status.lagSeconds() > maxLagSeconds(situation);
+    return no(
+        stalled ? Reason.STALLED : Reason.RESEEDING,
+        "the standby serves its older copy while it loads a new snapshot of the source"
+            + detail(status));
+  }
+
+  /** The store's message names the flag exactly when a confirmation can help. */
+  private static String diverged(String name, StandbyStatus status) {
+    String remedy =
+        status.problem().contains("--accept-source")
+            ? "if the source is right, run kubectl kvorum follow %1$s --accept-source"
+            : "if spec.standby was wrong, correct it and run kubectl kvorum follow %1$s; if the"
+                + " source is right, create a new standby";
+    return "the standby has stopped following, because the source has or may have other data"
+        + detail(status)
+        + "; if the source has lost data, keep this copy with kubectl kvorum promote "
+        + name
+        + " --force; "
+        + remedy.formatted(name);
+  }
+
+  private static int maxLagSeconds(Situation situation) {
     StandbySpec spec = situation.spec().standby();
-    int limit = spec == null ? StandbySpec.MAX_LAG_SECONDS : spec.maxLagSeconds();
+    return spec == null ? StandbySpec.MAX_LAG_SECONDS : spec.maxLagSeconds();
+  }
+
+  private static Health following(Situation situation, StandbyStatus status) {
+    int limit = maxLagSeconds(situation);
     if (status.lagSeconds() > limit) {
+      Reason behind = status.problem().isEmpty() ? Reason.LAGGING : Reason.SOURCE_UNAVAILABLE;
       return new Health(
           Status.FALSE,
-          status.problem().isEmpty() ? Reason.LAGGING : Reason.SOURCE_UNAVAILABLE,
+          details(situation).stalled() ? Reason.STALLED : behind,
           "the standby is more than "
               + limit
               + " seconds (spec.standby.maxLagSeconds) behind the source"
@@ -187,8 +219,19 @@ public final class StandbyFacts {
     return status.problem().isEmpty() ? "" : ": " + status.problem();
   }
 
-  /** Emits one Event for each change of the state. */
+  /** Whether this status says that the standby is stalled. */
+  public static boolean stalled(KvorumClusterStatus status) {
+    return status
+        .condition(IN_SYNC)
+        .filter(condition -> condition.reason().equals(Api.word(Reason.STALLED)))
+        .isPresent();
+  }
+
+  /** Emits one Event for each stall, and for each change of the state. */
   public static void addEvents(Situation situation, Draft draft) {
+    health(situation)
+        .filter(health -> health.reason() == Reason.STALLED && !stalled(situation.status()))
+        .ifPresent(health -> draft.event(EventReason.STANDBY_STALLED, "", health.message()));
     State before =
         situation.status().standby() == null ? State.NONE : situation.status().standby().state();
     Optional<StandbyStatus> changed = status(situation).filter(status -> status.state() != before);
@@ -210,14 +253,22 @@ public final class StandbyFacts {
               EventReason.STANDBY_DIVERGED,
               "",
               "the standby has stopped following " + source + detail(status));
-      case PROMOTED -> draft.event(EventReason.STANDBY_PROMOTED, "", promoted(status));
+      case PROMOTED -> draft.event(EventReason.STANDBY_PROMOTED, "", promoted(situation, status));
     }
   }
 
   /** Describes a promoted cluster. */
-  public static String promoted(StandbyStatus status) {
-    return "the cluster was promoted at revision "
-        + status.promotedRevision()
-        + " and accepts writes";
+  public static String promoted(Situation situation, StandbyStatus status) {
+    String promoted =
+        "the cluster was promoted at revision " + status.promotedRevision() + " and accepts writes";
+    StandbyReport.Details details = details(situation);
+    if (!details.forced()) {
+      return promoted;
+    }
+    return "%s; the promotion was forced and skipped %d revisions, and writes that the source accepted after %s may be lost"
+        .formatted(
+            promoted,
+            details.skippedRevisions(),
+            details.caughtUp().map(Api::time).orElse("revision " + status.promotedRevision()));
   }
 }

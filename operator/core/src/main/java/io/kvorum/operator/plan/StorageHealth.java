@@ -74,10 +74,12 @@ public record StorageHealth(State state, String message) {
 
   /** Whether a compaction or a defragmentation could free space on some member. */
   public static boolean reclaimable(Situation situation) {
+    // Only its source compacts a standby.
+    boolean compactable = !StandbyFacts.readOnly(situation);
     return answers(situation).stream()
         .anyMatch(
             answer ->
-                !answer.capacity().map(Capacity::compacted).orElse(false)
+                (compactable && !answer.capacity().map(Capacity::compacted).orElse(false))
                     || answer.inUseBytes() < answer.databaseBytes() / 10 * 9);
   }
 

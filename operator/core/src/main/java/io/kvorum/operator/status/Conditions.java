@@ -6,6 +6,7 @@ import io.kvorum.operator.api.Condition.Status;
 import io.kvorum.operator.api.KvorumMemberStatus;
 import io.kvorum.operator.api.KvorumMemberStatusBuilder;
 import io.kvorum.operator.event.Text;
+import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.observe.Observation.Certificates;
 import io.kvorum.operator.plan.BackupFacts;
 import io.kvorum.operator.plan.ExistingData;
@@ -23,6 +24,7 @@ import io.kvorum.operator.plan.rung.ClusterQuotas;
 import io.kvorum.operator.plan.rung.Identity;
 import io.kvorum.operator.plan.rung.QuorumLoss;
 import io.kvorum.operator.plan.rung.StorageClassChange;
+import io.kvorum.operator.users.InheritedUsers;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -61,6 +63,7 @@ final class Conditions {
     all.certificates();
     all.backup();
     all.standby();
+    all.credentials();
     ClusterQuotas.finding(situation).ifPresent(quotas -> all.set(ClusterQuotas.APPLIED, quotas.status(), Api.word(quotas.reason()), quotas.message()));
     all.spread();
     all.workloads();
@@ -86,6 +89,7 @@ final class Conditions {
 
   private void ready() {
     Optional<WriteRefusal> refusal = WriteRefusal.of(situation);
+    Optional<Identity.Finding> split = Identity.find(situation).filter(finding -> finding.problem() == Identity.Problem.SPLIT_BRAIN);
     if (deleting() && situation.healthyVoters().size() < Math.max(1, situation.voterCount())) {
       set("Ready", Status.FALSE, "Deleting", plan.progress().message());
     } else if (situation.spec().hibernated()) {
@@ -94,6 +98,8 @@ final class Conditions {
       set("Ready", Status.FALSE, "Bootstrapping", bootstrapping(plan.progress().message()));
     } else if (ExistingData.arrivedLate(situation)) {
       set("Ready", Status.FALSE, "UnusedVolumes", ExistingData.describeUnused(ExistingData.unused(situation)));
+    } else if (split.isPresent()) {
+      set("Ready", Status.FALSE, "SplitBrain", split.get().message());
     } else if (!situation.quorumAvailable()) {
       set("Ready", Status.FALSE, "QuorumLost", withoutQuorum());
     } else if (refusal.isPresent()) {
@@ -286,6 +292,15 @@ final class Conditions {
   /** Returns the message of the standby's condition, if it has this reason. */
   private Optional<String> standby(StandbyFacts.Reason reason) {
     return StandbyFacts.health(situation).filter(health -> health.reason() == reason).map(StandbyFacts.Health::message);
+  }
+
+  /** An operator that has just started keeps the condition until it has read the users. */
+  private void credentials() {
+    if (InheritedUsers.applies(situation.cluster())) {
+      situation.facts().credentials().ifPresentOrElse(
+          report -> set(CredentialsReport.TYPE, report.status(), Api.word(report.reason()), report.message()),
+          () -> situation.status().condition(CredentialsReport.TYPE).ifPresent(old -> set(old.type(), old.status(), old.reason(), old.message())));
+    }
   }
 
   private void spread() {

@@ -6,6 +6,7 @@ import io.kvorum.operator.certificates.KeyPairPem;
 import io.kvorum.operator.certificates.Leaf;
 import io.kvorum.operator.workload.Users;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiFunction;
 
 /**
@@ -16,22 +17,39 @@ import java.util.function.BiFunction;
  *     empty if the operator does not issue this cluster's certificates
  * @param store its users and roles; empty if they could not be read
  * @param unavailable why they could not be read
+ * @param inherited the usernames of its {@link InheritedUsers}
  */
 public record ClusterFacts(
     KvorumCluster object,
     String trusted,
     Optional<BiFunction<KeyPairPem, Leaf, KeyPairPem>> issuer,
     Optional<Users> store,
-    String unavailable) {
+    String unavailable,
+    Set<String> inherited) {
+
+  /** For a cluster without inherited users. */
+  public ClusterFacts(
+      KvorumCluster object,
+      String trusted,
+      Optional<BiFunction<KeyPairPem, Leaf, KeyPairPem>> issuer,
+      Optional<Users> store,
+      String unavailable) {
+    this(object, trusted, issuer, store, unavailable, Set.of());
+  }
+
+  /** The same cluster with these inherited users. */
+  public ClusterFacts withInherited(Set<String> names) {
+    return new ClusterFacts(object, trusted, issuer, store, unavailable, Set.copyOf(names));
+  }
 
   /** The same cluster after its users were read again. */
   public ClusterFacts withStore(Users read) {
-    return new ClusterFacts(object, trusted, issuer, Optional.of(read), "");
+    return new ClusterFacts(object, trusted, issuer, Optional.of(read), "", inherited);
   }
 
   /** The same cluster after its store has stopped answering. */
   public ClusterFacts withoutStore(String why) {
-    return new ClusterFacts(object, trusted, issuer, Optional.empty(), why);
+    return new ClusterFacts(object, trusted, issuer, Optional.empty(), why, inherited);
   }
 
   /** Whether Secrets must stay as they are: the cluster is paused, or its CA is not known. */

@@ -15,7 +15,8 @@ import java.util.stream.Collectors;
  * down, and what a restored backup has brought back.
  *
  * <p>A Secret without an owner keeps the users that it names. That is the state in the middle of a
- * namespace restore, and after {@code kubectl delete --cascade=orphan}.
+ * namespace restore, and after {@code kubectl delete --cascade=orphan}. {@link InheritedUsers} are
+ * kept too.
  */
 public final class DeletedUsers {
   private DeletedUsers() {}
@@ -51,6 +52,7 @@ public final class DeletedUsers {
             .map(Credentials.Login::username)
             .collect(Collectors.toSet());
     return id.accounts(store).stream()
+        .filter(account -> !cluster.inherited().contains(account.user()))
         .filter(account -> !kept.contains(account.user()) || !allowed(account, namespace, cluster))
         .flatMap(account -> account.remove(store).stream())
         .toList();

@@ -46,6 +46,8 @@ import java.util.stream.Collectors;
  *   <li>The Secret is written last, so it never holds credentials that do not work yet. After a
  *       crash before that, step 4 removes the unpublished user and issues another.
  * </ol>
+ *
+ * <p>No step changes or removes {@link InheritedUsers}.
  */
 public final class UserPlanner {
   /**
@@ -107,6 +109,51 @@ public final class UserPlanner {
         .map(credentials -> credentials.current().password());
   }
 
+  /**
+   * Returns why this object and its Secret cannot take over a user that came from another cluster.
+   */
+  public Optional<String> cannotAdopt(String username) {
+    if (seen.secret()
+        .flatMap(UserSecret::controller)
+        .filter(owner -> !owner.getUid().equals(user.getMetadata().getUid()))
+        .isPresent()) {
+      return Optional.of(
+          "the Secret "
+              + user.secretName()
+              + " has another owner; copy it without ownerReferences");
+    }
+    Optional<String> problem = refusal().or(this::certificateProblem).map(Finding::message);
+    if (problem.isPresent()) {
+      return problem;
+    }
+    if (seen.secret().isEmpty()) {
+      return Optional.of(
+          "there is no Secret %s with the label %s; copy it with its labels and without ownerReferences"
+              .formatted(user.secretName(), UserSecret.USER));
+    }
+    boolean named =
+        stored().stream()
+            .flatMap(one -> one.logins().stream())
+            .anyMatch(login -> login.username().equals(username));
+    return named
+            && copiedPassword().map(password -> seen.proven().test(username, password)).orElse(true)
+        ? Optional.empty()
+        : Optional.of("the Secret " + user.secretName() + " has other credentials; copy it again");
+  }
+
+  /**
+   * The password that the store must accept before a replicated user is taken over. Only a fixed
+   * username hides that its copy is outdated.
+   */
+  public Optional<String> copiedPassword() {
+    boolean doubtful =
+        !spec.username().isEmpty()
+            && !byCertificate()
+            && InheritedUsers.replicated(cluster.object())
+            && cluster.store().filter(Users::enabled).isPresent();
+    return stored().filter(_ -> doubtful).map(one -> one.current().password());
+  }
+
   /** Returns the changes to make in this reconcile. */
   public UserPlan plan() {
     Optional<Finding> refusal = refusal();
@@ -117,7 +164,8 @@ public final class UserPlanner {
       return withoutCredentials(Finding.unavailable(cluster.unavailable()), List.of());
     }
     Optional<Credentials> stored = stored();
-    Optional<Finding> obstacle = awaitedSecret().or(() -> takenUsername(stored));
+    Optional<Finding> obstacle =
+        awaitedSecret().or(this::inheritedUsername).or(() -> takenUsername(stored));
     if (obstacle.isPresent()) {
       return withoutCredentials(obstacle.get(), List.of());
     }
@@ -201,6 +249,17 @@ public final class UserPlanner {
             Reason.WAITING_FOR_SECRET,
             "this object was restored, and waits until %s for its Secret %s; to get new credentials at once, remove the annotation %s"
                 .formatted(Api.time(end), user.secretName(), SERVED)));
+  }
+
+  private Optional<Finding> inheritedUsername() {
+    return Optional.of(spec.username())
+        .filter(cluster.inherited()::contains)
+        .map(
+            name ->
+                Finding.no(
+                    Reason.USER_INHERITED,
+                    "the user %1$s came with the cluster's data and keeps its credentials; copy its current Secret, or get new credentials with kubectl annotate kvc %2$s %3$s=%1$s"
+                        .formatted(name, spec.clusterRef(), InheritedUsers.REMOVE)));
   }
 
   private String marker() {
@@ -341,6 +400,7 @@ public final class UserPlanner {
         .flatMap(
             store ->
                 id.accounts(store).stream()
+                    .filter(account -> !cluster.inherited().contains(account.user()))
                     .filter(
                         account ->
                             logins.stream().noneMatch(one -> one.username().equals(account.user())))

@@ -30,6 +30,7 @@ public final class UserStatus {
     AUTH_DISABLED(true),
     PREFIX_NOT_ALLOWED(true),
     USERNAME_TAKEN(true),
+    USER_INHERITED(true),
     SECRET_TAKEN(true),
     SECRET_REFUSED(true),
     CHANGE_REFUSED(true),

@@ -1,5 +1,6 @@
 package io.kvorum.operator.workload;
 
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -17,5 +18,14 @@ public record Users(long clusterId, long revision, boolean enabled, Map<String, 
   public Users {
     users = users.entrySet().stream().collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, entry -> Set.copyOf(entry.getValue())));
     roles = roles.entrySet().stream().collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, entry -> Set.copyOf(entry.getValue())));
+  }
+
+  /** The same without these users and their roles. */
+  public Users without(Set<String> names) {
+    Map<String, Set<String>> otherUsers = new HashMap<>(users);
+    Map<String, Set<Permission>> otherRoles = new HashMap<>(roles);
+    otherUsers.keySet().removeAll(names);
+    otherRoles.keySet().removeIf(role -> names.contains(Account.userOfRole(role)));
+    return new Users(clusterId, revision, enabled, otherUsers, otherRoles);
   }
 }

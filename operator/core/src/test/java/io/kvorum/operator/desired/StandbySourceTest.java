@@ -170,4 +170,13 @@ class StandbySourceTest {
     assertThat(importer.getEnv())
         .anyMatch(variable -> variable.getName().equals("AWS_SECRET_ACCESS_KEY"));
   }
+
+  @Test
+  void membersDoNotHoldBackARootPasswordForThePromotionIfTheSourceHasAuthentication() {
+    String spec = "  auth: {enabled: true}\n  standby: {endpoints: ['https://etcd:2379']%s}";
+    assertThat(AuthAtStart.configData(Examples.cluster(spec.formatted("")))).isNotEmpty();
+    assertThat(
+            AuthAtStart.configData(Examples.cluster(spec.formatted(", passwordSecretRef: source"))))
+        .isEmpty();
+  }
 }

@@ -17,6 +17,7 @@ import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.inject.Annotations;
 import io.kvorum.operator.inject.Wishes;
 import io.kvorum.operator.manual.Manual.Example;
+import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.plan.GuardId;
 import io.kvorum.operator.plan.Plan;
 import io.kvorum.operator.plan.SpecCheck;
@@ -135,6 +136,7 @@ class ManualTest {
     reasons.addAll(words(Identity.Problem.values()));
     reasons.addAll(words(StandbyFacts.Reason.values()));
     reasons.addAll(words(ClusterQuotas.Reason.values()));
+    reasons.addAll(words(CredentialsReport.Reason.values()));
     reasons.addAll(words(EventReason.values()));
 
     assertThat(reasons)

@@ -24,7 +24,9 @@ import io.kvorum.operator.api.KvorumOperationSpec;
 import io.kvorum.operator.api.MemoryBuilder;
 import io.kvorum.operator.api.StandbyStatus;
 import io.kvorum.operator.model.Specs;
+import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.observe.HashComparison;
+import io.kvorum.operator.observe.MemberIdentity;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.Observation.Certificates;
 import io.kvorum.operator.observe.Observation.ClaimState;
@@ -90,6 +92,8 @@ final class Scene {
   String turn = "";
   boolean storageClassMissing;
   List<String> workloadProblems = List.of();
+  List<MemberIdentity> identities = List.of();
+  Optional<CredentialsReport> credentials = Optional.empty();
   private boolean namespaceEnds;
   final List<KvorumBackup> backups = new ArrayList<>();
   final List<KvorumBackupSchedule> schedules = new ArrayList<>();
@@ -224,8 +228,8 @@ final class Scene {
         new Observation.Backups(backups, schedules),
         new StoreState(
             present(one -> one.answer), listKnown && !list.isEmpty() ? Optional.of(new MemberList(CLUSTER, list)) : Optional.empty(), alarms, auth,
-            comparison, failures, standby, quotas),
-        new Observation.Facts(template, templateByUser, config, true, missingSecrets, certificates, lease, 0, namespaceEnds, workloadProblems, turn, storageClassMissing));
+            comparison, failures, standby, quotas, MemberIdentity.disagreement(identities)),
+        new Observation.Facts(template, templateByUser, config, true, missingSecrets, certificates, lease, 0, namespaceEnds, workloadProblems, turn, storageClassMissing, credentials));
   }
 
   private String clusterId() {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.api.CurrentAction;
+import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.api.KvorumOperationStatus;
 import io.kvorum.operator.api.KvorumOperationStatus.Phase;
 import io.kvorum.operator.api.KvorumOperationStatusBuilder;
@@ -15,7 +16,9 @@ import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.observe.StandbyReport;
 import io.kvorum.operator.observe.StandbyReport.Call;
+import io.kvorum.operator.observe.StandbyReport.Details;
 import io.kvorum.operator.observe.StandbyReport.Outcome;
+import io.kvorum.operator.users.InheritedUsers;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +41,14 @@ class StandbyTest {
 
   private void reports(StandbyStatusBuilder status) {
     scene.standby = new StandbyReport(Optional.of(status.build()), scene.standby.call());
+  }
+
+  private void reports(StandbyStatusBuilder status, Details details) {
+    scene.standby = new StandbyReport(Optional.of(status.build()), details, scene.standby.call());
+  }
+
+  private static Details withData(boolean stalled) {
+    return new Details(true, stalled, false, 0, Optional.empty());
   }
 
   private void ask(String task, Map<String, Object> options) {
@@ -168,7 +179,7 @@ class StandbyTest {
   void aPromotionIsCalledOnceAndSucceedsWhenTheLeaderReportsIt() {
     reports(in(State.FOLLOWING));
     ask("promote", Map.of());
-    assertThat(scene.plan().action()).contains(new Action.PromoteStandby(REQUEST, false));
+    assertThat(scene.plan().action()).contains(new Action.PromoteStandby(REQUEST, false, false));
     assertThat(operation().phase()).isEqualTo(Phase.RUNNING);
 
     called(Outcome.RUNNING, "");
@@ -184,7 +195,7 @@ class StandbyTest {
     reports(in(State.FOLLOWING));
     ask("promote", Map.of());
     called(Outcome.UNANSWERED, "no leader");
-    assertThat(scene.plan().action()).contains(new Action.PromoteStandby(REQUEST, false));
+    assertThat(scene.plan().action()).contains(new Action.PromoteStandby(REQUEST, false, false));
 
     called(Outcome.REFUSED, "the source still changes");
     assertThat(scene.plan().action()).isEmpty();
@@ -210,7 +221,7 @@ class StandbyTest {
     scene.operation("gentle", Map.of("clusterRef", "c", "promote", Map.of()));
     ask("promote", Map.of("force", true));
 
-    assertThat(scene.plan().action()).contains(new Action.PromoteStandby(REQUEST, true));
+    assertThat(scene.plan().action()).contains(new Action.PromoteStandby(REQUEST, true, false));
   }
 
   @Test
@@ -231,7 +242,7 @@ class StandbyTest {
     assertThat(scene.plan().action()).contains(new Action.Reload("c-1"));
 
     scene.answer(1, answer -> answer.withConfigHash(scene.config));
-    assertThat(scene.plan().action()).contains(new Action.FollowSource(REQUEST));
+    assertThat(scene.plan().action()).contains(new Action.FollowSource(REQUEST, false));
 
     reports(in(State.FOLLOWING));
     assertThat(operation().phase()).isEqualTo(Phase.SUCCEEDED);
@@ -245,7 +256,7 @@ class StandbyTest {
 
     scene.operations.clear();
     ask("follow", Map.of("promotedRevision", 40));
-    assertThat(scene.plan().action()).contains(new Action.FollowSource(REQUEST));
+    assertThat(scene.plan().action()).contains(new Action.FollowSource(REQUEST, false));
   }
 
   @Test
@@ -253,5 +264,94 @@ class StandbyTest {
     scene.spec("config", Map.of("standby-of", "http://other:2379"));
 
     assertThat(condition("SpecAccepted")).isEqualTo("False ReservedOption");
+  }
+
+  @Test
+  void aReseedingStandbyIsReadyAndOnlyAForcedPromotionTakesItsOlderCopy() {
+    reports(in(State.SEEDING), withData(false));
+    assertThat(condition("Ready")).isEqualTo("True AllHealthy");
+    assertThat(condition("StandbyInSync")).isEqualTo("False Reseeding");
+    ask("promote", Map.of());
+    assertThat(operation().phase()).isEqualTo(Phase.REJECTED);
+    scene.operations.clear();
+    ask("promote", Map.of("force", true));
+    assertThat(scene.plan().action()).contains(new Action.PromoteStandby(REQUEST, true, false));
+  }
+
+  @Test
+  void aStallDegradesTheClusterWithOneEvent() {
+    for (State state : List.of(State.FOLLOWING, State.SEEDING)) {
+      scene.conditions = List.of();
+      scene.storedStandby = in(state).build();
+      reports(in(state).lagSeconds(31L).problem("the watch is silent"), withData(true));
+      assertThat(condition("StandbyInSync")).isEqualTo("False Stalled");
+      assertThat(condition("Degraded")).isEqualTo("True StandbyOutOfSync");
+      assertThat(scene.plan().events())
+          .extracting(PlannedEvent::reason)
+          .containsExactly(EventReason.STANDBY_STALLED);
+      scene.conditions = scene.written().conditions();
+      assertThat(scene.plan().events()).isEmpty();
+    }
+  }
+
+  @Test
+  void aForcedPromotionSaysSinceWhenWritesMayBeLost() {
+    ask("promote", Map.of("force", true));
+    called(Outcome.DONE, "");
+    reports(
+        in(State.PROMOTED), new Details(true, false, true, 1_000_000_000, Optional.of(Scene.NOW)));
+    assertThat(operation().message())
+        .contains("skipped 1000000000", "after " + Api.time(Scene.NOW) + " may be lost");
+    reports(in(State.PROMOTED));
+    assertThat(operation().message()).contains("after that revision may be lost");
+  }
+
+  @Test
+  void anAnnotationSkipsTheLeaseCheck() {
+    reports(in(State.FOLLOWING));
+    ask("promote", Map.of());
+    scene
+        .operations
+        .getLast()
+        .getMetadata()
+        .setAnnotations(Map.of(KvorumOperation.SKIP_LEASE_CHECK, "true"));
+    assertThat(scene.plan().action()).contains(new Action.PromoteStandby(REQUEST, false, true));
+  }
+
+  @Test
+  void followFailsIfTheAcceptedSourceContradictsTheStandby() {
+    reports(in(State.DIVERGED).problem("confirm with --accept-source"));
+    assertThat(scene.written().condition("StandbyInSync").orElseThrow().message())
+        .contains("kubectl kvorum follow c --accept-source");
+    ask("follow", Map.of());
+    scene
+        .operations
+        .getLast()
+        .getMetadata()
+        .setAnnotations(Map.of(KvorumOperation.ACCEPT_SOURCE, "true"));
+    assertThat(scene.plan().action()).contains(new Action.FollowSource(REQUEST, true));
+    called(Outcome.DONE, "");
+    assertThat(operation().phase()).isEqualTo(Phase.FAILED);
+  }
+
+  @Test
+  void theHistoryOfAStandbyIsNoSpaceThatTheOperatorCouldReclaim() {
+    reports(in(State.PROMOTED));
+    assertThat(StorageHealth.reclaimable(scene.situation())).isTrue();
+    reports(in(State.FOLLOWING));
+    assertThat(StorageHealth.reclaimable(scene.situation())).isFalse();
+  }
+
+  @Test
+  void missingCredentialsCauseOneWarningAndOutlastARestartOfTheOperator() {
+    scene.credentials =
+        Optional.of(InheritedUsers.report(scene.situation().cluster(), List.of("web"), List.of()));
+    assertThat(scene.plan().events())
+        .extracting(PlannedEvent::reason)
+        .containsExactly(EventReason.CREDENTIALS_DIFFER);
+    scene.conditions = scene.written().conditions();
+    assertThat(scene.plan().events()).isEmpty();
+    scene.credentials = Optional.empty();
+    assertThat(condition("CredentialsKept")).isEqualTo("False CredentialsMissing");
   }
 }

@@ -55,8 +55,8 @@ public final class Executor {
       case Action.EnableAuth enable -> store.enableAuth(voters(seen, ""), runtime.rootPassword());
       case Action.DisableAuth disable -> store.disableAuth(voters(seen, ""));
       case Action.ChangeQuotas quotas -> store.changeQuotas(voters(seen, ""), quotas.changes());
-      case Action.PromoteStandby promote -> store.promoteStandby(voters(seen, ""), promote.request(), promote.force());
-      case Action.FollowSource follow -> store.followSource(voters(seen, ""), follow.request());
+      case Action.PromoteStandby promote -> store.promoteStandby(voters(seen, ""), promote.request(), promote.force(), promote.skipLeaseCheck());
+      case Action.FollowSource follow -> store.followSource(voters(seen, ""), follow.request(), follow.acceptSource());
       case Action.CompareData compare ->
           store.compareData(compare.members().stream().map(this::find).flatMap(Optional::stream).toList(), compare.revision());
       case Action.RotateCertificates rotate -> runtime.rotateCertificates(rotate.phase());

@@ -385,6 +385,28 @@ public final class CertificateKeeper {
     return Optional.ofNullable(secrets.get(cluster.rootSecret())).map(secret -> Secrets.value(secret, Secrets.PASSWORD)).filter(text -> !text.isEmpty());
   }
 
+  /** The password that root has at the source of a standby, if the standby logs in with it. */
+  public Optional<String> sourceRootPassword(KvorumCluster cluster) {
+    return StandbySource.withLogin(cluster.getSpec()).filter(standby -> cluster.readOnlyStandby() && standby.username().equals("root"))
+        .map(standby -> value(standby.passwordSecretRef(), Secrets.PASSWORD)).filter(password -> !password.isEmpty());
+  }
+
+  /** Says which of the source's credentials would not work after the promotion of a standby: root's password and the CA. */
+  public List<String> differencesFromSource(KvorumCluster cluster, boolean authEnabled) {
+    if (!cluster.readOnlyStandby() || cluster.getSpec().standby() == null) {
+      return List.of();
+    }
+    List<String> differences = new ArrayList<>();
+    if (authEnabled && cluster.getSpec().wantsAuth() && !rootPassword(cluster).equals(sourceRootPassword(cluster))) {
+      differences.add("the promotion gives root the password in the Secret " + cluster.rootSecret() + "; put the source's password there if clients log in as root");
+    }
+    String sourceCa = value(cluster.getSpec().standby().caSecretRef(), Secrets.AUTHORITY).replaceAll("\\s", "");
+    if (!trusted(cluster).replaceAll("\\s", "").contains(sourceCa)) {
+      differences.add("this cluster does not use the source's CA, so clients need ca.crt and their client certificates from this site's Secrets");
+    }
+    return differences;
+  }
+
   /** Makes root's password when it is the operator's to make. */
   public void makeRootPassword(KvorumCluster cluster, String password) {
     if (cluster.getSpec().wantsAuth() && own(cluster)) {

@@ -89,7 +89,7 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
     keepOnly(members);
     Optional<StandbyReport.Call> call = standbyCalls.last();
     StoreState seen = observer.observe(members);
-    return seen.withComparison(comparisons.last()).withStandby(new StandbyReport(seen.standby().leader(), call));
+    return seen.withComparison(comparisons.last()).withStandby(new StandbyReport(seen.standby().leader(), seen.standby().details(), call));
   }
 
   /** Forgets the connections and tokens of all members but these. */
@@ -218,13 +218,13 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
   }
 
   @Override
-  public void promoteStandby(List<Endpoint> through, String request, boolean force) {
-    standbyCalls.begin(through, request, stub -> stub.promote(PromoteRequest.newBuilder().setForce(force).build()));
+  public void promoteStandby(List<Endpoint> through, String request, boolean force, boolean skipLeaseCheck) {
+    standbyCalls.begin(through, request, stub -> stub.promote(PromoteRequest.newBuilder().setForce(force).setSkipLeaseCheck(skipLeaseCheck).build()));
   }
 
   @Override
-  public void followSource(List<Endpoint> through, String request) {
-    standbyCalls.begin(through, request, stub -> stub.follow(FollowRequest.getDefaultInstance()));
+  public void followSource(List<Endpoint> through, String request, boolean acceptSource) {
+    standbyCalls.begin(through, request, stub -> stub.follow(FollowRequest.newBuilder().setAcceptSource(acceptSource).build()));
   }
 
   @Override

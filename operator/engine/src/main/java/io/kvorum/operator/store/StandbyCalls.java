@@ -4,12 +4,14 @@ import io.grpc.StatusRuntimeException;
 import io.kvorum.operator.api.StandbyStatus;
 import io.kvorum.operator.api.StandbyStatus.State;
 import io.kvorum.operator.api.StandbyStatusBuilder;
+import io.kvorum.operator.observe.StandbyReport;
 import io.kvorum.operator.observe.StandbyReport.Call;
 import io.kvorum.operator.observe.StandbyReport.Outcome;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
 import io.kvorum.operator.store.StoreAdmin.StoreException;
 import io.kvorum.protocol.v1.StandbyGrpc;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -19,7 +21,8 @@ import java.util.function.Function;
  * takes longer than a reconcile may. A new call cancels the one before. Thread-safe.
  */
 final class StandbyCalls implements AutoCloseable {
-  private static final Duration LIMIT = Duration.ofMinutes(10);
+  /** Ten minutes to compare the data, and two in which a planned promotion watches the leases. */
+  private static final Duration LIMIT = Duration.ofMinutes(12);
 
   private final GrpcStoreAdmin store;
   private Optional<Thread> running = Optional.empty();
@@ -30,7 +33,20 @@ final class StandbyCalls implements AutoCloseable {
   }
 
   /** Converts a member's report. An older member sends none, which reads as the state None. */
-  static StandbyStatus status(io.kvorum.protocol.v1.StandbyStatus report) {
+  static StandbyReport report(io.kvorum.protocol.v1.StandbyStatus report) {
+    StandbyReport.Details details =
+        new StandbyReport.Details(
+            report.getHasData(),
+            report.getStalled(),
+            report.getForced(),
+            report.getSkippedRevisions(),
+            Optional.of(report.getCaughtUpUnixMillis())
+                .filter(millis -> millis > 0)
+                .map(Instant::ofEpochMilli));
+    return new StandbyReport(Optional.of(status(report)), details, Optional.empty());
+  }
+
+  private static StandbyStatus status(io.kvorum.protocol.v1.StandbyStatus report) {
     State state =
         switch (report.getState()) {
           case NONE -> State.NONE;

@@ -67,10 +67,10 @@ public interface StoreAdmin {
   void changeQuotas(List<Endpoint> through, List<QuotaChange> changes) throws StoreException;
 
   /** Starts to promote a standby through the first of these members, and returns at once. Later observations have the result for this request. */
-  void promoteStandby(List<Endpoint> through, String request, boolean force);
+  void promoteStandby(List<Endpoint> through, String request, boolean force, boolean skipLeaseCheck);
 
   /** Starts to turn the cluster into a standby, in the same way. */
-  void followSource(List<Endpoint> through, String request);
+  void followSource(List<Endpoint> through, String request, boolean acceptSource);
 
   /** A call to the store that failed, with what may be done about it. */
   final class StoreException extends Exception {

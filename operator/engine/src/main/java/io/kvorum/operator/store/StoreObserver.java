@@ -2,7 +2,7 @@ package io.kvorum.operator.store;
 
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.EtcdError;
-import io.kvorum.operator.api.StandbyStatus;
+import io.kvorum.operator.observe.MemberIdentity;
 import io.kvorum.operator.observe.StandbyReport;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.observe.StoreState.ActiveAlarm;
@@ -31,6 +31,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -75,17 +76,18 @@ final class StoreObserver {
       // Alarms are replicated state: the member that has applied most knows them best.
       List<ActiveAlarm> alarms = answers.stream().max(Comparator.comparingLong(answer -> answer.answer().appliedIndex())).map(Answer::alarms).orElseThrow();
       // A member that lags could still report the state from before a promotion.
-      Optional<StandbyStatus> standby = answers.stream().filter(answer -> answer.leads() && list.isPresent())
-          .max(Comparator.comparingLong(answer -> answer.answer().term())).map(Answer::standby);
+      StandbyReport standby = answers.stream().filter(answer -> answer.leads() && list.isPresent())
+          .max(Comparator.comparingLong(answer -> answer.answer().term())).map(Answer::standby).orElse(StandbyReport.UNKNOWN);
       return new StoreState(
           answers.stream().map(Answer::answer).toList(), list, alarms, listing.map(Listing::endpoint).flatMap(this::authEnabled), Optional.empty(), failures,
-          new StandbyReport(standby, Optional.empty()), store.quotas().quotas(listing.map(Listing::endpoint).stream().toList()));
+          standby, store.quotas().quotas(listing.map(Listing::endpoint).stream().toList()),
+          MemberIdentity.disagreement(answers.stream().map(Answer::identity).toList()));
     }
   }
 
   private record Listing(Endpoint endpoint, List<Member> members) {}
 
-  private record Answer(Endpoint endpoint, MemberAnswer answer, List<ActiveAlarm> alarms, StandbyStatus standby) {
+  private record Answer(Endpoint endpoint, MemberAnswer answer, List<ActiveAlarm> alarms, StandbyReport standby, MemberIdentity identity) {
     boolean leads() {
       return answer.memberId() == answer.leaderId();
     }
@@ -114,6 +116,7 @@ final class StoreObserver {
 
   private Answer answer(Endpoint endpoint) {
     StatusResponse status = store.call(endpoint, MaintenanceGrpc::newBlockingStub, stub -> stub.status(StatusRequest.getDefaultInstance()));
+    Set<Long> members = status.getIsLearner() ? Set.of() : ownList(endpoint);
     Instant asked = clock.instant();
     DescribeResponse described = store.call(endpoint, AdminGrpc::newBlockingStub, stub -> stub.describe(DescribeRequest.getDefaultInstance()));
     Instant answered = clock.instant();
@@ -140,7 +143,28 @@ final class StoreObserver {
             List.copyOf(status.getErrorsList()),
             reading(described.getClockMillis(), asked, answered),
             CapacityReader.of(described));
-    return new Answer(endpoint, answer, described.getAlarmsList().stream().flatMap(StoreObserver::alarm).toList(), StandbyCalls.status(described.getStandby()));
+    return new Answer(
+        endpoint, answer, described.getAlarmsList().stream().flatMap(StoreObserver::alarm).toList(), StandbyCalls.report(described.getStandby()),
+        identity(answer, members, described));
+  }
+
+  /** The member's own list, which needs no quorum; empty if the member refuses the call. */
+  private Set<Long> ownList(Endpoint endpoint) {
+    try {
+      return store.call(endpoint, ClusterGrpc::newBlockingStub, stub -> stub.memberList(MemberListRequest.getDefaultInstance()))
+          .getMembersList().stream().map(Member::getID).collect(Collectors.toSet());
+    } catch (StatusRuntimeException e) {
+      return Set.of();
+    }
+  }
+
+  /** No response is an atomic view of the member, so only what Status before the list and Describe after it agree on counts. */
+  private static MemberIdentity identity(MemberAnswer before, Set<Long> members, DescribeResponse after) {
+    boolean sameLeader = before.term() == after.getHeader().getRaftTerm() && before.leaderId() == after.getLeader();
+    boolean settled = before.appliedIndex() == after.getLastIndex();
+    return new MemberIdentity(
+        before.member(), before.clusterId(), before.memberId(), after.getHistoryId(), before.term(), sameLeader ? before.leaderId() : 0,
+        settled ? before.appliedIndex() : 0, members);
   }
 
   /** The answer was made at some moment of the call: the middle is right to half of its length. */

@@ -288,12 +288,12 @@ final class ModelStore implements StoreAdmin {
   }
 
   @Override
-  public void promoteStandby(List<Endpoint> through, String request, boolean force) {
+  public void promoteStandby(List<Endpoint> through, String request, boolean force, boolean skipLeaseCheck) {
     throw new AssertionError("no history has a standby");
   }
 
   @Override
-  public void followSource(List<Endpoint> through, String request) {
+  public void followSource(List<Endpoint> through, String request, boolean acceptSource) {
     throw new AssertionError("no history has a standby");
   }
 

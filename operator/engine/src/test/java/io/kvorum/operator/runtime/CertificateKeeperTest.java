@@ -108,4 +108,27 @@ class CertificateKeeperTest {
         .contains("etcd.example.com", "lb.example.net");
     assertThat(order.<List<String>>get("spec", "ipAddresses")).contains("203.0.113.7");
   }
+
+  @Test
+  void aStandbyNamesARootPasswordAndACaThatAreNotTheSources() {
+    KvorumCluster cluster =
+        Examples.cluster(
+            "  auth: {enabled: true}\n"
+                + "  standby: {endpoints: ['https://etcd:2379'], caSecretRef: ca,"
+                + " passwordSecretRef: source}");
+    keeper.apply(cluster, List.of(member));
+    secrets.put("source", Secrets.credentials(cluster, "theirs"));
+    secrets.put("ca", secrets.get(certificate(Plane.PEER)));
+    keeper.read(cluster);
+    keeper.makeRootPassword(cluster, "ours");
+    assertThat(keeper.differencesFromSource(cluster, true))
+        .satisfiesExactly(
+            root -> assertThat(root).contains("kv-root"),
+            ca -> assertThat(ca).contains("the source's CA"));
+
+    secrets.put("ca", secrets.get(certificate(Plane.CLIENT)));
+    keeper.read(cluster);
+    keeper.makeRootPassword(cluster, keeper.sourceRootPassword(cluster).orElseThrow());
+    assertThat(keeper.differencesFromSource(cluster, true)).isEmpty();
+  }
 }

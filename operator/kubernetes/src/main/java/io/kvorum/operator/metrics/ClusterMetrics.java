@@ -6,6 +6,7 @@ import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.api.KvorumClusterStatus.Phase;
 import io.kvorum.operator.api.StandbyStatus;
 import io.kvorum.operator.engine.ClusterEngine.Outcome;
+import io.kvorum.operator.plan.StandbyFacts;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
@@ -107,6 +108,7 @@ public final class ClusterMetrics {
         }
         standby("lag_revisions", "Number of revisions that a standby lags behind its source.", null, StandbyStatus::lagRevisions);
         standby("lag_seconds", "Seconds since a standby last had everything that its source had.", null, StandbyStatus::lagSeconds);
+        gauge("cluster.standby_stalled", "1 while a standby is stalled, else 0.", null, latest -> StandbyFacts.stalled(latest) ? 1 : 0);
       }
       for (Condition condition : now.conditions()) {
         String type = condition.type();

@@ -56,6 +56,10 @@ class ClusterMetricsTest {
     assertThat(gauge("cluster.standby_state", "state", "Promoted")).isZero();
     assertThat(gauge("cluster.standby_lag_seconds", "namespace", "shop")).isEqualTo(4);
     assertThat(gauge("cluster.standby_lag_revisions", "namespace", "shop")).isEqualTo(9);
+    assertThat(gauge("cluster.standby_stalled", "namespace", "shop")).isZero();
+    List<Condition> stalled = List.of(new Condition("StandbyInSync", Condition.Status.FALSE, "Stalled", "", "", 1L));
+    metrics.passed("shop", "kv", new Outcome(plain.plan(), "", KvorumClusterStatusBuilder.builder(plain.status()).standby(standby).conditions(stalled).build()), TOOK);
+    assertThat(gauge("cluster.standby_stalled", "namespace", "shop")).isEqualTo(1);
   }
 
   @Test

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -200,18 +201,24 @@ public final class Plugin {
   @Command(description = "Promotes a standby, so that it accepts writes. Stop the clients of its source first.", mixinStandardHelpOptions = true)
   int promote(
       @Parameters(paramLabel = "CLUSTER") String cluster,
-      @Option(names = "--force", description = "Promote without asking the source, after a disaster. Writes that the standby has not received are lost.") boolean force)
+      @Option(names = "--force", description = "Promote without asking the source, after a disaster. Writes that the standby has not received are lost.") boolean force,
+      @Option(names = "--skip-lease-check", description = "Do not wait (up to two minutes) to see whether clients still renew leases at the source. Use it only if no client can reach the source.")
+          boolean skipLeaseCheck)
       throws InterruptedException {
-    return ask(cluster, "promote", operation().promote(new KvorumOperationSpec.Promote(force)));
+    return ask(cluster, "promote", operation().promote(new KvorumOperationSpec.Promote(force)), flag(KvorumOperation.SKIP_LEASE_CHECK, skipLeaseCheck));
   }
 
   @Command(name = "follow", description = "Turns a cluster that has data into a read-only standby of its spec.standby, for a failback.", mixinStandardHelpOptions = true)
-  int followSource(@Parameters(paramLabel = "CLUSTER") String cluster) throws InterruptedException {
+  int followSource(
+      @Parameters(paramLabel = "CLUSTER") String cluster,
+      @Option(names = "--accept-source", description = "Confirm that the source is right although the standby cannot prove it. The source's keys and users replace the standby's.")
+          boolean acceptSource)
+      throws InterruptedException {
     StandbyStatus standby;
     try (Objects objects = objects()) {
       standby = cluster(objects, cluster).known().standby();
     }
-    return ask(cluster, "follow", operation().follow(new KvorumOperationSpec.Follow(standby == null ? null : standby.promotedRevision())));
+    return ask(cluster, "follow", operation().follow(new KvorumOperationSpec.Follow(standby == null ? null : standby.promotedRevision())), flag(KvorumOperation.ACCEPT_SOURCE, acceptSource));
   }
 
   @Command(description = "Takes a backup of a cluster.", mixinStandardHelpOptions = true)
@@ -279,12 +286,20 @@ public final class Plugin {
     return KvorumOperationSpecBuilder.builder();
   }
 
+  private static Map<String, String> flag(String annotation, boolean set) {
+    return set ? Map.of(annotation, "true") : Map.of();
+  }
+
   private int ask(String cluster, String verb, KvorumOperationSpecBuilder choice) throws InterruptedException {
+    return ask(cluster, verb, choice, Map.of());
+  }
+
+  private int ask(String cluster, String verb, KvorumOperationSpecBuilder choice, Map<String, String> annotations) throws InterruptedException {
     try (Objects objects = objects()) {
       cluster(objects, cluster);
       KvorumOperation operation = new KvorumOperation();
       String name = cluster + "-" + verb + "-" + UUID.randomUUID().toString().substring(0, 8);
-      operation.setMetadata(new ObjectMetaBuilder().withName(name).build());
+      operation.setMetadata(new ObjectMetaBuilder().withName(name).withAnnotations(annotations).build());
       operation.setSpec(choice.clusterRef(cluster).build());
       objects.create(operation);
       out().println("operation " + name + " requested");

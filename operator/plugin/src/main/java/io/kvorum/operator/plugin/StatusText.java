@@ -6,6 +6,7 @@ import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.api.StandbyStatus;
+import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.plan.WriteRefusal;
 import io.kvorum.operator.status.TextTable;
 import java.util.ArrayList;
@@ -51,7 +52,7 @@ final class StatusText {
     text.append('\n').append(members(status.members()));
     Set<String> printed = new HashSet<>();
     for (Condition condition : status.conditions()) {
-      if (condition.trouble() || waits(condition)) {
+      if (condition.trouble() || hasNotice(condition)) {
         text.append('\n').append(condition.type()).append(": ").append(word(condition.status())).append(", ").append(condition.reason());
         text.append(condition.message().isEmpty() || !printed.add(condition.message()) ? "" : ": " + condition.message());
       }
@@ -71,9 +72,9 @@ final class StatusText {
     };
   }
 
-  /** Progressing is false, and yet the cluster is not at rest. */
-  private static boolean waits(Condition condition) {
-    return condition.type().equals("Progressing") && !condition.message().isEmpty();
+  /** The cluster is not at rest although Progressing is false, or a promotion changes something for clients. */
+  private static boolean hasNotice(Condition condition) {
+    return Set.of("Progressing", CredentialsReport.TYPE).contains(condition.type()) && !condition.message().isEmpty();
   }
 
   private static String target(KvorumClusterStatus.Version version) {

@@ -64,6 +64,15 @@ class PluginTest {
   }
 
   @Test
+  void confirmations_become_annotations_of_the_operation() {
+    assertThat(run("promote", "main", "--no-wait")).isZero();
+    assertThat(run("promote", "main", "--skip-lease-check", "--no-wait")).isZero();
+    assertThat(run("follow", "main", "--accept-source", "--no-wait")).isZero();
+    assertThat(asked).map(one -> one.getMetadata().getAnnotations().toString())
+        .containsExactly("{}", "{kvorum.io/skip-lease-check=true}", "{kvorum.io/accept-source=true}");
+  }
+
+  @Test
   void the_version_is_shown_by_every_command() {
     assertThat(run("--version")).isZero();
     assertThat(run("status", "--version")).isZero();

@@ -47,6 +47,10 @@ public final class Identity implements Rung {
       return Optional.of(new Finding(Problem.SPLIT_BRAIN, other.get().name() + " belongs to cluster " + Api.id(other.get().answer().orElseThrow().clusterId())
           + " instead of " + Api.id(expected)));
     }
+    Optional<String> disagreement = situation.observation().store().disagreement();
+    if (disagreement.isPresent()) {
+      return Optional.of(new Finding(Problem.SPLIT_BRAIN, disagreement.get()));
+    }
     return situation.strangers().stream().filter(entry -> !entry.learner() && MissingMembers.nameOf(situation, entry).isEmpty()).findFirst().map(Identity::stranger);
   }
 

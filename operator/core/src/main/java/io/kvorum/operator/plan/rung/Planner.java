@@ -3,6 +3,7 @@ package io.kvorum.operator.plan.rung;
 import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.event.EventReason;
+import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.HealthEvents;
@@ -12,6 +13,7 @@ import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.SpecCheck;
 import io.kvorum.operator.plan.StandbyFacts;
+import io.kvorum.operator.users.InheritedUsers;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -69,6 +71,7 @@ public final class Planner {
     HealthEvents.add(situation, draft);
     StandbyFacts.addEvents(situation, draft);
     reportSpecCheck(situation, draft);
+    reportCredentials(situation, draft);
     DataComparison.found(situation, draft);
     if (!situation.facts().holdsLease()) {
       draft.progress(Reason.FROZEN, "this operator does not hold its Lease");
@@ -104,5 +107,17 @@ public final class Planner {
     } else if (refusedBefore.isPresent()) {
       draft.event(EventReason.SPEC_ACCEPTED, "", "the spec is accepted");
     }
+  }
+
+  /** Emits one Event for each new reason of the condition CredentialsKept that needs attention. */
+  private static void reportCredentials(Situation situation, Draft draft) {
+    String before =
+        situation.status().condition(CredentialsReport.TYPE).map(Condition::reason).orElse("");
+    situation
+        .facts()
+        .credentials()
+        .filter(_ -> InheritedUsers.applies(situation.cluster()))
+        .filter(report -> report.warns() && !Api.word(report.reason()).equals(before))
+        .ifPresent(report -> draft.event(EventReason.CREDENTIALS_DIFFER, "", report.message()));
   }
 }

@@ -66,26 +66,44 @@ final class StandbyOperations implements Rung {
   private static void promote(
       Situation situation, KvorumOperation operation, StandbyStatus status, Draft draft) {
     switch (status.state()) {
-      case PROMOTED ->
-          draft.operation(operation, Phase.SUCCEEDED, "", StandbyFacts.promoted(status));
+      case PROMOTED -> {
+        // Members of older releases do not report that a promotion was forced.
+        boolean unreported =
+            forced(operation.getSpec())
+                && Operations.phase(operation) == Phase.RUNNING
+                && !StandbyFacts.details(situation).forced();
+        String loss = unreported ? "; the source's writes after that revision may be lost" : "";
+        draft.operation(
+            operation, Phase.SUCCEEDED, "", StandbyFacts.promoted(situation, status) + loss);
+      }
       case NONE ->
           refuse(operation, "the cluster is not a standby, and already accepts writes", draft);
-      case SEEDING ->
-          refuse(
-              operation,
-              "the standby is still loading a snapshot of the source, so it has no complete data",
-              draft);
-      case FOLLOWING, DIVERGED -> {
+      case SEEDING, FOLLOWING, DIVERGED -> {
         boolean force = forced(operation.getSpec());
         String doing =
             force
                 ? "promoting without asking the source"
-                : "waiting for the source's last revision, and comparing the data";
-        if (!overdue(situation, operation, draft)) {
+                : "waiting for the source's last revision, comparing the data, and checking for up"
+                    + " to two minutes that no client renews a lease at the source";
+        if (status.state() == State.SEEDING && !StandbyFacts.details(situation).hasData()) {
+          refuse(
+              operation,
+              "the standby is still loading a snapshot of the source, so it has no complete data",
+              draft);
+        } else if (status.state() == State.SEEDING && !force) {
+          refuse(
+              operation,
+              "the standby is loading a new snapshot of the source; wait for StandbyInSync, or"
+                  + " force the promotion of its older copy if the source is lost",
+              draft);
+        } else if (!overdue(situation, operation, draft)) {
           call(
               situation,
               operation,
-              new Action.PromoteStandby(request(operation), force),
+              new Action.PromoteStandby(
+                  request(operation),
+                  force,
+                  annotated(operation, KvorumOperation.SKIP_LEASE_CHECK)),
               doing,
               draft);
         }
@@ -98,13 +116,19 @@ final class StandbyOperations implements Rung {
     StandbySpec spec = situation.spec().standby();
     if (status.state() == State.SEEDING || status.state() == State.FOLLOWING) {
       draft.operation(operation, Phase.SUCCEEDED, "", "the cluster is a read-only standby");
+    } else if (status.state() == State.DIVERGED
+        && callOf(situation, operation)
+            .filter(call -> call.outcome() == Outcome.DONE)
+            .isPresent()) {
+      refuse(
+          operation, shown("the standby has stopped following again: " + status.problem()), draft);
     } else if (spec == null) {
       refuse(operation, "the cluster has no source; set spec.standby first", draft);
     } else if (status.state() == State.PROMOTED
         && !status.promotedRevision().equals(operation.getSpec().follow().promotedRevision())) {
       refuse(
           operation,
-          StandbyFacts.promoted(status)
+          StandbyFacts.promoted(situation, status)
               + "; to make it a standby again, set follow.promotedRevision to that revision",
           draft);
     } else if (!overdue(situation, operation, draft)) {
@@ -126,7 +150,8 @@ final class StandbyOperations implements Rung {
         call(
             situation,
             operation,
-            new Action.FollowSource(request(operation)),
+            new Action.FollowSource(
+                request(operation), annotated(operation, KvorumOperation.ACCEPT_SOURCE)),
             "comparing the data with the source",
             draft);
       } else {
@@ -137,13 +162,7 @@ final class StandbyOperations implements Rung {
 
   private static void call(
       Situation situation, KvorumOperation operation, Action action, String doing, Draft draft) {
-    Optional<Call> call =
-        situation
-            .observation()
-            .store()
-            .standby()
-            .call()
-            .filter(one -> one.request().equals(request(operation)));
+    Optional<Call> call = callOf(situation, operation);
     if (call.isPresent() && call.get().outcome() == Outcome.REFUSED) {
       draft.operation(operation, Phase.FAILED, CALL, shown(call.get().message()));
     } else if (call.isEmpty() || call.get().outcome() == Outcome.UNANSWERED) {
@@ -154,6 +173,19 @@ final class StandbyOperations implements Rung {
           draft);
       draft.act(action);
     }
+  }
+
+  private static Optional<Call> callOf(Situation situation, KvorumOperation operation) {
+    return situation
+        .observation()
+        .store()
+        .standby()
+        .call()
+        .filter(one -> one.request().equals(request(operation)));
+  }
+
+  private static boolean annotated(KvorumOperation operation, String annotation) {
+    return "true".equals(operation.getMetadata().getAnnotations().get(annotation));
   }
 
   private static boolean overdue(Situation situation, KvorumOperation operation, Draft draft) {

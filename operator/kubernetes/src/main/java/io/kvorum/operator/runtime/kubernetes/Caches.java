@@ -7,7 +7,9 @@ import io.kvorum.operator.api.KvorumBackup;
 import io.kvorum.operator.api.KvorumBackupSchedule;
 import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumOperation;
+import io.kvorum.operator.observe.CredentialsReport;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * What informers have seen, possibly a moment ago. Whatever is decided from it is safe when it is old: pods are deleted by their uid, made under a name that only
@@ -36,6 +38,9 @@ public interface Caches {
 
   /** Why workloads that ask this cluster for an agent do not get all that they need, as of the last pass over them. */
   List<String> workloadProblems(String namespace, String cluster);
+
+  /** What the last reconcile of this cluster's users has found about inherited ones. */
+  Optional<CredentialsReport> credentials(String namespace, String cluster);
 
   /** All clusters that this operator looks after. */
   List<KvorumCluster> clusters();

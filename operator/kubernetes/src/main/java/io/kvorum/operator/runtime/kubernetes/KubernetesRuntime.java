@@ -176,7 +176,8 @@ public final class KubernetesRuntime implements ClusterRuntime {
         TemplateHash.of(cluster, rollouts.defaults()), true, MemberConfig.sharedHash(cluster.getSpec()), base.configPublished(cluster, members, pods),
         certificates.missing(cluster), certificateFacts(), installation.leads().getAsBoolean(), rollouts.otherRollouts(),
         cluster.getMetadata().getDeletionTimestamp() != null && BackupObjects.namespaceEnds(client, target.namespace()),
-        installation.caches().workloadProblems(target.namespace(), target.name()), rollouts.waitReason(), storageClasses.missing(cluster, members, claims));
+        installation.caches().workloadProblems(target.namespace(), target.name()), rollouts.waitReason(), storageClasses.missing(cluster, members, claims),
+        installation.caches().credentials(target.namespace(), target.name()));
   }
 
   @Override
@@ -299,7 +300,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
 
   /** A pod goes behind the client Service only when the authentication that the cluster asks for is in force. */
   private boolean mayServe() {
-    return !cluster.getSpec().wantsAuth() || (!AuthAtStart.isRequired(cluster) && seenAuth.orElse(true));
+    return !cluster.getSpec().wantsAuth() || (AuthAtStart.isInForce(cluster) && seenAuth.orElse(true));
   }
 
   @Override
@@ -377,7 +378,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
               byte[] random = new byte[PASSWORD_BYTES];
               installation.random().nextBytes(random);
               try {
-                certificates.makeRootPassword(cluster, Base64.getUrlEncoder().withoutPadding().encodeToString(random));
+                certificates.makeRootPassword(cluster, certificates.sourceRootPassword(cluster).orElse(Base64.getUrlEncoder().withoutPadding().encodeToString(random)));
               } catch (RefusedException e) {
                 return ""; // noted already
               }

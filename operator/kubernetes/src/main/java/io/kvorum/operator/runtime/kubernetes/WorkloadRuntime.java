@@ -8,6 +8,7 @@ import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.api.StandbyStatus;
 import io.kvorum.operator.api.TlsSpec;
 import io.kvorum.operator.certificates.Issuer;
 import io.kvorum.operator.certificates.KeyPairPem;
@@ -17,6 +18,7 @@ import io.kvorum.operator.desired.PodConfig;
 import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
+import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.runtime.CertificateKeeper;
 import io.kvorum.operator.runtime.StoreUsers;
 import io.kvorum.operator.store.GrpcStoreAdmin;
@@ -26,6 +28,7 @@ import io.kvorum.operator.store.StoreAdmin.Endpoint;
 import io.kvorum.operator.store.StoreAdmin.StoreException;
 import io.kvorum.operator.store.UserAdmin;
 import io.kvorum.operator.users.ClusterFacts;
+import io.kvorum.operator.users.InheritedUsers;
 import io.kvorum.operator.workload.AgentSecret;
 import io.kvorum.operator.workload.AgentSecret.Content;
 import io.kvorum.operator.workload.AuthChange;
@@ -39,6 +42,7 @@ import io.kvorum.operator.workload.WorkloadObservation.PodSeen;
 import io.kvorum.operator.workload.WorkloadObservation.SecretSeen;
 import io.kvorum.operator.workload.WorkloadPlan;
 import io.kvorum.operator.workload.WorkloadPlanner;
+import java.net.HttpURLConnection;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -71,12 +75,14 @@ public final class WorkloadRuntime implements AutoCloseable {
   private final GrpcStoreAdmin store;
   private final StoreUsers users;
   private final Optional<UserRuntime> kvorumUsers;
+  private final InheritedUserKeeper inheritedUsers;
   /** Refusals whose Event was sent, as long as the pods are there. */
   private final Set<String> told = new HashSet<>();
 
   private volatile StoreAccess access = StoreAccess.PLAIN;
   private KvorumCluster cluster;
   private List<Endpoint> endpoints = List.of();
+  private Optional<CredentialsReport> credentials = Optional.empty();
 
   /**
    * What a pass came to.
@@ -113,6 +119,7 @@ public final class WorkloadRuntime implements AutoCloseable {
     this.store = new GrpcStoreAdmin(() -> access, installation.clock());
     this.users = new StoreUsers(admin.apply(store));
     this.kvorumUsers = userCaches.map(found -> new UserRuntime(installation, found, watched, users, this::newPassword));
+    this.inheritedUsers = new InheritedUserKeeper(installation, caches, userCaches, users, ref);
   }
 
   /** Observes, decides and acts once. */
@@ -123,15 +130,21 @@ public final class WorkloadRuntime implements AutoCloseable {
     endpoints = endpoints();
     store.keepOnly(endpoints);
     List<String> failures = new ArrayList<>();
+    credentials = cluster.readOnlyStandby() ? Optional.of(CredentialsReport.NOT_READ) : Optional.empty();
     ClusterFacts facts = facts(failures);
     // Without authorities a Secret would make agents believe that the cluster speaks plain text.
-    Outcome agents = facts.frozen() ? new Outcome(List.of(), !cluster.getSpec().paused(), false) : agents(facts.store(), failures);
+    Outcome agents = facts.frozen() ? new Outcome(List.of(), !cluster.getSpec().paused(), false) : agents(facts.store().map(read -> read.without(facts.inherited())), failures);
     // A user that is made before the operator has switched authentication on could have been tampered with.
     boolean early = cluster.getSpec().wantsAuth() && facts.store().filter(read -> !read.enabled()).isPresent();
     return kvorumUsers
         .map(runtime -> runtime.pass(early ? facts.withoutStore("the cluster has not enabled authentication yet") : facts, endpoints))
         .map(others -> new Outcome(agents.problems(), agents.again() || others.again(), agents.more() || others.more()))
         .orElse(agents);
+  }
+
+  /** What the condition CredentialsKept should say; empty while that is not known. */
+  public Optional<CredentialsReport> credentials() {
+    return credentials;
   }
 
   private Outcome agents(Optional<Users> read, List<String> failures) {
@@ -168,17 +181,37 @@ public final class WorkloadRuntime implements AutoCloseable {
     if (endpoints.isEmpty() || cluster.getSpec().hibernated()) {
       return facts;
     }
-    if (cluster.readOnlyStandby()) {
-      return facts.withoutStore("the cluster is a read-only standby, which has the users of its source until it is promoted");
-    }
     try {
-      return facts.withStore(users.read(endpoints));
+      ClusterFacts read = withInherited(facts.withStore(users.read(endpoints)));
+      return cluster.readOnlyStandby() ? facts.withoutStore("the cluster is a read-only standby, which has the users of its source until it is promoted") : read;
+    } catch (KubernetesClientException e) {
+      if (e.getCode() == HttpURLConnection.HTTP_CONFLICT) {
+        throw e;
+      }
+      String why = "the operator cannot record the inherited users on the KvorumCluster: " + RefusalTracker.message(e);
+      failures.add(why);
+      return facts.withoutStore(why);
     } catch (StoreException e) {
-      if (cluster.getSpec().wantsAuth()) {
+      if (cluster.getSpec().wantsAuth() && !cluster.readOnlyStandby()) {
         failures.add("the store's users could not be read: " + e.getMessage());
       }
       return facts.withoutStore("the operator cannot read the users of the store; see the conditions of the cluster");
     }
+  }
+
+  private ClusterFacts withInherited(ClusterFacts facts) throws StoreException {
+    if (!InheritedUsers.applies(cluster)) {
+      return facts;
+    }
+    Map<String, String> missing = inheritedUsers.reconcile(facts, endpoints);
+    Users read = facts.store().orElseThrow();
+    StandbyStatus standby = cluster.known().standby();
+    boolean unseeded = cluster.readOnlyStandby() && read.users().isEmpty() && (standby == null || standby.state() == StandbyStatus.State.SEEDING);
+    if (!unseeded) {
+      List<String> named = missing.entrySet().stream().map(one -> one.getKey() + " (" + one.getValue() + ")").toList();
+      credentials = Optional.of(InheritedUsers.report(cluster, named, certificates.differencesFromSource(cluster, read.enabled())));
+    }
+    return facts.withInherited(missing.keySet());
   }
 
   /** Voters whose pod has an address. */

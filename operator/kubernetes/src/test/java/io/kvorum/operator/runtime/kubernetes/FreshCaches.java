@@ -9,7 +9,9 @@ import io.kvorum.operator.api.KvorumBackupSchedule;
 import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.observe.CredentialsReport;
 import java.util.List;
+import java.util.Optional;
 
 /** Caches that are never old. */
 record FreshCaches(KubernetesClient client) implements Caches {
@@ -56,5 +58,10 @@ record FreshCaches(KubernetesClient client) implements Caches {
   @Override
   public List<KvorumCluster> clusters() {
     return client.resources(KvorumCluster.class).inAnyNamespace().list().getItems();
+  }
+
+  @Override
+  public Optional<CredentialsReport> credentials(String namespace, String cluster) {
+    return Optional.empty();
   }
 }

@@ -19,6 +19,7 @@ import io.kvorum.operator.workload.ModelUsers;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -270,5 +271,72 @@ class UserRuntimeIT extends ApiServerFixture {
       CrdInstaller.update(client);
     }
     await(() -> UserObjects.served(client, Set.of(namespace)));
+  }
+
+  private void standbyIs(String state) {
+    client
+        .resources(KvorumCluster.class)
+        .inNamespace(namespace)
+        .withName("kv")
+        .subresource("status")
+        .patch(MERGE, "{\"status\": {\"standby\": {\"state\": \"%s\"}}}".formatted(state));
+    reconcile();
+  }
+
+  private void confirmRemoval(String users) {
+    client
+        .resources(KvorumCluster.class)
+        .inNamespace(namespace)
+        .withName("kv")
+        .patch(
+            MERGE,
+            "{\"metadata\": {\"annotations\": {\"kvorum.io/remove-inherited-users\": \"%s\"}}}"
+                .formatted(users));
+    reconcile();
+  }
+
+  @Test
+  void aPromotionKeepsUsersWithoutACopyUntilTheirRemovalIsConfirmed() {
+    createUser("web", "quotas: [{prefix: web/, maxKeys: 1}]");
+    reconcile();
+    String name = text(SECRET, "username");
+    String agent = "agent:" + namespace + ":cart";
+    store.users.put(agent, new HashSet<>(Set.of(agent)));
+    store.roles.put(agent, new HashSet<>());
+    secret().delete();
+    user("web").delete();
+
+    standbyIs("Following");
+    assertThat(runtimeOfUsers.credentials().orElseThrow().message())
+        .contains(name + " (there is no KvorumUser");
+    standbyIs("Promoted");
+    reconcile();
+    assertThat(store.users).containsOnlyKeys(name, agent);
+    assertThat(store.quotas).containsKey("web/");
+    confirmRemoval(name);
+    assertThat(store.users).containsOnlyKeys(agent);
+    confirmRemoval("*");
+    assertThat(store.users).isEmpty();
+    assertThat(store.quotas).isEmpty();
+  }
+
+  @Test
+  void anOutdatedCopyDoesNotChangeThePasswordOfAFixedUsername() {
+    createUser("web", "username: web");
+    reconcile();
+    store.passwords.put("web", "rotated at the source");
+
+    standbyIs("Promoted");
+    assertThat(ready("web")).isEqualTo("UserInherited");
+    assertThat(store.passwords).containsEntry("web", "rotated at the source");
+    secret().patch(MERGE, "{\"stringData\": {\"password\": \"rotated at the source\"}}");
+    reconcile();
+    assertThat(ready("web")).isEqualTo("Provisioned");
+
+    secret().delete();
+    reconcile();
+    assertThat(store.passwords.get("web"))
+        .as("deleting the Secret revokes it again")
+        .isNotEqualTo("rotated at the source");
   }
 }

@@ -100,7 +100,7 @@ final class EndpointClusterSource implements ClusterSource, AutoCloseable {
             .map(member -> new Endpoint(name(member), verifiedUrls.get(member.id())))
             .toList();
     boolean alarm = !direct.alarms().isEmpty() || !others.alarms().isEmpty();
-    clusters = List.of(cluster(shown, answers, alarm));
+    clusters = List.of(cluster(shown, answers, alarm, direct.disagreement()));
     return answers.isEmpty() ? Optional.of(failure(direct)) : Optional.empty();
   }
 
@@ -174,7 +174,7 @@ final class EndpointClusterSource implements ClusterSource, AutoCloseable {
   }
 
   private KvorumCluster cluster(
-      List<ListedMember> shown, List<MemberAnswer> answers, boolean alarm) {
+      List<ListedMember> shown, List<MemberAnswer> answers, boolean alarm, Optional<String> split) {
     int voters = (int) shown.stream().filter(member -> !member.learner()).count();
     int healthy = (int) answers.stream().filter(one -> one.ready() && !one.learner()).count();
     boolean serving = answers.stream().anyMatch(MemberAnswer::ready);
@@ -190,6 +190,8 @@ final class EndpointClusterSource implements ClusterSource, AutoCloseable {
     Condition ready;
     if (answers.isEmpty()) {
       ready = condition("Ready", false, "Unreachable", unreachable);
+    } else if (split.isPresent()) {
+      ready = condition("Ready", false, "SplitBrain", split.get());
     } else if (!serving) {
       ready = condition("Ready", false, "QuorumLost", "there is no leader, so writes fail");
     } else if (alarm) {
@@ -197,6 +199,10 @@ final class EndpointClusterSource implements ClusterSource, AutoCloseable {
     } else {
       ready = condition("Ready", true, "Serving", "");
     }
+    Phase phase =
+        !serving && !answers.isEmpty()
+            ? Phase.QUORUM_LOST
+            : alarm || !silent.isEmpty() ? Phase.DEGRADED : Phase.RUNNING;
     int required = Situation.quorum(voters);
     KvorumCluster cluster = new KvorumCluster();
     cluster.setMetadata(
@@ -204,10 +210,7 @@ final class EndpointClusterSource implements ClusterSource, AutoCloseable {
     cluster.setSpec(spec(voters));
     cluster.setStatus(
         KvorumClusterStatusBuilder.builder()
-            .phase(
-                !serving && !answers.isEmpty()
-                    ? Phase.QUORUM_LOST
-                    : alarm || !silent.isEmpty() ? Phase.DEGRADED : Phase.RUNNING)
+            .phase(split.isPresent() ? Phase.FAILED : phase)
             .version(new KvorumClusterStatus.Version(version, version))
             .leader(leader(shown, answers))
             .quorum(
