@@ -14,21 +14,26 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// standby follows a cluster with TLS and authentication, promotes the standby, applies its manifest again, and fails back.
+// standby follows a cluster with mTLS and authentication, promotes the standby, applies its manifest again, and fails back by force. Applications keep their credentials.
 func standby(w *world) error {
-	primary, err := w.usersCluster("standby", "")
+	const mTLS = "tls: {client: {mode: Managed, clientAuth: Required}}"
+	primary, err := w.usersCluster("standby", mTLS)
 	if err != nil {
 		return err
 	}
-	site := deployed{w, primary.namespace, "site"}
-	// Until the promotion, root has the primary's password on both clusters.
-	manifest := shopCluster(site.namespace, site.name, site.name, "standby: "+primary.asSource())
+	site := deployed{w, "standby-site", "site"}
+	apps := &failover{primary: primary, site: site, held: map[string]credentials{}}
+	manifest := shopCluster(site.namespace, site.name, site.name, mTLS+"\n  standby: "+primary.asSource())
 	var before map[string]string
 	return inTurn(
 		func() error { return primary.fill("before", 20) },
-		primary.publishCA,
+		apps.provision,
+		func() error { return w.apply(shopPlace(site.namespace, strings.Repeat("5a", 32), "")) },
+		func() error { return primary.admit(site) },
+		apps.copyCA,
 		func() error { return w.apply(manifest) },
 		func() error { return site.follows(primary) },
+		apps.copyUsers,
 		func() (err error) { before, err = site.uids(); return err },
 		func() error { return site.take("of-standby", "") },
 		func() error { _, err := site.backupPhase("of-standby", 3*time.Minute, "Completed"); return err },
@@ -37,6 +42,14 @@ func standby(w *world) error {
 				return errors.New("spec.standby was removed from a standby")
 			}
 			return nil
+		},
+		apps.warned,
+		func() error {
+			addresses, err := w.ctl("-n", site.namespace, "get", "endpointslices", "-l", "kubernetes.io/service-name="+site.name+"-client", "-o", "jsonpath={.items[*].endpoints[*].addresses}")
+			if err == nil && strings.TrimSpace(addresses) == "" {
+				err = errors.New("the client Service of the standby has no endpoints")
+			}
+			return err
 		},
 		func() error { return primary.fill("last", 5) },
 		site.promoted,
@@ -48,6 +61,8 @@ func standby(w *world) error {
 			return err
 		},
 		func() error { return site.hasContentOf(primary) },
+		apps.kept,
+		apps.adoptAndRemove,
 		func() error { return site.fill("promoted", 5) },
 		func() error { return w.apply(manifest) },
 		func() error { _, err := w.plugin("-n", site.namespace, "restart", site.name); return err },
@@ -55,26 +70,39 @@ func standby(w *world) error {
 			return await("the restarted cluster accepts writes", time.Minute, func() error { return site.fill("restarted", 1) })
 		},
 		// The failback.
-		site.publishCA,
+		func() error { return site.admit(primary) },
 		func() error { return primary.patch(`{"standby": ` + site.asSource() + `}`) },
 		func() error { _, err := w.plugin("-n", primary.namespace, "follow", primary.name); return err },
 		func() error { return primary.follows(site) },
-		primary.promoted,
 		func() error { return primary.hasContentOf(site) },
-		func() error { return w.tool("kubectl", "delete", "namespace", primary.namespace, "--wait=false") })
+		func() error { return primary.take("before-force", "") },
+		func() error { _, err := primary.backupPhase("before-force", 3*time.Minute, "Completed"); return err },
+		func() error { return site.patch(`{"hibernated": true}`) },
+		func() error { return primary.statusShows("StandbyInSync", "Stalled") },
+		func() error {
+			out, err := w.plugin("-n", primary.namespace, "promote", primary.name, "--force")
+			if err == nil && !(strings.Contains(out, "skipped 1000000000 revisions") && strings.Contains(out, "may be lost")) {
+				err = fmt.Errorf("the forced promotion printed %q", out)
+			}
+			return err
+		},
+		func() error { return appUser{primary, "web"}.worksSoon(apps.held["web"]) },
+		func() error { return primary.take("after-force", "") },
+		func() error { _, err := primary.backupPhase("after-force", 3*time.Minute, "Completed"); return err },
+		func() error {
+			return w.tool("kubectl", "delete", "namespace", primary.namespace, site.namespace, "--wait=false")
+		})
 }
 
 // asSource returns the spec.standby of a cluster that follows this one.
 func (d deployed) asSource() string {
-	return fmt.Sprintf(`{"endpoints": ["https://%[1]s-client.%[2]s.svc:2379"], "caSecretRef": "trust-%[1]s", "passwordSecretRef": "%[1]s-root"}`, d.name, d.namespace)
+	return fmt.Sprintf(`{"endpoints": ["https://%s-client.%s.svc:2379"], "caSecretRef": "source-tls", "certificateSecretRef": "source-tls", "passwordSecretRef": "source-root"}`, d.name, d.namespace)
 }
 
-func (d deployed) publishCA() error {
-	ca, _, err := d.trust()
-	if err != nil {
-		return err
-	}
-	return d.apply(fmt.Sprintf("{apiVersion: v1, kind: Secret, metadata: {name: trust-%s, namespace: %s}, stringData: {ca.crt: %q}}", d.name, d.namespace, ca))
+// admit gives another site the Secrets that asSource names.
+func (d deployed) admit(site deployed) error {
+	named := func(name string) string { return fmt.Sprintf(`.metadata = {name: %q}`, name) }
+	return errors.Join(d.copyTo(site, named("source-tls"), "secret/"+d.name+"-operator-tls"), d.copyTo(site, named("source-root"), "secret/"+d.name+"-root"))
 }
 
 // follows waits until the status shows the source's revision.
