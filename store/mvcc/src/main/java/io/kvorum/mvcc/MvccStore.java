@@ -30,6 +30,13 @@ public interface MvccStore extends AutoCloseable {
    */
   void compact(long revision);
 
+  /** Runs {@link WriteTxn#discardStaged} in a transaction of its own, for a caller that tracks no leases. */
+  default void discardStaged() {
+    WriteTxn txn = begin();
+    txn.discardStaged(change -> {});
+    txn.end();
+  }
+
   /** Makes all ended transactions and compactions visible; apply thread only. */
   void publish();
 

@@ -61,6 +61,11 @@ public interface ReadView extends AutoCloseable {
    */
   HashResult hash(long revision);
 
+  /** Returns the hash that this view would have after a compaction at {@code floor}, if it can. The result names the floor that applies. */
+  default HashResult hash(long revision, long floor) {
+    return hash(revision);
+  }
+
   /**
    * @param hash CRC-32C
    * @param compactRevision the floor, -1 before any compaction

@@ -180,6 +180,9 @@ public interface RevisionLog extends AutoCloseable {
    */
   void install(Path receivedDirectory) throws IOException;
 
+  /** Removes all records above a main revision. The next checkpoint makes that durable. Open views and running rewrites are treated as by {@link #install}. */
+  void truncate(long main) throws IOException;
+
   @Override
   void close();
 }

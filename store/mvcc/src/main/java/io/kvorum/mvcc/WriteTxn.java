@@ -2,6 +2,7 @@ package io.kvorum.mvcc;
 
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * One write transaction: all of its changes share one main revision with ascending sub-revisions. Used by the apply thread alone, one at a time. There is
@@ -32,6 +33,19 @@ public interface WriteTxn {
    * @throws IllegalArgumentException if the revision is not above the store's, or behind what was copied before
    */
   void copy(Change change);
+
+  /**
+   * As {@link #copy}, but the store's revision stays, so no view shows the change. Staged changes are part of checkpoints and snapshots, and a later transaction may
+   * continue their revision. {@link #advance} makes them all visible at once, and {@link #discardStaged} removes them. No other change may be made in between.
+   */
+  void stage(Change change);
+
+  /**
+   * Removes all staged changes. It must be the first call of the transaction.
+   *
+   * @param reattached hears of each key whose lease this changes; only the key and the two leases are meaningful
+   */
+  void discardStaged(Consumer<Change> reattached);
 
   /**
    * Among copies: no change up to this revision is missing. It becomes the newest one, whether or not it has a record.

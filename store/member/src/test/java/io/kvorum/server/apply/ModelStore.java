@@ -241,6 +241,15 @@ public final class ModelStore implements MvccStore {
     }
 
     @Override
+    public void stage(Change change) {
+      copy(change);
+    }
+
+    /** This model refuses to stage, so there is nothing to discard. */
+    @Override
+    public void discardStaged(Consumer<Change> reattached) {}
+
+    @Override
     public void copy(Change change) {
       throw new UnsupportedOperationException("this model makes its own changes");
     }

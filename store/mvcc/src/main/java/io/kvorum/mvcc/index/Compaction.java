@@ -2,6 +2,7 @@ package io.kvorum.mvcc.index;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /**
  * One slice of a compaction pass over the tree: rewrites the leaves below one lowest inner node and the path above it, merging what became small with a
@@ -16,15 +17,14 @@ final class Compaction {
 
   private final long edit;
   private final byte[] from;
-  private final long floor;
-  private final DropSink sink;
+  private final UnaryOperator<Leaf> prune;
   private byte[] next;
 
-  Compaction(long edit, byte[] from, long floor, DropSink sink) {
+  /** @param prune returns a leaf without the revisions to remove: the same one if there are none, and null if no key is left */
+  Compaction(long edit, byte[] from, UnaryOperator<Leaf> prune) {
     this.edit = edit;
     this.from = from;
-    this.floor = floor;
-    this.sink = sink;
+    this.prune = prune;
   }
 
   /** Where the next slice begins, null when this was the last. */
@@ -37,7 +37,7 @@ final class Compaction {
    */
   Node run(Node node, int height) {
     return switch (node) {
-      case Leaf leaf -> leaf.size() == 0 ? leaf : leaf.compact(floor, sink);
+      case Leaf leaf -> leaf.size() == 0 ? leaf : prune.apply(leaf);
       case Inner inner when height == 1 -> leaves(inner);
       case Inner inner -> {
         int slot = from == null ? 0 : inner.childFor(from);
@@ -57,7 +57,7 @@ final class Compaction {
     boolean changed = false;
     for (int i = 0; i < inner.size(); i++) {
       Leaf before = (Leaf) inner.child(i);
-      Leaf after = before.compact(floor, sink);
+      Leaf after = prune.apply(before);
       changed |= after != before;
       if (after == null) {
         continue;

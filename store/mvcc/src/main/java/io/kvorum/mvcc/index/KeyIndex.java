@@ -2,6 +2,7 @@ package io.kvorum.mvcc.index;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /**
  * The writer's side of the index: a B+tree of which published roots never change. One thread at a time.
@@ -193,7 +194,35 @@ public final class KeyIndex {
    * @return where to go on, null when the pass is complete
    */
   public byte[] compact(byte[] from, long floor, DropSink sink) {
-    Compaction slice = new Compaction(edit, from, floor, sink);
+    return prune(from, before -> before.compact(floor, sink));
+  }
+
+  /** One slice of a pass that removes all revisions above the given one. The slices are those of {@link #compact}. */
+  public byte[] truncate(byte[] from, long revision) {
+    return prune(from, before -> before.newest() <= revision ? before : truncated(before, revision));
+  }
+
+  private Leaf truncated(Leaf before, long revision) {
+    Leaf after = before.upTo(revision);
+    count(before, -1);
+    if (after != null) {
+      count(after, 1);
+    }
+    return after;
+  }
+
+  private void count(Leaf counted, int sign) {
+    live += sign * counted.live();
+    grownBytes += sign * (counted.heapBytes() + counted.spilledBytes());
+    for (int i = 0; i < counted.size(); i++) {
+      int keyBytes = counted.liveNewest(i) ? counted.keyAt(i).length : 0;
+      liveKeyBytes += (long) sign * keyBytes;
+      longestKeyBytes = Math.max(longestKeyBytes, keyBytes);
+    }
+  }
+
+  private byte[] prune(byte[] from, UnaryOperator<Leaf> leaves) {
+    Compaction slice = new Compaction(edit, from, leaves);
     Node next = slice.run(root, height);
     leaf = null;
     root = next == null ? Leaf.EMPTY : next;

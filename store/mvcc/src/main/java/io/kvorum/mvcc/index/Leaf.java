@@ -290,6 +290,24 @@ final class Leaf extends Node {
     return builder.size() == 0 ? null : builder.build();
   }
 
+  /** Returns a copy without the revisions above the given one, or null if no key is left. */
+  Leaf upTo(long revision) {
+    LeafBuilder builder = new LeafBuilder();
+    RevisionCursor cursor = new RevisionCursor();
+    for (int i = 0; i < heads.length; i++) {
+      revisions(i, cursor);
+      History all = spilled(i) != null ? spilled(i) : History.of(cursor);
+      History kept = History.empty();
+      for (int n = 0; n < all.size() && all.main(n) <= revision; n++) {
+        kept = kept.append(all.main(n), all.sub(n), all.tombstone(n), all.length(n));
+      }
+      if (kept.size() > 0) {
+        builder.add(keyAt(i), kept);
+      }
+    }
+    return builder.size() == 0 ? null : builder.build();
+  }
+
   History spilled(int i) {
     return spill == null ? null : spill[i];
   }

@@ -378,6 +378,19 @@ public final class SegmentedRevisionLog implements RevisionLog {
     }
   }
 
+  @Override
+  public void truncate(long main) throws IOException {
+    synchronized (appending) {
+      checkpointer.requireSound();
+      cut();
+      await(checkpointer.sealed());
+      List<Segment> kept = SegmentTruncation.upTo(main, chain, files);
+      continueAfter(kept);
+      chain.reset(kept);
+      checkpointer.rewriteSwapped();
+    }
+  }
+
   private void dropActive() {
     if (active != null) {
       active.closeMap();

@@ -35,7 +35,8 @@ final class AppendedRecords implements Reader.Records {
     if (main <= published.revision()) {
       return published.log().find(main, sub);
     }
-    boolean covered = !opened.isEmpty() && (main < coveredMain || main == coveredMain && sub <= coveredSub);
+    boolean current = coveredMain == appendedMain && coveredSub == appendedSub;
+    boolean covered = !opened.isEmpty() && (current || main < coveredMain || main == coveredMain && sub <= coveredSub);
     if (!covered) {
       opened.add(log.view());
       coveredMain = appendedMain;

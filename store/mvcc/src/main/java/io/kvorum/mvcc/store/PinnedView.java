@@ -93,6 +93,13 @@ final class PinnedView implements ReadView {
   }
 
   @Override
+  public HashResult hash(long revision, long floor) {
+    StoreView compacted = new StoreView(view.index(), view.log(), view.revision(), Math.max(floor, view.floor()));
+    Reader.check(revision, compacted.floor(), view.revision());
+    return new Hasher(compacted).hash(revision);
+  }
+
+  @Override
   public void close() {
     if (closed.compareAndSet(false, true)) {
       view.release();

@@ -133,6 +133,13 @@ final class Transaction implements WriteTxn {
 
   /** Takes a change of the key that the index last sought. */
   private Change append(Change change) {
+    store(change);
+    changes++;
+    listener.accept(change);
+    return change;
+  }
+
+  private void store(Change change) {
     try {
       records.append(change.main(), change.sub(), change.key(), change.encoded(), change.delete(), change.lease());
     } catch (UncheckedIOException e) {
@@ -140,27 +147,47 @@ final class Transaction implements WriteTxn {
       throw e;
     }
     index.add(change.main(), change.sub(), change.delete(), change.encoded().length);
-    changes++;
     store.added(change.encoded().length);
+    countLease(change);
+  }
+
+  private void countLease(Change change) {
     if ((change.lease() == 0) != (change.previousLease() == 0)) {
       store.leasedKeysChanged(change.lease() == 0 ? -LeasedKeys.heapBytes(change.key()) : LeasedKeys.heapBytes(change.key()));
     }
-    listener.accept(change);
-    return change;
   }
 
   @Override
   public void copy(Change change) {
+    stage(change);
+    copied = change.main();
+  }
+
+  @Override
+  public void stage(Change change) {
     checkCopy(change.main());
     index.seek(change.key(), cursor);
-    records.append(change.main(), change.sub(), change.key(), change.encoded(), change.delete(), change.lease());
-    index.add(change.main(), change.sub(), change.delete(), change.encoded().length);
-    store.added(change.encoded().length);
-    if ((change.lease() == 0) != (change.previousLease() == 0)) {
-      store.leasedKeysChanged(change.lease() == 0 ? -LeasedKeys.heapBytes(change.key()) : LeasedKeys.heapBytes(change.key()));
-    }
-    copied = change.main();
-    lowest = copied;
+    store(change);
+    lowest = change.main();
+  }
+
+  @Override
+  public void discardStaged(Consumer<Change> reattached) {
+    checkCopy(base + 1);
+    Reader before = reader();
+    store.truncate(
+        staged -> {
+          byte[] key = staged.key();
+          if (key.length == 0 || !index.current().find(key, Reader.NEWEST, cursor) || cursor.main() != staged.main() || cursor.sub() != staged.sub()) {
+            return;
+          }
+          Record kept = before.get(key, base);
+          Change undone = new Change(false, key, 0, 0, NO_VALUE, 0, 0, kept == null ? 0 : kept.lease(), staged.tombstone() ? 0 : staged.lease());
+          if (undone.lease() != undone.previousLease()) {
+            countLease(undone);
+            reattached.accept(undone);
+          }
+        });
   }
 
   @Override

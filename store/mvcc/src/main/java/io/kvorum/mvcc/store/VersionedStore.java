@@ -5,6 +5,7 @@ import io.kvorum.mvcc.DiskSpace;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.ReadView;
+import io.kvorum.mvcc.Record;
 import io.kvorum.mvcc.RevisionException;
 import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.RevisionSet;
@@ -19,6 +20,7 @@ import io.kvorum.mvcc.index.IndexView;
 import io.kvorum.mvcc.index.KeyIndex;
 import io.kvorum.mvcc.segment.SegmentedRevisionLog;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -73,6 +75,9 @@ public final class VersionedStore implements MvccStore {
   private RevisionLog.Progress indexedPass;
 
   private final AtomicLong passes = new AtomicLong();
+
+  /** The next publish starts the compaction pass that a truncation has requested. */
+  private boolean truncated;
 
   private boolean inTransaction;
   private int changesSinceIndexPublished;
@@ -205,6 +210,34 @@ public final class VersionedStore implements MvccStore {
     }
   }
 
+  /** Within a transaction, removes the records above the store's revision, after showing each one. The index shrinks in place, because the heap may not hold two. */
+  void truncate(Consumer<Record> removed) {
+    try (RevisionLog.View view = log.view()) {
+      view.forEach(
+          revision + 1,
+          Long.MAX_VALUE,
+          record -> {
+            inUseBytes.addAndGet(-record.length());
+            removed.accept(record);
+            return true;
+          });
+      log.truncate(revision);
+    } catch (IOException failed) {
+      abandon();
+      throw new UncheckedIOException(failed);
+    }
+    byte[] next = null;
+    do {
+      next = index.truncate(next, revision);
+      published.advanceIndex(index.publish());
+    } while (next != null);
+    records.release();
+    // The truncation has abandoned any rewrite, and the published view still pins the removed files.
+    compactor.request();
+    truncated = true;
+    unpublished = true;
+  }
+
   void leasedKeysChanged(long byBytes) {
     leasedKeyBytes += byBytes;
   }
@@ -285,7 +318,8 @@ public final class VersionedStore implements MvccStore {
     if (!unpublished || abandoned) {
       return;
     }
-    boolean floorMoved = floor != published.floor();
+    boolean passDue = floor != published.floor() || truncated;
+    truncated = false;
     writer.lock();
     try {
       unpublished = false;
@@ -293,7 +327,7 @@ public final class VersionedStore implements MvccStore {
     } finally {
       writer.unlock();
     }
-    if (floorMoved) {
+    if (passDue) {
       compactor.start();
     }
   }

@@ -227,6 +227,12 @@ final class MemoryRevisionLog implements RevisionLog {
     offered = snapshot;
   }
 
+  @Override
+  public void truncate(long main) {
+    records = new ConcurrentSkipListMap<>(records.headMap(new Position(main + 1, 0)));
+    newest = records.isEmpty() ? new Position(0, 0) : records.lastKey();
+  }
+
   private Disk offered;
 
   @Override
