@@ -23,6 +23,17 @@ import (
 
 const readOnlyStandby = "this cluster is a read-only standby"
 
+// skipped is the number of revisions that a forced promotion skips.
+const skipped = 1_000_000_000
+
+// put returns the revision of the write.
+func put(t testing.TB, client *clientv3.Client, key, value string, options ...clientv3.OpOption) int64 {
+	t.Helper()
+	return retried(t, func(ctx context.Context) (*clientv3.PutResponse, error) {
+		return client.Put(ctx, key, value, options...)
+	}).Header.Revision
+}
+
 func endpoints(members ...*local.Member) string {
 	var urls []string
 	for _, m := range members {

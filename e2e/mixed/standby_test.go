@@ -63,7 +63,7 @@ func TestStandbyReplacesEtcdUnderLoadAndGoesBack(t *testing.T) {
 
 	t.Log("the source compacts past the standby")
 	retried(t, func(ctx context.Context) (*clientv3.PutResponse, error) { return oldRoot.Put(ctx, "app/deleted", "") })
-	awaitVerified(t, m, revisionOf(t, oldRoot))
+	awaitVerified(t, m, put(t, oldRoot, "app/kept", ""))
 	link.leadTo()
 	retried(t, func(ctx context.Context) (*clientv3.DeleteResponse, error) { return oldRoot.Delete(ctx, "app/deleted") })
 	l.advance(t, m, 30)
@@ -130,14 +130,13 @@ func refusesWrites(t *testing.T, m *local.Member, lease clientv3.LeaseID) {
 	client := login(t, "root", m)
 	ctx := t.Context()
 	for name, err := range map[string]error{
-		"put":        second(client.Put(ctx, "key", "other")),
-		"delete":     second(client.Delete(ctx, "key")),
-		"txn":        second(client.Txn(ctx).Then(clientv3.OpPut("key", "other")).Commit()),
-		"compact":    second(client.Compact(ctx, 2)),
-		"grant":      second(client.Grant(ctx, 60)),
-		"revoke":     second(client.Revoke(ctx, lease)),
-		"keep-alive": second(client.KeepAliveOnce(ctx, lease)),
-		"role":       second(client.RoleAdd(ctx, "role")),
+		"put":     second(client.Put(ctx, "key", "other")),
+		"delete":  second(client.Delete(ctx, "key")),
+		"txn":     second(client.Txn(ctx).Then(clientv3.OpPut("key", "other")).Commit()),
+		"compact": second(client.Compact(ctx, 2)),
+		"grant":   second(client.Grant(ctx, 60)),
+		"revoke":  second(client.Revoke(ctx, lease)),
+		"role":    second(client.RoleAdd(ctx, "role")),
 	} {
 		if err == nil || !strings.Contains(err.Error(), readOnlyStandby) {
 			t.Errorf("%s: %v", name, err)
@@ -154,6 +153,9 @@ func TestStandbyOfKvorumFailsOverAndBack(t *testing.T) {
 	site := standbyOf(t, 1, link.member)
 	s := site.Members[0]
 	refusesWrites(t, s, 1)
+	if _, err := login(t, "root", s).KeepAliveOnce(t.Context(), 1); err == nil || !strings.Contains(err.Error(), readOnlyStandby) {
+		t.Errorf("keep-alive without a copy: %v", err)
+	}
 	commandFails(t, s, "no consistent data", "promote", "--force")
 
 	etcdctl(t, p, "put", "key", "value")
@@ -191,7 +193,7 @@ func TestStandbyOfKvorumFailsOverAndBack(t *testing.T) {
 		t.Fatal("the lease has expired on the standby")
 	}
 	commandPrints(t, p, "promoted at revision 4", "promote", "--force")
-	eventually(t, p, "the lease's expiry", func() bool { return revisionOf(t, reader) == 5 })
+	eventually(t, p, "the lease's expiry", func() bool { return revisionOf(t, reader) == skipped+5 })
 	etcdctl(t, p, "put", "only", "here")
 
 	t.Log("a cluster with other writes cannot become the standby")
@@ -199,8 +201,22 @@ func TestStandbyOfKvorumFailsOverAndBack(t *testing.T) {
 	for range 4 {
 		etcdctl(t, s, "put", "only", "there")
 	}
-	commandFails(t, p, "the source has the hash", "standby", "follow")
+	commandFails(t, p, "but this cluster is at", "standby", "follow")
+	commandFails(t, s, "cannot be compared", "standby", "follow", "--accept-source")
 	etcdctl(t, p, "put", "still", "writable")
+}
+
+func TestStandbyIsNotMadeOfAClusterWithOtherData(t *testing.T) {
+	o := running(t, etcd(), 1).Members[0]
+	etcdctl(t, o, "put", "key", "other")
+	c := running(t, *server, 1)
+	m := c.Members[0]
+	etcdctl(t, m, "put", "key", "value")
+	must(t, m.Stop(limit))
+	c.Extra = []string{"--standby-of", o.Client}
+	serve(t, c, *server, m)
+	commandFails(t, m, "the source has the hash", "standby", "follow", "--accept-source")
+	etcdctl(t, m, "put", "still", "writable")
 }
 
 func TestStandbyKeepsItsDataWhenTheSourceIsRestored(t *testing.T) {

@@ -12,7 +12,7 @@
   <properties>
     <!-- Stamped into the software; a roll between versions is tested with two builds that differ in these alone. -->
     <kvorum.version>${project.version}</kvorum.version>
-    <kvorum.featureLevel>4</kvorum.featureLevel>
+    <kvorum.featureLevel>5</kvorum.featureLevel>
     <!-- Only optimized code makes RSA keys quickly. -->
     <test.compiler/>
     <log.manager>org.jboss.logmanager.LogManager</log.manager>

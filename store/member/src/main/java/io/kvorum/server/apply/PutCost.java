@@ -25,7 +25,7 @@ public final class PutCost {
       return LEASE_BYTES + of(request.getPutWithLease().getPut());
     }
     if (request.hasStandby()) {
-      return request.getStandby().getChanges().getSerializedSize();
+      return (long) request.getStandby().getChanges().getSerializedSize() + request.getStandby().getSeedRows().getSerializedSize();
     }
     return request.hasLeaseGrant() ? LEASE_BYTES : 0;
   }

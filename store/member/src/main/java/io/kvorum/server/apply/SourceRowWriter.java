@@ -5,13 +5,16 @@ import io.kvorum.mvcc.KeyValueCodec;
 import io.kvorum.mvcc.Record;
 import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.protocol.etcdserverpb.LeaseGrantRequest;
+import io.kvorum.protocol.internal.SeedPosition;
 import io.kvorum.protocol.internal.SourceRow;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 
 /**
- * Writes the source's rows into a standby's history. Both methods stop at a row that does not fit,
+ * Writes the source's rows into a standby's history. The methods stop at a row that does not fit,
  * and return the reason.
  */
 final class SourceRowWriter {
@@ -89,21 +92,35 @@ final class SourceRowWriter {
    * between them.
    */
   Optional<String> copy(Iterator<SourceRow> rows) {
+    return write(rows, end().toBuilder(), WriteTxn::copy);
+  }
+
+  /** As {@link #copy}, but the rows stay invisible. It moves the position to the last row. */
+  Optional<String> stage(List<SourceRow> rows, SeedPosition.Builder position) {
+    return write(rows.iterator(), position, WriteTxn::stage);
+  }
+
+  /** Returns the position behind all rows of the store's revision. */
+  SeedPosition end() {
+    return SeedPosition.newBuilder().setMain(writes.revision()).setSub(Integer.MAX_VALUE).build();
+  }
+
+  private Optional<String> write(
+      Iterator<SourceRow> rows, SeedPosition.Builder last, BiConsumer<WriteTxn, Change> store) {
     WriteTxn txn = writes.begin();
     try {
-      long main = txn.revision();
-      int sub = Integer.MAX_VALUE;
       while (rows.hasNext()) {
         SourceRow row = rows.next();
         long revision = row.getPair().getModRevision();
-        if (revision < main || (revision == main && row.getSub() <= sub) || row.getSub() < 0) {
+        if (revision < last.getMain()
+            || (revision == last.getMain() && row.getSub() <= last.getSub())
+            || row.getSub() < 0) {
           return Optional.of(
               "the rows of the source's snapshot are out of order at revision " + revision);
         }
-        main = revision;
-        sub = row.getSub();
+        last.setMain(revision).setSub(row.getSub());
         Change change = change(txn, row);
-        txn.copy(change);
+        store.accept(txn, change);
         leases.changed(change);
       }
       return Optional.empty();
@@ -154,10 +171,13 @@ final class SourceRowWriter {
         previousLease);
   }
 
-  /** Moves the store to a revision of which compaction has left no row. */
-  void advance(long revision) {
-    WriteTxn txn = writes.begin();
-    txn.advance(revision);
-    writes.end(txn);
+  /**
+   * Moves to a revision and compacts there, as a restore does. etcd's format needs a row for it.
+   */
+  void skipTo(long revision) {
+    SourceRow marker =
+        SourceRow.newBuilder().setPair(KeyValue.newBuilder().setModRevision(revision)).build();
+    stage(List.of(marker), end().toBuilder());
+    writes.jumpTo(revision, revision);
   }
 }

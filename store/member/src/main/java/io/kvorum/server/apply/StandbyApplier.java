@@ -6,7 +6,9 @@ import io.kvorum.client.EtcdError;
 import io.kvorum.mvcc.Change;
 import io.kvorum.protocol.etcdserverpb.LeaseGrantRequest;
 import io.kvorum.protocol.internal.MachineState;
+import io.kvorum.protocol.internal.SeedCommit;
 import io.kvorum.protocol.internal.SourceChanges;
+import io.kvorum.protocol.internal.SourceContact;
 import io.kvorum.protocol.internal.SourceLeases;
 import io.kvorum.protocol.internal.SourceRow;
 import io.kvorum.protocol.internal.StandbyNote;
@@ -29,6 +31,10 @@ import java.util.stream.Stream;
  * <p>An entry that was overtaken, for example one of a former leader, has no effect and is refused
  * with {@code LEADER_CHANGED}. No data from the source can make this class throw: a row that does
  * not fit the store marks the standby as diverged.
+ *
+ * <p>A seed stages its rows above the store's revision, and one entry commits them together with
+ * the users. A new session, a divergence or a forced promotion discards them, which leaves the copy
+ * that the standby had before.
  */
 final class StandbyApplier {
   private static final Result STALE = new Result.Refusal(EtcdError.LEADER_CHANGED);
@@ -58,18 +64,23 @@ final class StandbyApplier {
     }
     StoredStandby.Builder next = now.toBuilder();
     boolean current = request.getSession() == now.getSession() && now.getDivergence().isEmpty();
+    boolean staging = now.hasSeedPosition();
+    remember(request, next);
     boolean applied =
         switch (request.getActionCase()) {
           case START -> start(request.getStart(), next);
           case CLAIM -> claim(request, next);
-          case CHANGES -> current && changes(request.getChanges(), next);
+          case CHANGES -> current && !staging && changes(request.getChanges(), next);
           case BEGIN_SEED -> current && beginSeed(request.getBeginSeed(), next);
-          case END_SEED -> current && endSeed(request.getEndSeed(), next);
-          case LEASES -> leases(request.getLeases());
-          case AUTH -> auth(request.getAuth());
+          case END_SEED -> current && now.getSeeding() && endSeed(request.getEndSeed(), 0, next);
+          case SEED_ROWS -> current && stage(request.getSeedRows(), next);
+          case COMMIT_SEED -> current && commit(request.getCommitSeed(), next);
+          case LEASES -> !staging && leases(request.getLeases());
+          case AUTH -> !staging && auth(request.getAuth());
           case COMPACT -> !now.getSeeding() && writes.compact(request.getCompact()) == null;
           case NOTE -> note(request.getNote(), next);
           case PROMOTE -> promote(request.getPromote(), next);
+          case PROMOTE_AND_SKIP -> promoteAndSkip(request, next);
           case ACTION_NOT_SET ->
               throw new EntryException(
                   index, "this version does not know the standby's request; upgrade this member");
@@ -77,9 +88,34 @@ final class StandbyApplier {
     if (!applied) {
       return STALE;
     }
+    if (!next.getDivergence().isEmpty()) {
+      endSession(next);
+    }
     state.set(next);
     announce();
     return new Result.Answer(KeyApplier.header(writes.revision()));
+  }
+
+  private static void remember(StandbyRequest request, StoredStandby.Builder next) {
+    if (request.hasIdentity()) {
+      next.setIdentity(request.getIdentity());
+    }
+    if (request.hasContact()) {
+      SourceContact known = next.getContact();
+      SourceContact told = request.getContact();
+      next.getContactBuilder()
+          .setCaughtUpUnixMillis(
+              Math.max(known.getCaughtUpUnixMillis(), told.getCaughtUpUnixMillis()))
+          .setHighestRevision(Math.max(known.getHighestRevision(), told.getHighestRevision()));
+    }
+  }
+
+  /** Drops what the session has left incomplete. */
+  private void endSession(StoredStandby.Builder next) {
+    if (next.hasSeedPosition()) {
+      writes.discardStaged();
+    }
+    next.clearSession().clearStaged().clearSeedPosition();
   }
 
   private boolean start(StandbyStart start, StoredStandby.Builder next) {
@@ -92,7 +128,9 @@ final class StandbyApplier {
     next.setActive(true)
         .setSeeding(empty || next.getSeeding())
         .setSourceCluster(start.getSourceCluster());
-    next.clearSession().clearStaged().clearDivergence().clearProblem().clearPromotedRevision();
+    endSession(next);
+    next.setAccepted(start.getAccepted()).clearDivergence().clearProblem();
+    next.clearPromotedRevision().clearForced().clearSkippedRevisions();
     return true;
   }
 
@@ -109,15 +147,20 @@ final class StandbyApplier {
     }
   }
 
-  private static boolean claim(StandbyRequest request, StoredStandby.Builder next) {
-    next.setSession(request.getSession()).setSourceCluster(request.getClaim()).clearStaged();
+  private boolean claim(StandbyRequest request, StoredStandby.Builder next) {
+    endSession(next);
+    next.setSession(request.getSession()).setSourceCluster(request.getClaim());
     return true;
   }
 
-  private boolean changes(SourceChanges changes, StoredStandby.Builder next) {
+  private void grant(SourceChanges changes) {
     changes.getGrantsList().stream()
         .filter(grant -> !parts.leases().contains(grant.getID()))
         .forEach(parts.leases()::grant);
+  }
+
+  private boolean changes(SourceChanges changes, StoredStandby.Builder next) {
+    grant(changes);
     if (changes.getMore()) {
       next.addStaged(changes.toByteString());
       return true;
@@ -146,15 +189,41 @@ final class StandbyApplier {
     return true;
   }
 
-  private boolean endSeed(long revision, StoredStandby.Builder next) {
-    if (!next.getSeeding() || revision < Math.max(writes.revision(), next.getSeedFloor())) {
+  private boolean stage(SourceChanges changes, StoredStandby.Builder next) {
+    if (!next.hasSeedPosition()) {
+      parts.members().enterFeatureLevel(FeatureLevel.STAGED_SEEDS);
+      next.clearStaged().setSeedPosition(rows.end());
+    }
+    grant(changes);
+    rows.stage(changes.getRowsList(), next.getSeedPositionBuilder()).ifPresent(next::setDivergence);
+    return true;
+  }
+
+  private boolean commit(SeedCommit commit, StoredStandby.Builder next) {
+    if (!canEndAt(commit.getRevision(), next)) {
       return false;
     }
-    rows.advance(revision);
-    if (next.getSeedFloor() > Math.max(0, writes.floor())) {
-      writes.compact(next.getSeedFloor());
+    parts.members().enterFeatureLevel(FeatureLevel.STAGED_SEEDS);
+    // Users come first, so that no key is ever unprotected.
+    if (commit.hasAuth()) {
+      auth(commit.getAuth());
     }
-    next.setSeeding(false).clearSeedFloor().setSeeds(next.getSeeds() + 1);
+    return endSeed(commit.getRevision(), commit.getCompactRevision(), next);
+  }
+
+  private boolean canEndAt(long revision, StoredStandby.Builder next) {
+    return revision >= writes.revision()
+        && revision >= next.getSeedFloor()
+        && revision >= next.getSeedPosition().getMain();
+  }
+
+  private boolean endSeed(long revision, long floor, StoredStandby.Builder next) {
+    if (!canEndAt(revision, next)) {
+      return false;
+    }
+    writes.jumpTo(revision, Math.max(floor, next.getSeedFloor()));
+    next.setSeeding(false).clearSeedFloor().clearSeedPosition().clearAccepted();
+    next.setSeeds(next.getSeeds() + 1);
     return true;
   }
 
@@ -198,7 +267,23 @@ final class StandbyApplier {
       next.setVerifiedRevision(writes.revision());
     }
     next.setActive(false).setPromotedRevision(writes.revision());
-    next.clearSession().clearStaged().clearDivergence().clearProblem();
+    endSession(next);
+    next.setForced(promotion.getForce()).clearDivergence().clearProblem();
+    return true;
+  }
+
+  /**
+   * Only the entry decides the revision, because members that were upgraded at different times
+   * remember different contacts.
+   */
+  private boolean promoteAndSkip(StandbyRequest request, StoredStandby.Builder next) {
+    if (!promote(StandbyPromotion.newBuilder().setForce(true).build(), next)) {
+      return false;
+    }
+    parts.members().enterFeatureLevel(FeatureLevel.STAGED_SEEDS);
+    long highest = Math.max(writes.revision(), request.getContact().getHighestRevision());
+    rows.skipTo(highest + request.getPromoteAndSkip());
+    next.setSkippedRevisions(writes.revision() - next.getPromotedRevision());
     return true;
   }
 

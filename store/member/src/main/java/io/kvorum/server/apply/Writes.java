@@ -91,6 +91,23 @@ final class Writes {
     return null;
   }
 
+  /** Moves to a revision, compacts, and shows readers both at once, with all that is staged. Listeners read what they have missed from the history. */
+  void jumpTo(long newRevision, long newFloor) {
+    WriteTxn txn = begin();
+    txn.advance(newRevision);
+    end(txn);
+    compact(newFloor);
+    changeBytes = KEPT_BYTES_MAX + 1;
+    store.publish();
+  }
+
+  void discardStaged() {
+    WriteTxn txn = begin();
+    txn.discardStaged(leases::changed);
+    end(txn);
+    store.publish();
+  }
+
   /** While the history is held, listeners hear of no change. When it is released, they read what they have missed from the history. */
   void hold(boolean hold) {
     released |= held && !hold;

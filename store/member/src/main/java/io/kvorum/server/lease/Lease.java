@@ -29,6 +29,9 @@ final class Lease {
   /** When the remaining time was last made certain: by a renewal, a promotion or a checkpoint. */
   private volatile long checkpointBase;
 
+  /** On a standby's leader, the deadline that the last forwarded renewal has asked for. */
+  private volatile long forwardedDeadline;
+
   /** Null, one key, or a {@code TreeSet} of them: most leases hold one key. Guarded by this. */
   private Object keys;
 
@@ -131,6 +134,16 @@ final class Lease {
   long secondsLeft(long now) {
     long due = deadline.get();
     return due <= now ? 0 : (due - now) / NANOS_PER_SECOND;
+  }
+
+  void forwarded(long now) {
+    forwardedDeadline = deadlineAfter(now, ttlSeconds);
+  }
+
+  /** What a standby reports. It is less than the TTL only if the standby has forwarded a renewal within the last TTL. */
+  long secondsLeftOnStandby(long now) {
+    long left = forwardedDeadline - now;
+    return left > 0 ? Math.min(ttlSeconds - 1, left / NANOS_PER_SECOND) : ttlSeconds;
   }
 
   /** @return the instant that many seconds ahead, or the end of time */

@@ -116,12 +116,17 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     if (request.getKeys() && !reserved(memory, keyBytes(request.getID()), answer)) {
       return;
     }
+    timeToLive(request, readable(caller, memory, new Answer<LeaseTimeToLiveResponse>(answer)));
+  }
+
+  /** Asks the leader, without a check of permissions. */
+  public void timeToLive(LeaseTimeToLiveRequest request, Completion<LeaseTimeToLiveResponse> answer) {
     router.ask(
         completion -> local.timeToLive(request, completion),
         (leader, completion) ->
             forwarder.timeToLive(
                 leader, request, mapped(completion, response -> response.toBuilder().setHeader(kernel.header()).build())),
-        readable(caller, memory, new Answer<LeaseTimeToLiveResponse>(answer)));
+        answer);
   }
 
   /** The heap for a response with the keys that this member knows the lease to have. */

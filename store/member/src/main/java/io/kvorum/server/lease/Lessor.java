@@ -172,6 +172,12 @@ public final class Lessor implements LeaseState, MetricSource {
     return suspended;
   }
 
+  /** Returns the granted TTL in seconds, or 0 for an unknown lease. Any thread. */
+  public long ttl(long id) {
+    Lease lease = leases.get(id);
+    return lease == null ? 0 : lease.ttlSeconds();
+  }
+
   /** Returns the granted TTL of each lease in seconds, by id. Any thread. */
   public Map<Long, Long> ttls() {
     Map<Long, Long> ttls = new HashMap<>();

@@ -42,6 +42,7 @@ public final class LocalLeases implements LeaseLeader, MetricSource {
   private final LeaseKeeper keeper;
   private final Kernel kernel;
   private final ScheduledExecutorService timer;
+  private final LeaseSource source;
   private final LongAdder renewals = new LongAdder();
   private volatile long noWaitUntil;
 
@@ -49,6 +50,14 @@ public final class LocalLeases implements LeaseLeader, MetricSource {
    * @param timer for waits; its threads run short tasks only
    */
   public LocalLeases(Lessor lessor, LeaseKeeper keeper, Kernel kernel, ScheduledExecutorService timer) {
+    this(lessor, keeper, kernel, timer, LeaseSource.NONE);
+  }
+
+  /**
+   * @param source receives the renewals while the cluster is a standby
+   */
+  public LocalLeases(Lessor lessor, LeaseKeeper keeper, Kernel kernel, ScheduledExecutorService timer, LeaseSource source) {
+    this.source = source;
     this.lessor = lessor;
     this.keeper = keeper;
     this.kernel = kernel;
@@ -88,12 +97,16 @@ public final class LocalLeases implements LeaseLeader, MetricSource {
   }
 
   private void renewNow(ResponseHeader header, long id, Completion<LeaseKeepAliveResponse> completion) {
+    // A promotion ends the primary's term before it ends the suspension, so this order never sees a stale deadline.
+    boolean standby = lessor.suspended();
     if (!lessor.primary()) {
       completion.failed(EtcdError.NOT_PRIMARY_LESSOR.exception());
       return;
     }
     Lease lease = lessor.find(id);
-    if (lease == null) {
+    if (standby) {
+      forward(header, id, completion);
+    } else if (lease == null) {
       completion.done(renewed(header, id, 0));
     } else if (!lessor.renew(lease)) {
       waitForRevocation(header, lease, completion);
@@ -104,6 +117,34 @@ public final class LocalLeases implements LeaseLeader, MetricSource {
       renewals.increment();
       completion.done(renewed(header, id, lease.ttlSeconds()));
     }
+  }
+
+  /**
+   * The source's answer also holds after a promotion, which starts the lease again later than this request came. A lease counts as ended only when this cluster has
+   * lost its keys too, because a promotion would keep them. NOT_PRIMARY_LESSOR makes the router ask again.
+   */
+  private void forward(ResponseHeader header, long id, Completion<LeaseKeepAliveResponse> completion) {
+    Lease lease = lessor.find(id);
+    if (lease != null) {
+      lease.forwarded(lessor.now());
+    }
+    source.renew(
+        id,
+        new Completion<>() {
+          @Override
+          public void done(Long ttlSeconds) {
+            if (!lessor.suspended() || (ttlSeconds == 0 && lessor.keyCount(id) > 0)) {
+              completion.failed(EtcdError.NOT_PRIMARY_LESSOR.exception());
+            } else {
+              completion.done(renewed(header, id, ttlSeconds));
+            }
+          }
+
+          @Override
+          public void failed(StatusRuntimeException reason) {
+            completion.failed(lessor.suspended() ? reason : EtcdError.NOT_PRIMARY_LESSOR.exception());
+          }
+        });
   }
 
   @Override
@@ -173,7 +214,7 @@ public final class LocalLeases implements LeaseLeader, MetricSource {
           if (lease == null) {
             answer.setTTL(-1);
           } else {
-            answer.setTTL(lessor.suspended() ? lease.ttlSeconds() : lease.secondsLeft(lessor.now())).setGrantedTTL(lease.ttlSeconds());
+            answer.setTTL(lessor.suspended() ? lease.secondsLeftOnStandby(lessor.now()) : lease.secondsLeft(lessor.now())).setGrantedTTL(lease.ttlSeconds());
             if (request.getKeys()) {
               answer.addAllKeys(keys(lease));
             }

@@ -110,10 +110,12 @@ public final class LogProposals implements Proposals, MetricSource, AutoCloseabl
 
   @Override
   public <T> void propose(LogRequest.Builder request, Completion<T> completion) {
+    // The source's quota bounds a standby, which needs room for two copies while it seeds.
+    boolean limited = !request.hasStandby();
     if (closed) {
       completion.failed(EtcdError.SERVER_STOPPED.exception());
-    } else if (!quota.hasRoomFor(PutCost.of(request))) {
-      refuseForSpace(PutCost.of(request), completion);
+    } else if (!quota.hasRoomFor(PutCost.of(request), limited)) {
+      refuseForSpace(PutCost.of(request), limited, completion);
     } else {
       send(request, completion);
     }
@@ -232,8 +234,8 @@ public final class LogProposals implements Proposals, MetricSource, AutoCloseabl
   }
 
   /** The caller hears of it when the alarm is raised, so that it finds the alarm listed. */
-  private void refuseForSpace(long cost, Completion<?> completion) {
-    if (quota.hasRoomSoon(cost)) {
+  private void refuseForSpace(long cost, boolean limited, Completion<?> completion) {
+    if (quota.hasRoomSoon(cost, limited)) {
       completion.failed(EtcdError.TOO_MANY_REQUESTS.exception());
       return;
     }
@@ -241,7 +243,7 @@ public final class LogProposals implements Proposals, MetricSource, AutoCloseabl
       completion.failed(EtcdError.NO_SPACE.exception());
       return;
     }
-    raiseAlarm(cost, () -> completion.failed(EtcdError.NO_SPACE.exception()));
+    raiseAlarm(limited ? cost : 0, () -> completion.failed(EtcdError.NO_SPACE.exception()));
   }
 
   private void warnOfFullDisk() {

@@ -45,12 +45,13 @@ public final class SpaceQuota {
 
   /**
    * @param cost bytes that a request may add; 0: it adds nothing and always has room
+   * @param limited whether the quota applies, and not only the disk
    */
-  boolean hasRoomFor(long cost) {
+  boolean hasRoomFor(long cost, boolean limited) {
     if (cost == 0) {
       return true;
     }
-    boolean room = !diskLow.getAsBoolean() && fitsQuota(cost) && fitsDisk(cost, store.diskSpace());
+    boolean room = !diskLow.getAsBoolean() && (!limited || fitsQuota(cost)) && fitsDisk(cost, store.diskSpace());
     if (room) {
       backlog.spaceFreed();
     }
@@ -58,8 +59,8 @@ public final class SpaceQuota {
   }
 
   /** For a request that found no room: whether the next checkpoint is likely to make some, so that no alarm is due yet. */
-  boolean hasRoomSoon(long cost) {
-    return fitsQuota(cost) && !isAlarmed() && backlog.freesSpaceSoon();
+  boolean hasRoomSoon(long cost, boolean limited) {
+    return (!limited || fitsQuota(cost)) && !isAlarmed() && backlog.freesSpaceSoon();
   }
 
   private boolean fitsQuota(long cost) {
@@ -85,7 +86,7 @@ public final class SpaceQuota {
   void logAlarm(long cost) {
     DiskSpace space = store.diskSpace();
     String cause;
-    if (!fitsQuota(cost)) {
+    if (cost > 0 && !fitsQuota(cost)) {
       cause = "the database has reached --quota-backend-bytes";
     } else if (store.spaceLow() || !diskLow.getAsBoolean()) {
       cause = "free disk space is below the reserve";

@@ -55,8 +55,10 @@ import io.kvorum.server.peer.PeerTransport;
 import io.kvorum.server.propose.HeapQuota;
 import io.kvorum.server.recipe.ElectionService;
 import io.kvorum.server.recipe.LockService;
+import io.kvorum.server.standby.LagMeter;
 import io.kvorum.server.standby.LocalCluster;
 import io.kvorum.server.standby.StandbyInterceptor;
+import io.kvorum.server.standby.StandbyMetrics;
 import io.kvorum.server.standby.StandbyProposals;
 import io.kvorum.server.standby.StandbyService;
 import io.kvorum.server.standby.StandbySupervisor;
@@ -126,8 +128,8 @@ final class Services {
     this.kernel = kernel;
     this.access = new Access(replica.auth(), tokens);
     HeapQuota heapQuota = new HeapQuota(kernel.proposals(), kernel.store()::heapBytes, replica.lessor()::size, MemoryShares.ofProcess().dataBytes(), System::nanoTime);
-    LocalCluster local = new LocalCluster(kernel.with(new OwnProposals(heapQuota)), replica.standby(), replica.lessor(), replica.auth(), downloads);
-    this.standby = new StandbySupervisor(local, replica.members(), () -> current.get().standby(), threads.timer());
+    LocalCluster local = new LocalCluster(kernel.with(new OwnProposals(heapQuota)), replica.standby(), replica.lessor(), replica.auth(), replica.members(), new LagMeter(System.nanoTime()), downloads);
+    this.standby = new StandbySupervisor(local, () -> current.get().standby(), threads.timer());
     current.listen(standby::reload);
     this.clients = kernel.with(new ClientProposals(telemetry.ofClients(new StandbyProposals(heapQuota, standby)), access));
     this.replica = replica;
@@ -136,7 +138,7 @@ final class Services {
     this.changes = new MembershipProposals(kernel.proposals(), threads.timer(), kernel.limits());
     this.rules = new ReconfigRules(config.cluster().strictReconfigCheck(), kernel.memberId(), transport);
     this.leases = new LeaseKeeper(replica.lessor(), kernel.with(new OwnProposals(telemetry.ofMember(kernel.proposals()))), threads.leases());
-    this.localLeases = new LocalLeases(replica.lessor(), leases, kernel, threads.timer());
+    this.localLeases = new LocalLeases(replica.lessor(), leases, kernel, threads.timer(), standby.leaseSource(threads.programs()));
     this.promotion = new Promotion(kernel, replica.members(), rules, changes, calls, threads.timer());
     this.hash = new ContentHash(kernel, threads.workers());
     this.load = LoadControl.start(current, kernel, access, replica, calls, threads, inbound);
@@ -161,11 +163,12 @@ final class Services {
     // Two members in one process, as tests have them, must not meet here.
     LocalPort local = new LocalPort("member-" + Long.toHexString(kernel.memberId()) + "-" + Long.toHexString(random.nextLong()));
     GrpcHealth grpcHealth = new GrpcHealth(config.featureGates().get("StopGRPCServiceOnDefrag"));
+    LeaseService leaseService = new LeaseService(clients, access, replica.lessor(), localLeases, calls, threads.timer(), random);
     List<ServerServiceDefinition> services =
         GrpcReflection.addTo(List.of(
             new KvService(clients, access, replica.waits(), threads.readers(), replica.meter()).bind(),
             new WatchService(replica.watches(), Audit.recordingDenials(access::watch)).bindService(),
-            new LeaseService(clients, access, replica.lessor(), localLeases, calls, threads.timer(), random).bindService(),
+            leaseService.bindService(),
             new LeasesService(clients, access, replica.lessor(), () -> replica.members().view().featureLevel(), random).bindService(),
             new ClusterService(
                     clients, replica.members(), rules, changes, promotion, () -> current.get().cluster().maxLearners(), () -> System.currentTimeMillis() / 1000)
@@ -177,7 +180,7 @@ final class Services {
             new UsageService(kernel, access, threads.usage()).bindService(),
             new QuotasService(clients, access, replica.machine().quotas(), replica.members()::view, threads.readers()).bindService(),
             admin(own),
-            new StandbyService(standby, threads.programs()).bindService(),
+            new StandbyService(standby, leaseService, threads.programs()).bindService(),
             load.service().bindService(),
             backups(own, random).bindService(),
             new LockService(local::channel, threads.programs()).bindService(),
@@ -193,7 +196,7 @@ final class Services {
     all.addAll(
         List.of(
             member, meter, new MaintenanceTimes(meter, snapshotDurations), callRules, health, replica.auth(), replica.alarms(), replica.meter(), replica.lessor(), replica.watches(),
-            leases, localLeases, promotion, standby,
+            leases, localLeases, promotion, new StandbyMetrics(standby::status),
             new CertificateExpiry(own.certificates), new ProcessMetrics()));
     OutboundBudget outbound = new OutboundBudget(Math.max(OUTBOUND_BYTES_LEAST, Runtime.getRuntime().maxMemory() / OUTBOUND_SHARE), MemoryShares.ofProcess().networkBufferBytes(), System::nanoTime);
     all.add(outbound);

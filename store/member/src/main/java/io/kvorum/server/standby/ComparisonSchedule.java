@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Decides when a standby compares its data with the source: after each seed, under each new leader,
- * and then periodically.
+ * Decides when a standby compares its data with the source: after each seed, on each new
+ * connection, and then periodically. Thread-safe.
  */
 final class ComparisonSchedule {
   private final Duration interval;
@@ -19,12 +19,12 @@ final class ComparisonSchedule {
     this.nanoTime = nanoTime;
   }
 
-  boolean isDue(long seedsNow) {
+  synchronized boolean isDue(long seedsNow) {
     return seedsNow != seeds
         || (interval.isPositive() && nanoTime.getAsLong() - comparedAt >= interval.toNanos());
   }
 
-  void done(long seedsNow) {
+  synchronized void done(long seedsNow) {
     seeds = seedsNow;
     comparedAt = nanoTime.getAsLong();
   }

@@ -9,4 +9,15 @@ public final class DivergedException extends IOException {
   public DivergedException(String reason) {
     super(reason);
   }
+
+  /**
+   * For evidence that a person may overrule, because the source's keys do not contradict the
+   * copy's.
+   */
+  static DivergedException doubt(String evidence) {
+    return new DivergedException(
+        evidence
+            + ", so it may have been wiped, restored or rolled back; if its data is right, run"
+            + " `kvorum standby follow --accept-source`");
+  }
 }

@@ -1,18 +1,25 @@
 package io.kvorum.server.standby;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.protobuf.ProtoUtils;
+import io.kvorum.client.Calls;
 import io.kvorum.client.WatchEnd;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.etcdserverpb.WatchGrpc;
 import io.kvorum.protocol.etcdserverpb.WatchRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
+import io.kvorum.protocol.internal.EncodedWatchResponse;
 import io.kvorum.protocol.mvccpb.Event;
 import java.time.Duration;
+import java.util.AbstractList;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -21,23 +28,26 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * A watch of all keys of another cluster, which yields only complete revisions. It receives ahead
- * of its reader, up to {@value #BUFFER_BYTES} bytes. A revision that is larger is held as a whole.
+ * of its reader, up to {@value #BUFFER_BYTES} bytes, and keeps events encoded until they are read.
  * One thread reads it.
  */
 public final class EventStream implements AutoCloseable {
-  private static final int BUFFER_BYTES = 8 << 20;
+  private static final int BUFFER_BYTES = 2 << 20;
   private static final Duration CREATION_TIME = Duration.ofSeconds(10);
+  private static final ByteString ALL = ByteString.copyFrom(new byte[1]);
 
-  private final ClientCall<WatchRequest, WatchResponse> call;
-  private final Deque<WatchResponse> received = new ArrayDeque<>();
-  private final List<Event> incomplete = new ArrayList<>();
+  private final ClientCall<WatchRequest, EncodedWatchResponse> call;
+  private final int revisionBytesMax;
+  private final Deque<EncodedWatchResponse> received = new ArrayDeque<>();
+  private final List<ByteString> incomplete = new ArrayList<>();
+  private long incompleteBytes;
+  private long incompleteRevision;
   private long receivedBytes;
   private Status end;
 
   /** The history that the watch needs was compacted. */
   public static final class CompactedException extends Exception {
     private static final long serialVersionUID = 1L;
-
     private final long revision;
 
     CompactedException(long revision) {
@@ -50,17 +60,44 @@ public final class EventStream implements AutoCloseable {
     }
   }
 
-  private EventStream(Channel channel) {
-    this.call = channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+  /** The next revision, or the next response without fragments, exceeds the stream's limit. */
+  static final class TooLargeException extends StatusRuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    TooLargeException() {
+      super(Status.OUT_OF_RANGE.withDescription("a revision is too large for a watch"));
+    }
   }
 
-  /** Starts to watch at a revision. */
+  private EventStream(Channel channel, int messageBytesMax, int revisionBytesMax) {
+    MethodDescriptor<WatchRequest, WatchResponse> watch = WatchGrpc.getWatchMethod();
+    this.call =
+        channel.newCall(
+            watch.toBuilder(
+                    watch.getRequestMarshaller(),
+                    ProtoUtils.marshaller(EncodedWatchResponse.getDefaultInstance()))
+                .build(),
+            CallOptions.DEFAULT.withMaxInboundMessageSize(messageBytesMax));
+    this.revisionBytesMax = revisionBytesMax;
+  }
+
+  /** Starts to watch at a revision. Each revision is held as a whole, up to 2 GiB. */
   public static EventStream open(RemoteCluster cluster, long revision) {
+    return open(cluster, revision, true, Integer.MAX_VALUE);
+  }
+
+  /**
+   * Starts a watch that fails with {@link TooLargeException} rather than hold more than {@code
+   * bytesMax} of events.
+   */
+  static EventStream open(RemoteCluster cluster, long revision, boolean fragments, int bytesMax) {
     return cluster.use(
         channel -> {
-          EventStream stream = new EventStream(channel);
+          EventStream stream =
+              new EventStream(
+                  channel, fragments ? RemoteCluster.MESSAGE_BYTES_MAX : bytesMax, bytesMax);
           try {
-            stream.create(revision);
+            stream.create(revision, fragments);
             return stream;
           } catch (RuntimeException failed) {
             stream.close();
@@ -69,56 +106,105 @@ public final class EventStream implements AutoCloseable {
         });
   }
 
-  private synchronized void create(long revision) {
+  private synchronized void create(long revision, boolean fragments) {
     call.start(new Receiver(), new Metadata());
     call.request(1);
-    ByteString all = ByteString.copyFrom(new byte[1]);
     call.sendMessage(
         WatchRequest.newBuilder()
             .setCreateRequest(
                 WatchCreateRequest.newBuilder()
-                    .setKey(all)
-                    .setRangeEnd(all)
+                    .setKey(ALL)
+                    .setRangeEnd(ALL)
                     .setStartRevision(revision)
-                    .setFragment(true))
+                    .setFragment(fragments))
             .build());
     if (!await(System.nanoTime() + CREATION_TIME.toNanos())) {
       throw Status.UNAVAILABLE
           .withDescription("the watch was not created in time")
           .asRuntimeException();
     }
-    WatchResponse first = received.getFirst();
+    EncodedWatchResponse first = received.getFirst();
     if (first.getCanceled() && first.getCompactRevision() == 0) {
-      throw WatchEnd.of(first).asRuntimeException();
+      throw cancellation(first);
     }
+  }
+
+  private static StatusRuntimeException cancellation(EncodedWatchResponse response) {
+    return WatchEnd.of(
+            WatchResponse.newBuilder().setCancelReason(response.getCancelReason()).build())
+        .asRuntimeException();
   }
 
   /**
    * Returns the events of all revisions that have arrived, or an empty list if none arrives in
-   * time.
+   * time. The list decodes an event each time that it is read.
    */
   public synchronized List<Event> next(Duration time) throws CompactedException {
     long deadline = System.nanoTime() + time.toNanos();
-    List<Event> events = new ArrayList<>();
+    List<ByteString> events = new ArrayList<>();
     while (events.isEmpty() ? await(deadline) : !received.isEmpty()) {
-      WatchResponse response = received.getFirst();
-      if (response.getCanceled() || response.getCompactRevision() > 0) {
+      EncodedWatchResponse response = received.getFirst();
+      if (response.getCanceled()
+          || response.getCompactRevision() > 0
+          || incompleteBytes > revisionBytesMax) {
         if (!events.isEmpty()) {
           break;
         }
         if (response.getCompactRevision() > 0) {
           throw new CompactedException(response.getCompactRevision());
         }
-        throw WatchEnd.of(response).asRuntimeException();
+        throw response.getCanceled() ? cancellation(response) : new TooLargeException();
       }
       take();
-      incomplete.addAll(response.getEventsList());
-      if (!response.getFragment() && response.getEventsCount() > 0) {
-        events.addAll(incomplete);
-        incomplete.clear();
+      if (response.getFragment()) {
+        response.getEventsList().forEach(event -> addFragmented(event, events));
+      } else if (response.getEventsCount() > 0) {
+        complete(events);
+        events.addAll(response.getEventsList());
       }
     }
-    return events;
+    return new AbstractList<>() {
+      @Override
+      public Event get(int index) {
+        return decode(events.get(index));
+      }
+
+      @Override
+      public int size() {
+        return events.size();
+      }
+    };
+  }
+
+  /**
+   * etcd cuts up to 1,000 revisions into one series of fragments, so a revision is passed on as
+   * soon as the next one begins.
+   */
+  private void addFragmented(ByteString event, List<ByteString> events) {
+    long revision = decode(event).getKv().getModRevision();
+    if (revision != incompleteRevision) {
+      complete(events);
+      incompleteRevision = revision;
+    }
+    incomplete.add(event);
+    incompleteBytes += event.size();
+  }
+
+  private void complete(List<ByteString> events) {
+    events.addAll(incomplete);
+    incomplete.clear();
+    incompleteBytes = 0;
+  }
+
+  private static Event decode(ByteString event) {
+    try {
+      return Event.parseFrom(event);
+    } catch (InvalidProtocolBufferException damaged) {
+      throw Status.INTERNAL
+          .withDescription("an event cannot be read")
+          .withCause(damaged)
+          .asRuntimeException();
+    }
   }
 
   private void take() {
@@ -140,7 +226,7 @@ public final class EventStream implements AutoCloseable {
       throw Status.CANCELLED.withDescription("interrupted").asRuntimeException();
     }
     if (received.isEmpty() && end != null) {
-      throw end.asRuntimeException();
+      throw Calls.isTooLarge(end) ? new TooLargeException() : end.asRuntimeException();
     }
     return !received.isEmpty();
   }
@@ -150,9 +236,9 @@ public final class EventStream implements AutoCloseable {
     call.cancel("the watch has ended", null);
   }
 
-  private final class Receiver extends ClientCall.Listener<WatchResponse> {
+  private final class Receiver extends ClientCall.Listener<EncodedWatchResponse> {
     @Override
-    public void onMessage(WatchResponse response) {
+    public void onMessage(EncodedWatchResponse response) {
       synchronized (EventStream.this) {
         received.add(response);
         receivedBytes += response.getSerializedSize();

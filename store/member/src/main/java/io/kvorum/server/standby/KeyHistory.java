@@ -10,15 +10,21 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The keys of one cluster, as far as a comparison needs them. Both methods throw {@link
+ * The keys of one cluster, as far as a comparison needs them. The methods throw {@link
  * StatusRuntimeException} with etcd's errors.
  */
 public interface KeyHistory {
   /** Returns the content hash at a revision. */
   HashKVResponse hash(long revision);
+
+  /** Returns the hash that the cluster would have after a compaction, if it can work that out. */
+  default Optional<HashKVResponse> hashAsIfCompacted(long revision, long floor) {
+    return Optional.empty();
+  }
 
   /**
    * Returns a bounded number of the keys from {@code from} on, in key order. The list is empty only
@@ -39,6 +45,9 @@ public interface KeyHistory {
           CompletableFuture.supplyAsync(() -> source.hash(revision), Thread::startVirtualThread);
       HashKVResponse ours = copy.hash(revision);
       HashKVResponse theirs = Calls.join(asked);
+      if (theirs.getCompactRevision() > Math.max(1, ours.getCompactRevision())) {
+        ours = copy.hashAsIfCompacted(revision, theirs.getCompactRevision()).orElse(ours);
+      }
       if (Math.max(1, theirs.getCompactRevision()) == Math.max(1, ours.getCompactRevision())) {
         if (theirs.getHash() != ours.getHash()) {
           throw new DivergedException(

@@ -7,6 +7,7 @@ import io.kvorum.protocol.etcdserverpb.AuthStatusResponse;
 import io.kvorum.protocol.etcdserverpb.LeaseGrantRequest;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.internal.LogRequest;
+import io.kvorum.protocol.internal.SourceContact;
 import io.kvorum.protocol.internal.SourceLeases;
 import io.kvorum.protocol.internal.StandbyNote;
 import io.kvorum.protocol.internal.StandbyRequest;
@@ -16,13 +17,16 @@ import io.kvorum.server.apply.StandbyState;
 import io.kvorum.server.auth.AuthState;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.Kernel;
+import io.kvorum.server.cluster.Members;
 import io.kvorum.server.lease.Lessor;
 import io.kvorum.server.migrate.SnapshotReader;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
@@ -33,7 +37,13 @@ import java.util.function.Consumer;
  * @param snapshots the directory for downloads
  */
 public record LocalCluster(
-    Kernel kernel, StandbyState standby, Lessor lessor, AuthState auth, Path snapshots) {
+    Kernel kernel,
+    StandbyState standby,
+    Lessor lessor,
+    AuthState auth,
+    Members members,
+    LagMeter lag,
+    Path snapshots) {
   /** Each entry stays below this size, apart from its last row. */
   static final int ENTRY_BYTES = 512 << 10;
 
@@ -44,6 +54,8 @@ public record LocalCluster(
   static final long UNKNOWN_TTL_SECONDS = 60;
 
   private static final int LEASES_PER_ENTRY = 10_000;
+  private static final int BUSY_ATTEMPTS_MAX = 150;
+  private static final Duration BUSY_PAUSE = Duration.ofMillis(100);
 
   StoredStandby state() {
     return standby.get();
@@ -51,6 +63,21 @@ public record LocalCluster(
 
   long revision() {
     return kernel.store().revision();
+  }
+
+  boolean supports(int featureLevel) {
+    return members.view().supports(featureLevel);
+  }
+
+  SourceContact contact() {
+    return lag.contact(state().getContact(), System.nanoTime(), System.currentTimeMillis());
+  }
+
+  /**
+   * Every entry carries the last contact, so that it is known after a restart without the source.
+   */
+  LogRequest.Builder entry(StandbyRequest.Builder request) {
+    return LogRequest.newBuilder().setStandby(request.setContact(contact()));
   }
 
   LocalHistory history() {
@@ -63,28 +90,36 @@ public record LocalCluster(
 
   /** Waits until this member has applied everything that is committed. */
   void catchUp() {
-    this.<Void>await(completion -> kernel.reads().await(completion));
+    LocalCluster.<Void>await(completion -> kernel.reads().await(completion));
   }
 
   /** Proposes an entry, and waits until this member has applied it. */
   void propose(StandbyRequest.Builder request) {
-    try {
-      this.<ResponseHeader>await(
-          completion ->
-              kernel.proposals().propose(LogRequest.newBuilder().setStandby(request), completion));
-    } catch (StatusRuntimeException refused) {
-      String advice =
-          EtcdError.REQUEST_IS_TOO_LARGE.is(refused.getStatus())
-              ? "; raise --max-request-bytes on this cluster"
-              : "";
-      throw refused
-          .getStatus()
-          .withDescription(
-              "this cluster did not store the change: "
-                  + Calls.reason(refused.getStatus())
-                  + advice)
-          .asRuntimeException();
+    for (int attempt = 1; ; attempt++) {
+      try {
+        LocalCluster.<ResponseHeader>await(
+            completion -> kernel.proposals().propose(entry(request), completion));
+        return;
+      } catch (StatusRuntimeException refused) {
+        // Such an entry has not reached the log, and giving up would start a seed again.
+        if (!EtcdError.TOO_MANY_REQUESTS.is(refused.getStatus()) || attempt == BUSY_ATTEMPTS_MAX) {
+          throw explained(refused);
+        }
+        LockSupport.parkNanos(BUSY_PAUSE.toNanos());
+      }
     }
+  }
+
+  private static StatusRuntimeException explained(StatusRuntimeException refused) {
+    String advice =
+        EtcdError.REQUEST_IS_TOO_LARGE.is(refused.getStatus())
+            ? "; raise --max-request-bytes on this cluster"
+            : "";
+    return refused
+        .getStatus()
+        .withDescription(
+            "this cluster did not store the change: " + Calls.reason(refused.getStatus()) + advice)
+        .asRuntimeException();
   }
 
   void note(StandbyNote.Builder note) {
@@ -131,7 +166,11 @@ public record LocalCluster(
     }
   }
 
-  private <T> void await(Consumer<Completion<T>> call) {
+  private static <T> void await(Consumer<Completion<T>> call) {
+    Calls.join(start(call));
+  }
+
+  static <T> CompletableFuture<T> start(Consumer<Completion<T>> call) {
     CompletableFuture<T> result = new CompletableFuture<>();
     call.accept(
         new Completion<>() {
@@ -145,6 +184,6 @@ public record LocalCluster(
             result.completeExceptionally(reason);
           }
         });
-    Calls.join(result);
+    return result;
   }
 }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.client.EtcdError;
 import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.Record;
 import io.kvorum.mvcc.RevisionException;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
@@ -22,7 +24,15 @@ record LocalHistory(MvccStore store) implements KeyHistory {
 
   @Override
   public HashKVResponse hash(long revision) {
-    ReadView.HashResult result = read(view -> view.hash(revision));
+    return response(read(view -> view.hash(revision)));
+  }
+
+  @Override
+  public Optional<HashKVResponse> hashAsIfCompacted(long revision, long floor) {
+    return Optional.of(response(read(view -> view.hash(revision, floor))));
+  }
+
+  private static HashKVResponse response(ReadView.HashResult result) {
     return HashKVResponse.newBuilder()
         .setHash(result.hash())
         .setCompactRevision(result.compactRevision())
@@ -44,21 +54,32 @@ record LocalHistory(MvccStore store) implements KeyHistory {
         });
   }
 
-  /** Returns the rows of one revision that are puts. */
-  Set<KeyValue> putsOf(long revision) {
-    Set<KeyValue> puts = new HashSet<>();
-    try (ReadView view = store.view()) {
-      view.changes(
-          revision,
-          0,
-          record -> {
-            if (record.main() == revision && !record.tombstone()) {
-              puts.add(pair(record));
-            }
-            return record.main() == revision;
-          });
-    }
-    return puts;
+  long keyCount() {
+    return read(view -> view.range(new RangeQuery(new byte[1], new byte[1], 0, 0, true)).count());
+  }
+
+  /**
+   * Returns the leases whose keys the revisions above {@code after} have deleted, or nothing if
+   * they made any other change.
+   */
+  Optional<Set<Long>> leasesEmptied(long after, long upTo) {
+    return read(
+        view -> {
+          Set<Long> leases = new HashSet<>();
+          view.changes(
+              after + 1,
+              0,
+              record -> {
+                if (record.main() > upTo) {
+                  return false;
+                }
+                Record deleted =
+                    record.tombstone() ? view.getAt(record.key(), record.main() - 1) : null;
+                leases.add(deleted == null ? 0 : deleted.lease());
+                return !leases.contains(0L);
+              });
+          return leases.contains(0L) ? Optional.empty() : Optional.of(leases);
+        });
   }
 
   static KeyValue pair(Record record) {

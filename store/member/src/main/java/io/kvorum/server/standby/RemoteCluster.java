@@ -14,6 +14,7 @@ import io.kvorum.client.Cluster;
 import io.kvorum.client.Connection;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.Headers;
+import io.kvorum.client.HistoryTracker;
 import io.kvorum.protocol.etcdserverpb.AuthGrpc;
 import io.kvorum.protocol.etcdserverpb.AuthStatusRequest;
 import io.kvorum.protocol.etcdserverpb.AuthStatusResponse;
@@ -21,6 +22,8 @@ import io.kvorum.protocol.etcdserverpb.HashKVRequest;
 import io.kvorum.protocol.etcdserverpb.HashKVResponse;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
+import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveRequest;
+import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveResponse;
 import io.kvorum.protocol.etcdserverpb.LeaseLeasesRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseStatus;
 import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveRequest;
@@ -32,6 +35,9 @@ import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.etcdserverpb.SnapshotRequest;
 import io.kvorum.protocol.etcdserverpb.SnapshotResponse;
 import io.kvorum.protocol.mvccpb.KeyValue;
+import io.kvorum.protocol.v1.StandbyGrpc;
+import io.kvorum.protocol.v1.StandbyStatus;
+import io.kvorum.protocol.v1.StandbyStatusRequest;
 import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.migrate.Progress;
 import io.kvorum.server.migrate.SnapshotReader;
@@ -41,17 +47,19 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 
 /**
  * A connection to one member of another cluster, which is etcd or Kvorum. All calls go to the same
@@ -63,7 +71,7 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
   private static final Duration CALL_TIME = Duration.ofSeconds(10);
   private static final Duration HASH_TIME = Duration.ofMinutes(10);
   private static final long SNAPSHOT_STALL_SECONDS = 60;
-  private static final int MESSAGE_BYTES_MAX = 128 << 20;
+  static final int MESSAGE_BYTES_MAX = 128 << 20;
   private static final int PAGE_KEYS_MAX = 2_000;
   private static final int PAGE_BYTES = 4 << 20;
   private static final int LEASE_QUERIES_MAX = 256;
@@ -71,6 +79,7 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
   private final Address address;
   private final Connection connection;
   private volatile int pageKeys = 16;
+  private volatile boolean hasStandbyService = true;
 
   private RemoteCluster(Address address, Connection connection) {
     this.address = address;
@@ -117,6 +126,57 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
   /** Returns the cluster's id and its revision, from a linearizable read. */
   public ResponseHeader header() {
     return call(KVGrpc.getRangeMethod(), probe(0)).getHeader();
+  }
+
+  /** Returns the history id of a Kvorum cluster, or the empty string. */
+  String historyId() {
+    HistoryTracker history = new HistoryTracker();
+    use(
+        channel ->
+            Calls.join(
+                Calls.unary(
+                    history.track(channel),
+                    KVGrpc.getRangeMethod(),
+                    probe(0),
+                    CALL_TIME.toNanos())));
+    return history.id();
+  }
+
+  long keyCount(long revision) {
+    return call(KVGrpc.getRangeMethod(), probe(revision).toBuilder().setRangeEnd(FIRST_KEY).build())
+        .getCount();
+  }
+
+  /** Returns the cluster's status if it is a standby. */
+  public Optional<StandbyStatus> standby() {
+    try {
+      if (hasStandbyService) {
+        return Optional.of(
+                call(StandbyGrpc.getStatusMethod(), StandbyStatusRequest.getDefaultInstance())
+                    .getStatus())
+            .filter(
+                status ->
+                    status.getState() != StandbyStatus.State.NONE
+                        && status.getState() != StandbyStatus.State.PROMOTED);
+      }
+    } catch (StatusRuntimeException failed) {
+      if (failed.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
+        throw failed;
+      }
+      hasStandbyService = false;
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Whether the cluster is a standby of the given one. A standby that does not name its source
+   * renews no leases either, so it counts too.
+   */
+  boolean follows(long clusterId) {
+    return standby()
+        .map(StandbyStatus::getSourceClusterId)
+        .filter(id -> id == clusterId || id == 0)
+        .isPresent();
   }
 
   private static RangeRequest probe(long revision) {
@@ -177,27 +237,54 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
   /** Returns the granted TTL in seconds of each of these leases that exists. */
   public Map<Long, Long> grantedTtls(Collection<Long> ids) {
     Map<Long, Long> ttls = new HashMap<>();
-    List<Long> all = List.copyOf(ids);
-    for (int from = 0; from < all.size(); from += LEASE_QUERIES_MAX) {
-      List<Long> some = all.subList(from, Math.min(all.size(), from + LEASE_QUERIES_MAX));
-      use(
-              channel ->
-                  some.stream().map(id -> timeToLive(channel, id)).toList().stream()
-                      .map(Calls::join)
-                      .toList())
-          .stream()
-          .filter(lease -> lease.getGrantedTTL() > 0)
-          .forEach(lease -> ttls.put(lease.getID(), lease.getGrantedTTL()));
-    }
+    timesToLive(ids).forEach(lease -> ttls.put(lease.getID(), lease.getGrantedTTL()));
     return ttls;
   }
 
-  private static CompletableFuture<LeaseTimeToLiveResponse> timeToLive(Channel channel, long id) {
-    return Calls.unary(
-        channel,
-        LeaseGrpc.getLeaseTimeToLiveMethod(),
-        LeaseTimeToLiveRequest.newBuilder().setID(id).build(),
-        CALL_TIME.toNanos());
+  /** Returns a response for each of these leases that exists. */
+  List<LeaseTimeToLiveResponse> timesToLive(Collection<Long> ids) {
+    return callForEach(
+            ids,
+            LeaseGrpc.getLeaseTimeToLiveMethod(),
+            id -> LeaseTimeToLiveRequest.newBuilder().setID(id).build(),
+            CALL_TIME)
+        .stream()
+        .filter(lease -> lease.getGrantedTTL() > 0)
+        .toList();
+  }
+
+  /** Renews these leases. The response for one that has ended has the TTL 0. */
+  public List<LeaseKeepAliveResponse> renew(Collection<Long> ids, Duration time) {
+    return callForEach(
+        ids,
+        LeaseGrpc.getLeaseKeepAliveMethod(),
+        id -> LeaseKeepAliveRequest.newBuilder().setID(id).build(),
+        time);
+  }
+
+  private <Q, R> List<R> callForEach(
+      Collection<Long> ids,
+      MethodDescriptor<Q, R> method,
+      Function<Long, Q> request,
+      Duration time) {
+    List<R> responses = new ArrayList<>();
+    for (List<Long> some : batches(ids)) {
+      responses.addAll(
+          use(
+              channel ->
+                  some.stream()
+                      .map(id -> Calls.unary(channel, method, request.apply(id), time.toNanos()))
+                      .toList()
+                      .stream()
+                      .map(Calls::join)
+                      .toList()));
+    }
+    return responses;
+  }
+
+  /** Divides leases into the groups that are asked about at one time. */
+  static List<List<Long>> batches(Collection<Long> ids) {
+    return ids.stream().gather(Gatherers.windowFixed(LEASE_QUERIES_MAX)).toList();
   }
 
   @Override

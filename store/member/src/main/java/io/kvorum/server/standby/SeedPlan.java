@@ -10,15 +10,13 @@ import io.kvorum.server.migrate.SnapshotReader;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.HashSet;
 import java.util.Iterator;
-import java.util.Set;
 import java.util.function.Consumer;
 
 /**
  * The rows that bring a store to the state of a newer snapshot of its source. The same plan serves
- * an empty store, one that the source has compacted past, and one whose seed was interrupted. It
- * keeps what the store has, so only the difference goes through the log:
+ * an empty store and one that is behind. It keeps what the store has, so only the difference goes
+ * through the log:
  *
  * <ol>
  *   <li>Each row of the snapshot above the store's revision is copied.
@@ -43,12 +41,7 @@ final class SeedPlan {
   /** The store's keys that the snapshot has too, by their position in key order. */
   private final BitSet surviving = new BitSet();
 
-  /**
-   * The keys whose last row so far is not what the store has. An unfinished compaction leaves rows
-   * that a later one replaces.
-   */
-  private final Set<ByteString> mismatched = new HashSet<>();
-
+  private long newBytes;
   private long revision;
   private int nextSub;
   private boolean deletionsDue;
@@ -64,7 +57,6 @@ final class SeedPlan {
    * Reads the snapshot once, and changes nothing.
    *
    * @param floor the snapshot's compacted revision
-   * @throws DivergedException if the snapshot does not continue the store's history
    */
   static SeedPlan of(ReadView store, Rows rows, long floor) throws IOException {
     SeedPlan plan = new SeedPlan(store, rows, floor);
@@ -75,14 +67,6 @@ final class SeedPlan {
               + plan.revision
               + ", so the member that sent it is behind this cluster");
     }
-    if (!plan.mismatched.isEmpty()) {
-      throw new DivergedException(
-          "up to revision "
-              + store.revision()
-              + ", "
-              + plan.mismatched.size()
-              + " keys of the source differ from those of this cluster");
-    }
     return plan;
   }
 
@@ -91,36 +75,25 @@ final class SeedPlan {
     return revision;
   }
 
-  private void inspect(SourceRow row) throws DivergedException {
+  /** Returns the size of the snapshot's rows that the store lacks. */
+  long newBytes() {
+    return newBytes;
+  }
+
+  private void inspect(SourceRow row) {
     long main = row.getPair().getModRevision();
     revision = Math.max(revision, main);
-    ByteString key = row.getPair().getKey();
-    if (store.revision() == 1 || main > Math.max(floor, store.revision())) {
-      return;
-    }
-    if (key.isEmpty()) {
-      if (main > store.revision()) {
-        throw new DivergedException(
-            "the source was restored from a backup, and continued at revision " + main);
+    newBytes += main > store.revision() ? row.getSerializedSize() : 0;
+    if (main <= floor && floor > store.revision()) {
+      byte[] key = row.getPair().getKey().toByteArray();
+      if (key.length > 0 && store.get(key) != null) {
+        surviving.set(position(store, key));
       }
-      return;
-    }
-    Record ours = store.get(key.toByteArray());
-    if (ours != null) {
-      surviving.set(position(key.toByteArray()));
-    }
-    boolean same =
-        row.getDelete()
-            ? ours == null
-            : ours != null && LocalHistory.pair(ours).equals(row.getPair());
-    if (same || main > store.revision()) {
-      mismatched.remove(key);
-    } else {
-      mismatched.add(key);
     }
   }
 
-  private int position(byte[] key) {
+  /** Returns how many of the store's keys are below this one. */
+  static int position(ReadView store, byte[] key) {
     return Arrays.equals(key, FIRST_KEY)
         ? 0
         : Math.toIntExact(store.range(new RangeQuery(FIRST_KEY, key, 0, 0, true)).count());

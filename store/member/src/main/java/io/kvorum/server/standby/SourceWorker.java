@@ -9,10 +9,11 @@ import io.kvorum.server.logging.Log;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Random;
+import java.util.function.Function;
 
 /**
- * A thread that works on a connection to the source. After a failure it pauses, and starts the work
- * again at the next endpoint.
+ * A thread that works with the source. After a failure it pauses, and starts the work again at the
+ * next endpoint.
  */
 final class SourceWorker implements AutoCloseable {
   private static final Log LOG = Log.of(SourceWorker.class);
@@ -27,15 +28,25 @@ final class SourceWorker implements AutoCloseable {
   private static final Duration COSTLY_PAUSE_MAX = Duration.ofMinutes(1);
   private static final int PROBLEM_CHARS_MAX = 500;
 
+  /**
+   * Space and memory do not come back quickly, and each attempt costs the source a hash or a
+   * snapshot.
+   */
+  private static final Duration EXHAUSTED_PAUSE_MIN = Duration.ofSeconds(5);
+
   /** Work that ends only with an exception. */
   @FunctionalInterface
   interface Work {
-    /** Calls {@code worked} after each step that succeeds, which resets the backoff. */
+    /**
+     * Calls {@code worked} after each step that succeeds, which resets the backoff. The connection
+     * is made only if it is used.
+     */
     void run(RemoteCluster source, Runnable worked) throws IOException, InterruptedException;
   }
 
   private final Cluster cluster;
   private final LocalCluster local;
+  private final Function<Address, String> subject;
   private final Work work;
   private final Backoff backoff = new Backoff(new Random(), Backoff.FIRST_MILLIS, PAUSE_MILLIS_MAX);
   private final Thread thread;
@@ -43,15 +54,27 @@ final class SourceWorker implements AutoCloseable {
   private volatile boolean closed;
   private long workedAt;
 
-  private SourceWorker(String name, Cluster cluster, LocalCluster local, Work work) {
+  private SourceWorker(
+      String name,
+      Cluster cluster,
+      LocalCluster local,
+      Function<Address, String> subject,
+      Work work) {
+    this.subject = subject;
     this.cluster = cluster;
     this.local = local;
     this.work = work;
     this.thread = Thread.ofPlatform().daemon().name(name).unstarted(this::run);
   }
 
-  static SourceWorker start(String name, Cluster cluster, LocalCluster local, Work work) {
-    SourceWorker worker = new SourceWorker(name, cluster, local, work);
+  /** Starts a worker. {@code subject} says what a failure at an endpoint is reported about. */
+  static SourceWorker start(
+      String name,
+      Cluster cluster,
+      LocalCluster local,
+      Function<Address, String> subject,
+      Work work) {
+    SourceWorker worker = new SourceWorker(name, cluster, local, subject, work);
     worker.thread.start();
     return worker;
   }
@@ -64,29 +87,37 @@ final class SourceWorker implements AutoCloseable {
   private void run() {
     try {
       for (int turn = 0; !closed; turn++) {
-        workedAt = System.nanoTime();
-        boolean sourceFailed = attempt(turn);
-        long spentNanos = System.nanoTime() - workedAt;
-        boolean costly = !sourceFailed && spentNanos > COSTLY_TIME.toNanos();
-        Thread.sleep(
-            costly
-                ? Duration.ofNanos(Math.min(spentNanos, COSTLY_PAUSE_MAX.toNanos()))
-                : Duration.ofMillis(backoff.nextMillis()));
+        long began = System.nanoTime();
+        workedAt = began;
+        Thread.sleep(pause(attempt(turn), began));
       }
     } catch (InterruptedException stopped) {
       LOG.debug("a worker of the standby has stopped");
     }
   }
 
-  /** Returns whether the failure was a lost connection, which another endpoint may not have. */
-  private boolean attempt(int turn) throws InterruptedException {
+  private Duration pause(Status failure, long began) {
+    long now = System.nanoTime();
+    if (failure.getCode() == Status.Code.RESOURCE_EXHAUSTED) {
+      return Duration.ofNanos(
+          Math.clamp(now - began, EXHAUSTED_PAUSE_MIN.toNanos(), COSTLY_TIME.toNanos()));
+    }
+    // Another endpoint may not have lost its connection.
+    boolean costly =
+        failure.getCode() != Status.Code.UNAVAILABLE && now - workedAt > COSTLY_TIME.toNanos();
+    return costly
+        ? Duration.ofNanos(Math.min(now - workedAt, COSTLY_PAUSE_MAX.toNanos()))
+        : Duration.ofMillis(backoff.nextMillis());
+  }
+
+  private Status attempt(int turn) throws InterruptedException {
     Address endpoint = cluster.members().get(Math.floorMod(turn, cluster.members().size()));
     try (RemoteCluster source = RemoteCluster.of(cluster, turn)) {
       try {
         work.run(source, this::worked);
       } catch (DivergedException diverged) {
         LOG.error(
-            "the source has other data than this standby, which stops following it",
+            "the source may have another history than this standby, which stops following it",
             "source",
             endpoint.text(),
             "reason",
@@ -94,10 +125,10 @@ final class SourceWorker implements AutoCloseable {
         local.note(StandbyNote.newBuilder().setDivergence(diverged.getMessage()));
       }
     } catch (IOException | RuntimeException failed) {
-      report("source " + endpoint + ": " + RemoteCluster.reason(failed));
-      return Status.fromThrowable(failed).getCode() == Status.Code.UNAVAILABLE;
+      report(subject.apply(endpoint) + ": " + RemoteCluster.reason(failed));
+      return Status.fromThrowable(failed);
     }
-    return false;
+    return Status.OK;
   }
 
   private void worked() {

@@ -8,12 +8,13 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.internal.StoredStandby;
+import io.kvorum.server.base.FeatureLevel;
 import java.util.Set;
 
 /**
- * Refuses the calls that a standby cannot serve and that do not go through the log: keep-alives,
- * because only the source can keep a lease alive, and everything that reads keys while a seed is
- * incomplete.
+ * Refuses the calls that a standby cannot serve and that do not go through the log: keep-alives
+ * that it cannot forward to the source, and everything that reads keys while it has no complete
+ * copy.
  */
 public final class StandbyInterceptor implements ServerInterceptor {
   private static final Status SEEDING =
@@ -46,7 +47,12 @@ public final class StandbyInterceptor implements ServerInterceptor {
     }
     String service = call.getMethodDescriptor().getServiceName();
     String method = call.getMethodDescriptor().getFullMethodName();
-    if (method.equals(KEEP_ALIVE)) {
+    // A leader below this level seeds in place, and does not forward keep-alives.
+    boolean upgraded = standby.local().supports(FeatureLevel.STAGED_SEEDS);
+    if (method.equals(KEEP_ALIVE)
+        && (!upgraded
+            || standby.isSeeding()
+            || !standby.local().state().getDivergence().isEmpty())) {
       return refuse(call, EtcdError.READ_ONLY_STANDBY.status());
     }
     if (!READ_KEYS.contains(service) && !READ_KEYS.contains(method)) {
@@ -56,7 +62,7 @@ public final class StandbyInterceptor implements ServerInterceptor {
     if (standby.isSeeding()) {
       return refuse(call, SEEDING);
     }
-    if (WATCH.equals(service)) {
+    if (upgraded || WATCH.equals(service)) {
       return next.startCall(call, headers);
     }
     // A seed may begin before the call has read. Its status then makes the client discard the

@@ -7,7 +7,6 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.client.Cluster;
 import io.kvorum.client.EtcdError;
-import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.internal.StandbyPromotion;
 import io.kvorum.protocol.internal.StandbyRequest;
 import io.kvorum.protocol.internal.StandbyStart;
@@ -19,7 +18,10 @@ import io.kvorum.protocol.v1.PromoteResponse;
 import io.kvorum.protocol.v1.StandbyGrpc;
 import io.kvorum.protocol.v1.StandbyStatusRequest;
 import io.kvorum.protocol.v1.StandbyStatusResponse;
+import io.kvorum.server.base.FeatureLevel;
+import io.kvorum.server.lease.LeaseService;
 import io.kvorum.server.logging.Log;
+import io.kvorum.server.migrate.SnapshotReader;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,18 +40,26 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
   private static final long QUIET_MILLIS_DEFAULT = 1_000;
   private static final long QUIET_MILLIS_MAX = 600_000;
 
+  /** A source would need a day at more than 11,000 writes a second to issue these. */
+  private static final long SKIPPED_REVISIONS = 1_000_000_000;
+
   private final StandbySupervisor standby;
   private final LocalCluster local;
+  private final LeaseService leases;
   private final Executor threads;
-  private final Semaphore running = new Semaphore(1);
+  private final Semaphore planned = new Semaphore(1);
+
+  /** A forced promotion does not wait for a planned one that has lost its source. */
+  private final Semaphore forced = new Semaphore(1);
 
   @FunctionalInterface
   private interface Task {
     void run() throws IOException, InterruptedException;
   }
 
-  /** Uses at most one thread of the executor at a time. */
-  public StandbyService(StandbySupervisor standby, Executor threads) {
+  /** Uses at most two threads of the executor at a time. */
+  public StandbyService(StandbySupervisor standby, LeaseService leases, Executor threads) {
+    this.leases = leases;
     this.standby = standby;
     this.local = standby.local();
     this.threads = threads;
@@ -76,6 +86,7 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
     }
     Context call = Context.current();
     run(
+        request.getForce() ? forced : planned,
         "the cluster was not promoted",
         () -> promote(request, call),
         observer,
@@ -99,7 +110,9 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
       throw new IOException(
           "it has not finished loading a snapshot of its source, so it has no consistent data");
     }
-    if (request.getForce()) {
+    if (request.getForce() && local.supports(FeatureLevel.STAGED_SEEDS)) {
+      local.propose(StandbyRequest.newBuilder().setPromoteAndSkip(SKIPPED_REVISIONS));
+    } else if (request.getForce()) {
       local.propose(
           StandbyRequest.newBuilder().setPromote(StandbyPromotion.newBuilder().setForce(true)));
     } else if (!state.getDivergence().isEmpty()) {
@@ -108,8 +121,10 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
       Duration quietTime =
           Duration.ofMillis(
               request.getQuietMillis() == 0 ? QUIET_MILLIS_DEFAULT : request.getQuietMillis());
-      try (RemoteCluster source = connect()) {
-        new Promoter(local, source, standby.lag()).promote(quietTime, call::isCancelled);
+      try (RemoteCluster source = connect();
+          SourceSession session = SourceSession.open(source)) {
+        new Promoter(local, session, leases, call::isCancelled)
+            .promote(quietTime, !request.getSkipLeaseCheck());
       }
     }
     LOG.info(
@@ -123,8 +138,9 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
   @Override
   public void follow(FollowRequest request, StreamObserver<FollowResponse> observer) {
     run(
+        planned,
         "the cluster does not follow the source",
-        this::follow,
+        () -> follow(request.getAcceptSource()),
         observer,
         () ->
             FollowResponse.newBuilder()
@@ -133,37 +149,52 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
                 .build());
   }
 
-  private void follow() throws IOException {
+  private void follow(boolean accept) throws IOException {
     if (standby.isStandby() && local.state().getDivergence().isEmpty()) {
       return;
     }
     if (!standby.isSupported()) {
       throw new IOException(StandbySupervisor.NOT_SUPPORTED);
     }
-    try (RemoteCluster source = connect()) {
-      long revision = local.revision();
-      ResponseHeader header = source.header();
-      KeyFollower.requireNotBehind(header.getRevision(), revision);
-      if (source.authStatus().getAuthRevision() < local.authStatus().getAuthRevision()) {
-        throw new IOException("the source lacks changes of users or roles that this cluster has");
+    try (RemoteCluster source = connect();
+        SourceSession session = SourceSession.open(source)) {
+      SourceCheck check = SourceCheck.of(local, source);
+      boolean proven = check.proveKeys();
+      boolean diverged = standby.isStandby();
+      if (!proven && !diverged) {
+        throw new IOException(
+            "the source has compacted revision "
+                + check.revision()
+                + ", so the data cannot be compared; start with an empty cluster");
       }
-      // An incomplete seed has no state to compare. The next snapshot is checked against it
-      // instead.
-      if (!local.state().getSeeding()) {
-        if (source.compactedAbove(revision) > revision) {
-          throw new IOException(
-              "the source has compacted revision "
-                  + revision
-                  + ", so the data cannot be compared; start with an empty cluster");
+      if (!proven && !accept) {
+        check.requireSameIdentity();
+      }
+      if (diverged && accept) {
+        // Without a proof, the users come with the next snapshot.
+        if (proven) {
+          takeUsers(session);
         }
-        KeyHistory.compare(source, local.history(), revision);
+      } else if (source.authStatus().getAuthRevision() < local.authStatus().getAuthRevision()) {
+        throw diverged
+            ? DivergedException.doubt(SourceCheck.OLDER_USERS)
+            : new IOException(SourceCheck.OLDER_USERS);
       }
       local.propose(
           StandbyRequest.newBuilder()
+              .setIdentity(check.identity())
               .setStart(
                   StandbyStart.newBuilder()
-                      .setRevision(revision)
-                      .setSourceCluster(header.getClusterId())));
+                      .setRevision(check.revision())
+                      .setSourceCluster(check.header().getClusterId())
+                      .setAccepted(accept && !proven)));
+    }
+  }
+
+  private void takeUsers(SourceSession session) throws IOException {
+    try (SnapshotReader snapshot = local.snapshotOf(session.source())) {
+      session.confirm();
+      local.replaceAuth(snapshot.auth());
     }
   }
 
@@ -186,7 +217,11 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
   }
 
   private <R> void run(
-      String failure, Task task, StreamObserver<R> observer, Supplier<R> response) {
+      Semaphore running,
+      String failure,
+      Task task,
+      StreamObserver<R> observer,
+      Supplier<R> response) {
     if (!running.tryAcquire()) {
       observer.onError(
           Status.UNAVAILABLE
@@ -200,7 +235,7 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
     try {
       threads.execute(
           () -> {
-            Status status = attempt(failure, task);
+            Status status = attempt(running, failure, task);
             if (status.isOk()) {
               observer.onNext(response.get());
               observer.onCompleted();
@@ -214,7 +249,7 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
     }
   }
 
-  private Status attempt(String failure, Task task) {
+  private Status attempt(Semaphore running, String failure, Task task) {
     try {
       local.catchUp();
       task.run();

@@ -5,7 +5,6 @@ import io.kvorum.client.Cluster;
 import io.kvorum.client.Credentials;
 import io.kvorum.client.Tls;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
-import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.protocol.internal.StandbyNote;
 import io.kvorum.protocol.internal.StandbyRequest;
 import io.kvorum.protocol.internal.StandbyStart;
@@ -15,11 +14,9 @@ import io.kvorum.raft.RaftStatus;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.FeatureLevel;
 import io.kvorum.server.base.TextFile;
-import io.kvorum.server.cluster.Members;
 import io.kvorum.server.config.StandbyConfig;
+import io.kvorum.server.lease.LeaseSource;
 import io.kvorum.server.logging.Log;
-import io.kvorum.server.metrics.MetricSource;
-import io.kvorum.server.metrics.MetricsText;
 import io.kvorum.server.tls.ClientTlsFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,12 +25,13 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -41,36 +39,45 @@ import java.util.stream.Stream;
  * Starts and stops a member's work for a standby, as the replicated state, the leadership and the
  * flags change. Every member measures its lag. Only the leader follows the source.
  */
-public final class StandbySupervisor implements MetricSource, AutoCloseable {
+public final class StandbySupervisor implements AutoCloseable {
   private static final Log LOG = Log.of(StandbySupervisor.class);
   private static final long STANDBY_TICK_MILLIS = 50;
   private static final long IDLE_TICK_MILLIS = 1_000;
   private static final Duration LAG_POLL_TIME = Duration.ofSeconds(1);
+  private static final Duration FIRST_CONTACT_POLL_TIME = Duration.ofMillis(100);
+  private static final Duration STALL_TIME = Duration.ofSeconds(30);
   static final String NOT_SUPPORTED =
       "every member must have started once with a version that has feature level "
           + FeatureLevel.STANDBY_AND_QUOTAS;
 
   private final LocalCluster local;
-  private final Members members;
   private final Supplier<StandbyConfig> config;
   private final ScheduledExecutorService timer;
-  private final LagMeter lag = new LagMeter(System.nanoTime());
+  private final LagMeter lag;
   private final AtomicBoolean proposing = new AtomicBoolean();
   private final List<CompletableFuture<Void>> waiting = new ArrayList<>();
   private volatile StandbyConfig settings;
   private volatile List<SourceWorker> lagWorkers = List.of();
   private List<SourceWorker> leaderWorkers = List.of();
   private long leaderTerm;
+
+  /**
+   * The lag worker's connection. Each member has one, so a new leader can forward keep-alives at
+   * once.
+   */
+  private final AtomicReference<Optional<RemoteCluster>> connection =
+      new AtomicReference<>(Optional.empty());
+
+  /** When the leader last had no problem. */
+  private volatile long healthyAt = System.nanoTime();
+
   private StandbyStatus.State logged = StandbyStatus.State.NONE;
   private boolean closed;
 
   public StandbySupervisor(
-      LocalCluster local,
-      Members members,
-      Supplier<StandbyConfig> config,
-      ScheduledExecutorService timer) {
+      LocalCluster local, Supplier<StandbyConfig> config, ScheduledExecutorService timer) {
     this.local = local;
-    this.members = members;
+    this.lag = local.lag();
     this.config = config;
     this.timer = timer;
     this.settings = config.get();
@@ -134,12 +141,13 @@ public final class StandbySupervisor implements MetricSource, AutoCloseable {
     return local;
   }
 
-  LagMeter lag() {
-    return lag;
+  /** Returns what forwards keep-alives to the source. It takes a thread for each renewal. */
+  public LeaseSource leaseSource(Executor threads) {
+    return new KeepAliveForwarder(local, connection::get, threads);
   }
 
   boolean isSupported() {
-    return members.view().supports(FeatureLevel.STANDBY_AND_QUOTAS);
+    return local.supports(FeatureLevel.STANDBY_AND_QUOTAS);
   }
 
   Optional<Cluster> source() {
@@ -184,7 +192,11 @@ public final class StandbySupervisor implements MetricSource, AutoCloseable {
     RaftStatus raft = local.kernel().raft().get();
     lag.memberIsAt(System.nanoTime(), local.revision());
     logState();
+    if (state.getProblem().isEmpty()) {
+      healthyAt = System.nanoTime();
+    }
     if (!isStandby()) {
+      lag.reset(System.nanoTime());
       waiting.forEach(writable -> writable.complete(null));
       waiting.clear();
     }
@@ -203,24 +215,36 @@ public final class StandbySupervisor implements MetricSource, AutoCloseable {
     }
     if (follows && leaderWorkers.isEmpty()) {
       leaderTerm = raft.term();
-      ComparisonSchedule schedule =
-          new ComparisonSchedule(settings.compareInterval(), System::nanoTime);
-      leaderWorkers =
-          List.of(
-              worker(
-                  "standby-keys",
-                  (source, worked) ->
-                      new KeyFollower(local, source, new SecureRandom().nextLong() | 1, worked)
-                          .run()),
-              worker(
-                  "standby-state",
-                  (source, worked) -> new StateFollower(local, source).run(schedule, worked)));
+      leaderWorkers = startFollowing();
     }
     String problem =
         settings.hasSource() ? problem(leaderWorkers) : "the leader has no --standby-of";
     if (state.getActive() && raft.isLeader() && !problem.equals(state.getProblem())) {
       propose(StandbyRequest.newBuilder().setNote(StandbyNote.newBuilder().setProblem(problem)));
     }
+  }
+
+  private List<SourceWorker> startFollowing() {
+    ComparisonSchedule schedule =
+        new ComparisonSchedule(settings.compareInterval(), System::nanoTime);
+    AtomicReference<Optional<SourceSession>> following = new AtomicReference<>(Optional.empty());
+    SourceWorker.Work keys =
+        (source, worked) -> {
+          try (SourceSession session = SourceSession.open(source)) {
+            new KeyFollower(local, session, new SecureRandom().nextLong() | 1, worked)
+                .run(following, schedule);
+          }
+        };
+    SourceWorker.Work state =
+        (_, worked) -> StateFollower.run(local, following::get, schedule, worked);
+    return List.of(
+        worker("standby-keys", keys),
+        SourceWorker.start(
+            "standby-state",
+            cluster(settings).orElseThrow(),
+            local,
+            endpoint -> "cannot copy the source's leases, users or compactions",
+            state));
   }
 
   private void logState() {
@@ -230,27 +254,40 @@ public final class StandbySupervisor implements MetricSource, AutoCloseable {
       LOG.info(
           "the state of the standby has changed",
           "state",
-          label(now),
+          StandbyMetrics.label(now),
           "revision",
           local.revision());
     }
   }
 
   private SourceWorker worker(String name, SourceWorker.Work work) {
-    return SourceWorker.start(name, cluster(settings).orElseThrow(), local, work);
+    return SourceWorker.start(
+        name, cluster(settings).orElseThrow(), local, endpoint -> "source " + endpoint, work);
   }
 
   private void measureLag(RemoteCluster source, Runnable worked) throws InterruptedException {
-    while (true) {
-      long askedAt = System.nanoTime();
-      ResponseHeader header = source.header();
-      // The revision of another cluster or history says nothing about what this member lacks.
-      if (header.getClusterId() == local.state().getSourceCluster()
-          && local.state().getDivergence().isEmpty()) {
-        lag.sourceWasAt(askedAt, header.getRevision());
+    Optional<RemoteCluster> own = Optional.of(source);
+    try {
+      while (true) {
+        long askedAt = System.nanoTime();
+        long revision = local.revision();
+        ResponseHeader header = source.header();
+        lag.sourceReported(header.getRevision());
+        // The revision of another cluster or history says nothing about what this member lacks.
+        StoredStandby state = local.state();
+        boolean followed =
+            header.getClusterId() == state.getSourceCluster()
+                && header.getRevision() >= revision
+                && state.getDivergence().isEmpty();
+        connection.set(followed ? own : Optional.empty());
+        if (followed) {
+          lag.sourceWasAt(askedAt, header.getRevision());
+        }
+        worked.run();
+        Thread.sleep(state.getSourceCluster() == 0 ? FIRST_CONTACT_POLL_TIME : LAG_POLL_TIME);
       }
-      worked.run();
-      Thread.sleep(LAG_POLL_TIME);
+    } finally {
+      connection.compareAndSet(own, Optional.empty());
     }
   }
 
@@ -263,7 +300,7 @@ public final class StandbySupervisor implements MetricSource, AutoCloseable {
         .kernel()
         .proposals()
         .propose(
-            LogRequest.newBuilder().setStandby(request),
+            local.entry(request),
             new Completion<ResponseHeader>() {
               @Override
               public void done(ResponseHeader header) {
@@ -295,7 +332,7 @@ public final class StandbySupervisor implements MetricSource, AutoCloseable {
     if (!state.getDivergence().isEmpty()) {
       return StandbyStatus.State.DIVERGED;
     }
-    if (isSeeding()) {
+    if (isSeeding() || state.hasSeedPosition()) {
       return StandbyStatus.State.SEEDING;
     }
     if (state.getActive()) {
@@ -317,6 +354,11 @@ public final class StandbySupervisor implements MetricSource, AutoCloseable {
             .setRevision(revision)
             .setVerifiedRevision(state.getVerifiedRevision())
             .setPromotedRevision(state.getPromotedRevision())
+            .setForced(state.getForced())
+            .setSkippedRevisions(state.getSkippedRevisions())
+            .setSourceClusterId(state.getSourceCluster())
+            .setCaughtUpUnixMillis(
+                (isStandby() ? local.contact() : state.getContact()).getCaughtUpUnixMillis())
             .setSeeds(state.getSeeds());
     if (isStandby()) {
       long now = System.nanoTime();
@@ -326,8 +368,23 @@ public final class StandbySupervisor implements MetricSource, AutoCloseable {
           .setSourceRevision(sourceRevision == 0 ? 0 : Math.max(sourceRevision, revision))
           .setLagRevisions(Math.max(0, sourceRevision - revision))
           .setLagMillis(TimeUnit.NANOSECONDS.toMillis(now - lag.completeAt()));
+      long troubleNanos =
+          Math.max(now - lag.completeAt(), state.getProblem().isEmpty() ? 0 : now - healthyAt);
+      status
+          .setHasData(!isSeeding())
+          .setStalled(!isSeeding() && troubleNanos > STALL_TIME.toNanos());
+      String behind =
+          state.hasSeedPosition()
+              ? "the standby is still loading a snapshot of the source"
+              : "the source's revisions arrive or are stored too slowly; check the network, and the"
+                    + " standby's quorum and disks";
       String unsupported = isPending() && !isSupported() ? NOT_SUPPORTED : "";
-      Stream.of(state.getDivergence(), state.getProblem(), problem(lagWorkers), unsupported)
+      Stream.of(
+              state.getDivergence(),
+              state.getProblem(),
+              problem(lagWorkers),
+              unsupported,
+              status.getStalled() ? behind : "")
           .filter(text -> !text.isEmpty())
           .findFirst()
           .ifPresent(status::setProblem);
@@ -337,43 +394,6 @@ public final class StandbySupervisor implements MetricSource, AutoCloseable {
               + " follow`");
     }
     return status.build();
-  }
-
-  private static String label(StandbyStatus.State state) {
-    return state.name().toLowerCase(Locale.ROOT);
-  }
-
-  @Override
-  public void collect(MetricsText out) {
-    StandbyStatus status = status();
-    for (StandbyStatus.State state :
-        List.of(
-            StandbyStatus.State.SEEDING,
-            StandbyStatus.State.FOLLOWING,
-            StandbyStatus.State.DIVERGED,
-            StandbyStatus.State.PROMOTED)) {
-      out.gauge(
-          "kvorum_standby_state",
-          "Whether the cluster is a standby in this state.",
-          MetricsText.labels("state", label(state)),
-          status.getState() == state ? 1 : 0);
-    }
-    out.gauge(
-            "kvorum_standby_lag_revisions",
-            "Revisions of the source that this member lacks.",
-            (double) status.getLagRevisions())
-        .gauge(
-            "kvorum_standby_lag_seconds",
-            "Time since this member last had everything that the source had.",
-            status.getLagMillis() / 1000.0)
-        .gauge(
-            "kvorum_standby_verified_revision",
-            "The newest revision at which the standby and its source were equal.",
-            (double) status.getVerifiedRevision())
-        .counter(
-            "kvorum_standby_seeds_total",
-            "Snapshots of the source that the cluster has loaded.",
-            (double) status.getSeeds());
   }
 
   @Override

@@ -2,17 +2,19 @@ package io.kvorum.server.standby;
 
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.EtcdError;
-import io.kvorum.protocol.etcdserverpb.AuthStatusResponse;
-import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.internal.StandbyNote;
 import io.kvorum.protocol.internal.StandbyRequest;
+import io.kvorum.protocol.internal.StoredAuth;
 import io.kvorum.protocol.internal.StoredStandby;
 import io.kvorum.server.migrate.SnapshotReader;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -21,6 +23,11 @@ import java.util.stream.Stream;
  */
 final class StateFollower {
   private static final Duration ROUND_TIME = Duration.ofSeconds(1);
+
+  private static final Duration SESSION_POLL_TIME = Duration.ofMillis(100);
+
+  /** Proxies close a stream that is idle for a minute. */
+  private static final int ROUNDS_PER_PING = 20;
 
   /** AuthStatus goes through the source's Raft log, so it is asked less often. */
   private static final int ROUNDS_PER_AUTH_CHECK = 5;
@@ -42,65 +49,74 @@ final class StateFollower {
   private static final int TTLS_AT_PROMOTION = 1_024;
 
   private final LocalCluster local;
+  private final SourceSession session;
   private final RemoteCluster source;
   private long lastLeaseChecked = Long.MIN_VALUE;
 
-  StateFollower(LocalCluster local, RemoteCluster source) {
+  /** The caller has checked that the session's source continues this cluster's history. */
+  StateFollower(LocalCluster local, SourceSession session) {
     this.local = local;
-    this.source = source;
+    this.session = session;
+    this.source = session.source();
   }
 
   /**
-   * Runs on the leader, and ends only with an exception.
-   *
-   * @param schedule says when to compare; it outlives this connection
+   * Runs on the leader, in the sessions of {@link KeyFollower}, and ends only with an exception.
    */
-  void run(ComparisonSchedule schedule, Runnable worked) throws IOException, InterruptedException {
-    for (long round = 0; ; round++) {
-      Duration pause = ROUND_TIME;
-      if (isFollowed()) {
-        long began = System.nanoTime();
-        // In a switchover, the source is still this cluster's standby and may lack the newest
-        // leases.
-        syncLeases(TTLS_PER_ROUND, local.revision() > local.state().getStartRevision());
-        pause =
-            Duration.ofNanos(
-                Math.clamp(
-                    (System.nanoTime() - began) * PAUSE_FACTOR,
-                    ROUND_TIME.toNanos(),
-                    PAUSE_MAX.toNanos()));
-        syncCompaction();
-        if (round % ROUNDS_PER_AUTH_CHECK == 0) {
-          syncAuth();
+  static void run(
+      LocalCluster local,
+      Supplier<Optional<SourceSession>> following,
+      ComparisonSchedule schedule,
+      Runnable worked)
+      throws IOException, InterruptedException {
+    while (true) {
+      Optional<SourceSession> session = following.get();
+      BooleanSupplier current = () -> following.get().equals(session);
+      try {
+        if (session.isPresent()) {
+          new StateFollower(local, session.get()).runWhile(current, schedule, worked);
         }
-        if (schedule.isDue(local.state().getSeeds()) && verify()) {
-          schedule.done(local.state().getSeeds());
+      } catch (StatusRuntimeException failed) {
+        if (current.getAsBoolean()) {
+          throw failed;
         }
       }
       worked.run();
-      Thread.sleep(pause);
+      Thread.sleep(SESSION_POLL_TIME);
     }
   }
 
-  /**
-   * Whether the source is the one that {@link KeyFollower} has accepted. Nothing is taken from any
-   * other cluster.
-   */
-  private boolean isFollowed() {
-    StoredStandby state = local.state();
-    long revision = local.revision();
-    ResponseHeader header = source.header();
-    return !state.getSeeding()
-        && header.getClusterId() == state.getSourceCluster()
-        && header.getRevision() >= revision;
+  private void runWhile(BooleanSupplier current, ComparisonSchedule schedule, Runnable worked)
+      throws IOException, InterruptedException {
+    for (long round = 0; current.getAsBoolean(); round++) {
+      long began = System.nanoTime();
+      // In a switchover, the source is still this cluster's standby and may lack the newest leases.
+      syncLeases(TTLS_PER_ROUND, local.revision() > local.state().getStartRevision());
+      long pauseNanos =
+          Math.clamp(
+              (System.nanoTime() - began) * PAUSE_FACTOR,
+              ROUND_TIME.toNanos(),
+              PAUSE_MAX.toNanos());
+      syncCompaction();
+      if (round % ROUNDS_PER_AUTH_CHECK == 0) {
+        syncAuth();
+      }
+      if (round % ROUNDS_PER_PING == 0) {
+        session.confirm();
+      }
+      long seeds = local.state().getSeeds();
+      if (schedule.isDue(seeds) && verify()) {
+        schedule.done(seeds);
+      }
+      worked.run();
+      Thread.sleep(Duration.ofNanos(pauseNanos));
+    }
   }
 
   private boolean verify() throws DivergedException {
     long revision = local.revision();
     StoredStandby before = local.state();
-    if (before.getSeeding()) {
-      return false;
-    }
+
     try {
       // This read makes the source's member apply that revision.
       source.header();
@@ -143,13 +159,17 @@ final class StateFollower {
             Stream.concat(known.stream(), theirs.stream().filter(id -> !ours.containsKey(id)))
                 .toList());
     ttls.entrySet().removeIf(lease -> lease.getValue().equals(ours.get(lease.getKey())));
-    local.changeLeases(ttls, gone);
+    if (!ttls.isEmpty() || !gone.isEmpty()) {
+      session.confirm();
+      local.changeLeases(ttls, gone);
+    }
   }
 
   void syncCompaction() {
     long ours = local.kernel().store().compactRevision();
     long theirs = source.compactedAbove(ours);
     if (theirs > ours && theirs <= local.revision()) {
+      session.confirm();
       try {
         local.propose(StandbyRequest.newBuilder().setCompact(theirs));
       } catch (StatusRuntimeException refused) {
@@ -163,10 +183,12 @@ final class StateFollower {
 
   /** Only a snapshot has the password hashes, so each change of users or roles costs one. */
   void syncAuth() throws IOException {
-    AuthStatusResponse ours = local.authStatus();
-    if (!source.authStatus().equals(ours)) {
+    StoredAuth users = local.auth().stored();
+    if (!source.authStatus().equals(local.authStatus())) {
       try (SnapshotReader snapshot = local.snapshotOf(source)) {
-        if (local.authStatus().equals(ours)) {
+        session.confirm();
+        if (local.auth().stored().equals(users)) {
+          SourceCheck.requireLaterUsers(users, snapshot.auth());
           local.replaceAuth(snapshot.auth());
         }
       }

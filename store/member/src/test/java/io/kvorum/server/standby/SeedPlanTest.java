@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.Change;
+import io.kvorum.mvcc.DiskSpace;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.store.VersionedStore;
@@ -13,13 +14,16 @@ import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseGrantRequest;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.internal.LogRequest;
+import io.kvorum.protocol.internal.SeedCommit;
 import io.kvorum.protocol.internal.SourceChanges;
+import io.kvorum.protocol.internal.SourceContact;
 import io.kvorum.protocol.internal.SourceLeases;
 import io.kvorum.protocol.internal.SourceRow;
 import io.kvorum.protocol.internal.StandbyPromotion;
 import io.kvorum.protocol.internal.StandbyRequest;
 import io.kvorum.protocol.internal.StandbyStart;
 import io.kvorum.protocol.internal.StoredStandby;
+import io.kvorum.protocol.mvccpb.KeyValue;
 import io.kvorum.raft.Membership;
 import io.kvorum.raft.SnapshotMeta;
 import io.kvorum.server.apply.ChangeListener;
@@ -31,11 +35,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Seeds a real state machine from another one, through the log entries that a leader would propose.
@@ -159,7 +166,16 @@ class SeedPlanTest {
     return standby;
   }
 
-  private static void seed(Node source, Node standby, int entriesMax) throws IOException {
+  private static void seed(Node source, Node standby) throws IOException {
+    assertThat(seed(source, standby, Integer.MAX_VALUE, false, false)).isTrue();
+  }
+
+  /**
+   * Returns whether the seed was completed. {@code inPlace} uses the entries of feature level 4.
+   */
+  private static boolean seed(
+      Node source, Node standby, int entriesMax, boolean inPlace, boolean accepted)
+      throws IOException {
     List<SourceRow> rows = source.rows();
     long floor = source.log.store.compactRevision();
     standby.apply(StandbyRequest.newBuilder().setClaim(1));
@@ -171,7 +187,15 @@ class SeedPlanTest {
             }
           };
       SeedPlan plan = SeedPlan.of(view, snapshot, floor);
-      standby.apply(StandbyRequest.newBuilder().setBeginSeed(floor));
+      if (floor > view.revision() || standby.state().getSeeding()) {
+        SnapshotEvidence evidence = SnapshotEvidence.of(view, snapshot, floor);
+        if (!standby.state().getSeeding()) {
+          evidence.requireContinuation(accepted);
+        }
+      }
+      if (inPlace) {
+        standby.apply(StandbyRequest.newBuilder().setBeginSeed(floor));
+      }
       AtomicInteger entries = new AtomicInteger();
       RowBatcher batcher =
           new RowBatcher(
@@ -179,14 +203,25 @@ class SeedPlanTest {
                 if (entries.incrementAndGet() > entriesMax) {
                   throw new Interruption();
                 }
-                standby.apply(StandbyRequest.newBuilder().setChanges(changes));
+                standby.apply(
+                    inPlace
+                        ? StandbyRequest.newBuilder().setChanges(changes)
+                        : StandbyRequest.newBuilder().setSeedRows(changes));
               },
               ENTRY_BYTES);
       plan.forEachRow(batcher::add);
       batcher.flush();
-      standby.apply(StandbyRequest.newBuilder().setEndSeed(plan.revision()));
+      standby.apply(
+          inPlace
+              ? StandbyRequest.newBuilder().setEndSeed(plan.revision())
+              : StandbyRequest.newBuilder()
+                  .setCommitSeed(
+                      SeedCommit.newBuilder()
+                          .setRevision(plan.revision())
+                          .setCompactRevision(floor)));
+      return true;
     } catch (Interruption interrupted) {
-      assertThat(standby.state().getSeeding()).isTrue();
+      return false;
     }
   }
 
@@ -224,11 +259,21 @@ class SeedPlanTest {
         source.apply(
             LogRequest.newBuilder()
                 .setLeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(60)));
-        for (int round = 0; round < 25; round++) {
+        for (int round = 0; round < 40; round++) {
           change(source, random);
           standby.published.clear();
           long before = standby.revision();
-          seed(source, standby, random.nextBoolean() ? random.nextInt(6) : Integer.MAX_VALUE);
+          ReadView.HashResult hashBefore = standby.hash();
+          List<byte[]> leasedBefore = standby.log.leases.keysOf(7);
+          DiskSpace.Keys keysBefore = standby.log.store.diskSpace().keys();
+          boolean inPlace = round < 15;
+          boolean complete =
+              seed(
+                  source,
+                  standby,
+                  random.nextBoolean() ? random.nextInt(6) : Integer.MAX_VALUE,
+                  inPlace,
+                  true);
           assertThat(standby.state().getDivergence()).as("seed %d", seed).isEmpty();
           assertThat(standby.published)
               .as("watches hear of no partial state, seed %d", seed)
@@ -236,7 +281,20 @@ class SeedPlanTest {
           if (random.nextInt(6) == 0) {
             standby.restart();
           }
-          if (!standby.state().getSeeding()) {
+          if (!complete && inPlace) {
+            assertThat(standby.state().getSeeding()).isTrue();
+          } else if (!complete) {
+            assertThat(standby.hash()).as("the old copy, seed %d", seed).isEqualTo(hashBefore);
+            standby.apply(StandbyRequest.newBuilder().setClaim(1));
+            assertThat(standby.hash()).as("seed %d", seed).isEqualTo(hashBefore);
+            assertThat(standby.log.leases.keysOf(7))
+                .as("seed %d", seed)
+                .containsExactlyElementsOf(leasedBefore);
+            assertThat(standby.log.store.diskSpace().keys())
+                .extracting(DiskSpace.Keys::count, DiskSpace.Keys::bytes)
+                .containsExactly(keysBefore.count(), keysBefore.bytes());
+          } else {
+            assertThat(standby.state().getSeeding()).isFalse();
             assertThat(standby.hash())
                 .as("seed %d, round %d", seed, round)
                 .isEqualTo(source.hash());
@@ -249,19 +307,94 @@ class SeedPlanTest {
     }
   }
 
-  @Test
-  void aSnapshotOfAnotherHistoryChangesNothing() throws IOException {
-    try (Node source = new Node(directory.resolve("source"));
-        Node other = new Node(directory.resolve("other"));
+  /** Each letter puts that key, and a capital letter deletes it. */
+  private Node history(String name, String writes) throws IOException {
+    Node node = new Node(directory.resolve(name));
+    for (String key : writes.split("")) {
+      String lower = key.toLowerCase(Locale.ROOT);
+      if (key.equals(lower)) {
+        node.put(key, 0);
+      } else {
+        node.apply(
+            LogRequest.newBuilder()
+                .setDeleteRange(
+                    DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(lower))));
+      }
+    }
+    node.compact(node.revision());
+    return node;
+  }
+
+  @ParameterizedTest
+  @CsvSource({"abc, abcxx", "abc, abcabc", "abc, abcABx", "abca, abcaaB", "abB, abBxx"})
+  void aSnapshotThatAccountsForTheLastWritesIsLoaded(String followed, String now)
+      throws IOException {
+    try (Node source = history("source", followed);
+        Node later = history("later", now);
         Node standby = standby("standby")) {
-      source.put("a", 0);
-      seed(source, standby, Integer.MAX_VALUE);
-      List.of("b", "c", "d").forEach(key -> other.put(key, 0));
-      other.compact(4);
-      assertThatThrownBy(() -> seed(other, standby, Integer.MAX_VALUE))
-          .isInstanceOf(DivergedException.class);
+      seed(source, standby);
+      seed(later, standby);
+      assertThat(standby.hash()).isEqualTo(later.hash());
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "a, bcd, keys of the source differ",
+    "abc, xxxxxx, creation revision or version",
+    "abbb, abxXb, creation revision or version",
+    "abB, abaaa, keys of the source differ",
+    "abc, xXxXyy, --accept-source",
+    "abc, abaaa, --accept-source",
+    "abc, abcCx, --accept-source",
+    "abc, abaac, --accept-source"
+  })
+  void aSnapshotThatMayBeOfAnotherHistoryChangesNothing(String followed, String now, String reason)
+      throws IOException {
+    try (Node source = history("source", followed);
+        Node other = history("other", now);
+        Node standby = standby("standby")) {
+      seed(source, standby);
+      assertThatThrownBy(() -> seed(other, standby))
+          .isInstanceOf(DivergedException.class)
+          .hasMessageContaining(reason);
       assertThat(standby.hash()).isEqualTo(source.hash());
       assertThat(standby.state().getSeeding()).isFalse();
+      if (reason.equals("--accept-source")) {
+        seed(other, standby, Integer.MAX_VALUE, false, true);
+        assertThat(standby.hash()).isEqualTo(other.hash());
+      }
+    }
+  }
+
+  @Test
+  void aForcedPromotionDuringASeedKeepsTheOldCopyAndSkipsRevisions() throws IOException {
+    try (Node source = history("source", "abc");
+        Node standby = standby("standby")) {
+      seed(source, standby);
+      List<SourceRow> old = standby.rows();
+      // So many keys give the index several levels, and one key a long history.
+      for (int i = 0; i < 12_000; i++) {
+        source.put(i % 10 == 0 ? "a" : "new" + i, 0);
+      }
+      assertThat(seed(source, standby, 3_000, false, false)).isFalse();
+      standby.restart();
+      standby.apply(
+          StandbyRequest.newBuilder()
+              .setPromoteAndSkip(1_000_000)
+              .setContact(SourceContact.newBuilder().setHighestRevision(500)));
+      standby.put("a", 0);
+      for (int start = 0; start < 2; start++) {
+        assertThat(standby.rows()).hasSize(5).startsWith(old.toArray(SourceRow[]::new));
+        assertThat(standby.rows().getLast().getPair())
+            .extracting(KeyValue::getModRevision, KeyValue::getVersion)
+            .containsExactly(1_000_501L, 2L);
+        assertThat(standby.log.store.sizeBytes())
+            .isEqualTo(standby.log.store.sizeInUseBytes())
+            .isLessThan(200);
+        assertThat(standby.log.store.heapBytes()).isLessThan(10_000);
+        standby.restart();
+      }
     }
   }
 
@@ -269,7 +402,7 @@ class SeedPlanTest {
   void onlyTheCurrentSessionChangesAStandbyAndOnlyWithRowsThatFit() throws IOException {
     try (Node source = new Node(directory.resolve("source"));
         Node standby = standby("standby")) {
-      seed(source, standby, Integer.MAX_VALUE);
+      seed(source, standby);
       List.of("a", "a").forEach(key -> source.put(key, 0));
       standby.put("a", 0);
       SourceChanges.Builder first = SourceChanges.newBuilder().addRows(source.rows().getFirst());

@@ -20,6 +20,9 @@ public final class FeatureLevel {
    */
   public static final int STANDBY_AND_QUOTAS = 4;
 
+  /** A standby may stage a snapshot beside its data, and skip revisions when it is promoted by force. A cluster enters this level only with the first such entry. */
+  public static final int STAGED_SEEDS = 5;
+
   /** Highest level that this software understands, as the build stamped it (-Dkvorum.featureLevel; higher than the default only to test rolls between builds). */
   public static final int SUPPORTED = Version.stamp().featureLevel();
 
@@ -27,6 +30,6 @@ public final class FeatureLevel {
 
   /** What the cluster's level may become when all members have announced at least this one: the highest up to it that has formats and does not wait for their first use. */
   public static int withFormats(int announced) {
-    return announced == ETCD_3_7 || announced == STANDBY_AND_QUOTAS ? PUT_WITH_LEASE : announced;
+    return announced >= ETCD_3_7 && announced <= STAGED_SEEDS ? PUT_WITH_LEASE : announced;
   }
 }

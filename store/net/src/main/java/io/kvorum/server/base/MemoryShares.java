@@ -50,6 +50,14 @@ public record MemoryShares(long heapBytes) {
     return Math.min(WATCH_QUEUE_BYTES_MAX, heapBytes / 16);
   }
 
+  /**
+   * The encoded events of one revision that a standby takes from a watch. It holds several times as
+   * much while it stores them.
+   */
+  public int standbyRevisionBytes() {
+    return Math.clamp(heapBytes / 32, 2 << 20, 64 << 20);
+  }
+
   /** Heap for the watchers themselves, with their keys. */
   public long watcherBytes() {
     return heapBytes / 8;

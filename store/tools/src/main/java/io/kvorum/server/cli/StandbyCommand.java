@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.StringJoiner;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code kvorum standby}. */
@@ -26,6 +27,13 @@ public final class StandbyCommand extends ClientCommand {
 
   @Parameters(arity = "0..1", paramLabel = "ACTION", description = "status (default) or follow")
   private String action = "status";
+
+  @Option(
+      names = "--accept-source",
+      description =
+          "with follow: confirm that the source is right although the standby doubts it; the"
+              + " standby loses the keys and users that the source lacks")
+  private boolean acceptSource;
 
   public StandbyCommand(CommandContext shell) {
     super(shell);
@@ -51,6 +59,8 @@ public final class StandbyCommand extends ClientCommand {
           "the action must be status or follow, not "
               + action
               + "; to promote a standby, use the command promote");
+    } else if (acceptSource) {
+      throw new IllegalArgumentException("--accept-source needs the action follow");
     }
     try (Session session = open()) {
       StandbyStatus status =
@@ -59,7 +69,7 @@ public final class StandbyCommand extends ClientCommand {
                   .call(
                       Session.Kind.WRITE,
                       StandbyGrpc.getFollowMethod(),
-                      FollowRequest.getDefaultInstance())
+                      FollowRequest.newBuilder().setAcceptSource(acceptSource).build())
                   .getStatus()
               : session
                   .call(
@@ -80,7 +90,10 @@ public final class StandbyCommand extends ClientCommand {
       case PROMOTED -> lines.add("State:     promoted at revision " + status.getPromotedRevision());
       case SEEDING, FOLLOWING, DIVERGED ->
           lines
-              .add("State:     " + status.getState().name().toLowerCase(Locale.ROOT))
+              .add(
+                  "State:     "
+                      + status.getState().name().toLowerCase(Locale.ROOT)
+                      + (status.getStalled() ? ", stalled" : ""))
               .add("Source:    " + String.join(",", status.getSourceList()))
               .add("Revision:  " + status.getRevision())
               .add(
@@ -93,6 +106,12 @@ public final class StandbyCommand extends ClientCommand {
                       + (status.getVerifiedRevision() == 0
                           ? "not yet"
                           : "equal at revision " + status.getVerifiedRevision()));
+    }
+    if (status.getState() == StandbyStatus.State.SEEDING && status.getHasData()) {
+      lines.add("Data:      the previous copy is served, and can be promoted with --force");
+    }
+    if (status.getForced()) {
+      lines.add("Forced:    " + PromoteCommand.lostWrites(status));
     }
     if (!status.getProblem().isEmpty()) {
       lines.add("Problem:   " + status.getProblem().replaceAll("\\p{Cc}", " "));
