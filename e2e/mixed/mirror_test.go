@@ -157,3 +157,14 @@ func TestExactMirrorCarriesRevisionsAtTheLimitsOfARequest(t *testing.T) {
 		must(t, err)
 	})
 }
+
+func TestExactMirrorExplainsThatItCannotFollowAForcedPromotion(t *testing.T) {
+	old := running(t, etcd(), 1)
+	standby := standbyOf(t, 1, old.Members[0])
+	awaitState(t, standby.Members[0], "following")
+	commandPrints(t, standby.Members[0], "promoted", "promote", "--force")
+	cmd, log := mirror(t, standby, old, "--until-caught-up")
+	if err := cmd.Run(); err == nil || !logged(log, "promoted with --force") || !logged(log, "restore the destination") {
+		t.Fatalf("%v: %s", err, log.Tail())
+	}
+}

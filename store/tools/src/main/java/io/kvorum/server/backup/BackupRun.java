@@ -167,7 +167,7 @@ final class BackupRun {
         RepositoryGuard.requireOwn(known, cluster, history(running.begun));
       }
       warnOfOtherClusters(cluster);
-      BackupManifest manifest = ship(running, chain, started);
+      BackupManifest manifest = ship(running, chain, started, member.getLeader() != 0);
       PublishedBackup published = repository.publish(manifest);
       complete(running, place, source);
       return published;
@@ -211,7 +211,7 @@ final class BackupRun {
     }
   }
 
-  private BackupManifest ship(RunningBackup running, Optional<Chain> chain, Instant started) throws IOException {
+  private BackupManifest ship(RunningBackup running, Optional<Chain> chain, Instant started, boolean hasLeader) throws IOException {
     BackupBeginResponse begun = running.begun;
     Optional<PublishedBackup> last = chain.map(Chain::last);
     long fromIndex = last.map(backup -> backup.manifest().span().toIndex()).orElse(begun.getCheckpointIndex());
@@ -227,7 +227,7 @@ final class BackupRun {
     running.log(fromIndex + 1, log);
     log.end();
     sentBytes += log.sentBytes();
-    Times times = times(begun, log, last);
+    Times times = times(begun, log, last, hasLeader);
     BackupContentHashResponse hash = running.contentHash();
     long bytes =
         segments.stream().mapToLong(BackupManifest.Segment::bytes).sum()
@@ -258,14 +258,14 @@ final class BackupRun {
 
   /**
    * From: of the checkpoint's entry; when the log does not tell, of the first one behind it. To: what a member has when it is frozen is all that was committed a margin of time before; and
-   * all before the millisecond of its last entry.
+   * all before the millisecond of its last entry. A member without a leader may have been cut off for long, so only its last entry counts.
    */
-  private static Times times(BackupBeginResponse begun, LogShipping log, Optional<PublishedBackup> last) {
+  private static Times times(BackupBeginResponse begun, LogShipping log, Optional<PublishedBackup> last, boolean hasLeader) {
     long frozen = begun.getTimeMillis() - TIME_MARGIN_MILLIS;
     long checkpoint = begun.getCheckpointTimeMillis();
     long first = checkpoint > 0 ? checkpoint : log.firstMillis() > 0 ? log.firstMillis() : frozen;
     Instant from = last.map(backup -> backup.manifest().span().toTime()).orElse(Instant.ofEpochMilli(first));
-    Instant to = Instant.ofEpochMilli(Math.max(frozen, log.lastMillis() - 1));
+    Instant to = Instant.ofEpochMilli(Math.max(hasLeader ? frozen : 0, log.lastMillis() - 1));
     return new Times(from, to.isBefore(from) ? from : to);
   }
 

@@ -117,9 +117,13 @@ final class LogReplay {
     bytes = 0;
   }
 
-  /** Makes the result durable. */
+  /** Makes the result durable. In the middle of a reseed, that is the copy which the standby was serving. */
   void finish() throws IOException {
     publish();
+    if (standby.get().hasSeedPosition()) {
+      store.discardStaged();
+      store.publish();
+    }
     checkpoint();
   }
 
