@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
 // BenchmarkStandby measures how a standby keeps up with etcd, and how long writes pause at the promotion:
@@ -86,4 +88,25 @@ func measureStandby(b *testing.B, members int) {
 	group.Wait()
 	b.ReportMetric(time.Duration(pause.Load()).Seconds(), "s-write-pause")
 	b.ReportMetric(0, "ns/op")
+}
+
+// BenchmarkStandbyLargeDelete measures the time from etcd's response to a delete of 400,000 keys until the standby has it.
+func BenchmarkStandbyLargeDelete(b *testing.B) {
+	for _, heap := range []string{"1g", "96m"} {
+		b.Run("heap-"+heap, func(b *testing.B) {
+			withHeap(b, heap)
+			o := running(b, etcd(), 1, "--max-txn-ops=1000").Members[0]
+			source := login(b, "root", o)
+			putSmallKeys(b, source, 400_000)
+			s := standbyOf(b, 3, o, "--standby-compare-interval=0").Members[0]
+			awaitVerified(b, s, revisionOf(b, source))
+			copied := login(b, "root", s)
+			deleted, err := source.Delete(b.Context(), "many/", clientv3.WithPrefix())
+			must(b, err)
+			began := time.Now()
+			await(b, s, "the delete", func() bool { return revisionOf(b, copied) >= deleted.Header.Revision })
+			b.ReportMetric(time.Since(began).Seconds(), "s-lag")
+			b.ReportMetric(0, "ns/op")
+		})
+	}
 }

@@ -200,7 +200,7 @@ func TestStandbyReseedsWithinTheSourcesQuota(t *testing.T) {
 }
 
 // withHeap limits the heap of the JVMs that the test starts.
-func withHeap(t *testing.T, size string) {
+func withHeap(t testing.TB, size string) {
 	t.Setenv("KVORUM_JVM_OPTIONS", os.Getenv("KVORUM_JVM_OPTIONS")+" -Xmx"+size)
 }
 

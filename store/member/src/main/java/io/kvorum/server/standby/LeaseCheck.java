@@ -1,13 +1,12 @@
 package io.kvorum.server.standby;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.client.Calls;
 import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveResponse;
 import io.kvorum.server.lease.LeaseService;
 import io.kvorum.server.lease.Lessor;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -47,20 +46,21 @@ final class LeaseCheck {
         .ttls()
         .forEach(
             (id, ttl) -> {
-              if (ttl <= SESSION_TTL_SECONDS_MAX
-                  ? lessor.keyCount(id) > 0
-                  : holdsLock(lessor, id)) {
+              if (lessor.keysOf(id).stream().anyMatch(key -> mayBeSession(id, ttl, key))) {
                 expiries.put(id, Double.POSITIVE_INFINITY);
               }
             });
   }
 
-  /** The key of a lock or an election ends with its lease's id. */
-  private static boolean holdsLock(Lessor lessor, long id) {
-    ByteString suffix = ByteString.copyFromUtf8("/" + Long.toString(id, 16));
-    return lessor.keysOf(id).stream()
-        .map(UnsafeByteOperations::unsafeWrap)
-        .anyMatch(key -> key.endsWith(suffix));
+  /**
+   * The key of a lock or an election ends with its lease's id. kube-apiserver replaces its leases
+   * instead of renewing them, and a wait would cost its controllers their leadership.
+   */
+  private static boolean mayBeSession(long id, long ttlSeconds, byte[] key) {
+    String name = new String(key, StandardCharsets.ISO_8859_1);
+    boolean apiServer = name.contains("/masterleases/") || name.contains("/peerserverleases/");
+    return name.endsWith("/" + Long.toString(id, 16))
+        || (ttlSeconds <= SESSION_TTL_SECONDS_MAX && !apiServer);
   }
 
   /**

@@ -364,20 +364,22 @@ public final class StandbySupervisor implements AutoCloseable {
       long now = System.nanoTime();
       lag.memberIsAt(now, revision);
       long sourceRevision = lag.sourceRevision();
+      // While the leader has a problem, the users or leases may be behind although the keys are
+      // not.
+      Duration behindBy =
+          Duration.ofNanos(
+              Math.max(now - lag.completeAt(), state.getProblem().isEmpty() ? 0 : now - healthyAt));
       status
           .setSourceRevision(sourceRevision == 0 ? 0 : Math.max(sourceRevision, revision))
           .setLagRevisions(Math.max(0, sourceRevision - revision))
-          .setLagMillis(TimeUnit.NANOSECONDS.toMillis(now - lag.completeAt()));
-      long troubleNanos =
-          Math.max(now - lag.completeAt(), state.getProblem().isEmpty() ? 0 : now - healthyAt);
-      status
+          .setLagMillis(behindBy.toMillis())
           .setHasData(!isSeeding())
-          .setStalled(!isSeeding() && troubleNanos > STALL_TIME.toNanos());
+          .setStalled(!isSeeding() && behindBy.compareTo(STALL_TIME) > 0);
       String behind =
           state.hasSeedPosition()
               ? "the standby is still loading a snapshot of the source"
               : "the source's revisions arrive or are stored too slowly; check the network, and the"
-                    + " standby's quorum and disks";
+                  + " standby's quorum and disks";
       String unsupported = isPending() && !isSupported() ? NOT_SUPPORTED : "";
       Stream.of(
               state.getDivergence(),
