@@ -4,6 +4,8 @@ import (
 	"context"
 	"net"
 	"net/url"
+	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -25,7 +27,7 @@ func TestAReplacedMemberJoinsBehindEtcdsProxy(t *testing.T) {
 func replaceBehindProxy(t *testing.T, fillQueue bool) {
 	c := newCluster(t, 3)
 	withPeerTLS(t, c)
-	flags := c.Extra
+	flags := append([]string{"--snapshot-count=10", "--max-wals=1"}, c.Extra...)
 	proxies := map[*local.Member]proxy.Server{}
 	startBehindProxy := func(m *local.Member) {
 		listen := strings.Replace(proxies[m].To(), "tcp:", "https:", 1)
@@ -36,8 +38,12 @@ func replaceBehindProxy(t *testing.T, fillQueue bool) {
 		proxies[m] = newProxy(t, m)
 		startBehindProxy(m)
 	}
+	firstWALFile := map[*local.Member]string{}
 	for _, m := range c.Members {
 		must(t, m.AwaitHealthy(limit))
+		files, err := filepath.Glob(filepath.Join(m.Dir, "member", "log", "0*"))
+		must(t, err)
+		firstWALFile[m] = files[0]
 	}
 	replaced, other := c.Members[2], c.Members[0]
 	queue := proxies[replaced].Error()
@@ -53,6 +59,18 @@ func replaceBehindProxy(t *testing.T, fillQueue bool) {
 			_, _ = client.Put(ctx, "load", "")
 		}
 	}()
+
+	// These values fill the first WAL files. The members delete those at the next checkpoint.
+	for i := range 40 {
+		_, err := client.Put(ctx, "large"+strconv.Itoa(i), strings.Repeat("x", 100_000))
+		must(t, err)
+	}
+	for _, m := range c.Members {
+		await(t, m, "the truncation of the WAL", func() bool {
+			_, err := os.Stat(firstWALFile[m])
+			return os.IsNotExist(err)
+		})
+	}
 
 	status, err := client.Status(ctx, replaced.Client)
 	must(t, err)
@@ -75,6 +93,7 @@ func replaceBehindProxy(t *testing.T, fillQueue bool) {
 	startBehindProxy(replaced)
 	must(t, replaced.AwaitHealthy(limit))
 	hasKey(t, replaced)
+	awaitLogged(t, replaced, "applied snapshot")
 }
 
 // newProxy listens on the member's advertised peer URL and forwards to a free port.

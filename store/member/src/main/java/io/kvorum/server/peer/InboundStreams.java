@@ -23,12 +23,12 @@ final class InboundStreams implements Members.Listener {
   private static final Log LOG = Log.of(InboundStreams.class);
 
   private final RaftNode node;
-  private final PeerMeter meter;
+  private final PeerTransport transport;
   private final Map<Long, Stream> newest = new ConcurrentHashMap<>();
 
-  InboundStreams(RaftNode node, PeerMeter meter) {
+  InboundStreams(RaftNode node, PeerTransport transport) {
     this.node = node;
-    this.meter = meter;
+    this.transport = transport;
   }
 
   Stream open(long from, StreamObserver<StreamEnd> out) {
@@ -52,7 +52,8 @@ final class InboundStreams implements Members.Listener {
   }
 
   /** Hands the messages of one member to consensus, whichever way they came. */
-  static void deliver(RaftMessages batch, long from, RaftNode node, PeerMeter.Peer counts) {
+  static void deliver(RaftMessages batch, long from, RaftNode node, PeerTransport transport) {
+    PeerMeter.Peer counts = transport.meter().of(from);
     counts.receivedBytes.add(batch.getSerializedSize());
     for (RaftMessage encoded : batch.getMessagesList()) {
       Message message;
@@ -63,7 +64,12 @@ final class InboundStreams implements Members.Listener {
         LOG.warn("dropped a message from remote peer", "remote-peer-id", MemberIds.hex(from), "error", e.getMessage());
         continue;
       }
-      if (message.from() == from) {
+      if (message.from() != from) {
+        continue;
+      }
+      if (message.type() == Message.Type.SNAPSHOT) {
+        transport.fetchSnapshot(from);
+      } else {
         node.receive(message);
       }
     }
@@ -79,12 +85,12 @@ final class InboundStreams implements Members.Listener {
     Stream(long from, ServerCallStreamObserver<StreamEnd> out) {
       this.from = from;
       this.out = out;
-      this.counts = meter.of(from);
+      this.counts = transport.meter().of(from);
     }
 
     @Override
     public void onNext(RaftMessages batch) {
-      deliver(batch, from, node, counts);
+      deliver(batch, from, node, transport);
     }
 
     @Override

@@ -142,6 +142,11 @@ final class PeerLink {
     return up || returning ? TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - upSinceNanos) : -1;
   }
 
+  /** Any thread. */
+  boolean usesReturnPath() {
+    return returning;
+  }
+
   /** For single calls; null before the first dial. Any thread. */
   Channel channel() {
     return channel;
@@ -222,7 +227,7 @@ final class PeerLink {
     if (!returnPath.isOpen()) {
       dropReturnPath();
     } else if (!returning && System.nanoTime() - returnPathSinceNanos >= RETURN_PATH_AFTER_NANOS) {
-      complain("cannot connect to remote peer; sending messages over its own connection", "check the peer URL and any proxy in front of it: snapshots and forwarded requests need a connection to it");
+      complain("cannot connect to remote peer; sending messages over its own connection", "check the peer URL and any proxy in front of it: forwarded requests need a connection to it");
       upSinceNanos = System.nanoTime();
       returning = true;
       returnPath.onReady(() -> post(this::drain));

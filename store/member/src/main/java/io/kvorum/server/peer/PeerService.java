@@ -73,7 +73,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
       ObjLongConsumer<String> chains) {
     this.members = members;
     this.transport = transport;
-    this.streams = new InboundStreams(node, transport.meter());
+    this.streams = new InboundStreams(node, transport);
     this.snapshots = snapshots;
     this.leases = leases;
     this.promotion = promotion;
@@ -81,6 +81,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     this.chains = chains;
     this.gate = new PeerGate(self, members, transport::introduce);
     members.listen(streams);
+    transport.fetchWith(snapshots);
   }
 
   /** Another service of the peer port behind the same check. */
@@ -104,6 +105,11 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
   @Override
   public StreamObserver<SnapshotPart> snapshot(StreamObserver<SnapshotReply> observer) {
     return snapshots.open(PeerGate.CALLER.get(), observer, transport.meter().of(PeerGate.CALLER.get()).received);
+  }
+
+  @Override
+  public StreamObserver<SnapshotReply> fetchSnapshot(StreamObserver<SnapshotPart> observer) {
+    return transport.fetches().open(PeerGate.CALLER.get(), (ServerCallStreamObserver<SnapshotPart>) observer);
   }
 
   @Override

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -50,6 +51,8 @@ public final class PeerTransport implements Transport, Connectivity, Members.Lis
   private final PeerMeter meter;
   private final Map<Long, PeerLink> links = new ConcurrentHashMap<>();
   private final Map<Long, Long> reportedNanos = new ConcurrentHashMap<>();
+  private final SnapshotFetches fetches = new SnapshotFetches();
+  private volatile SnapshotReceiver receiver;
   private volatile RaftNode node;
   private volatile Consumer<Message> snapshots = message -> {};
   private volatile ClusterView view;
@@ -232,6 +235,34 @@ public final class PeerTransport implements Transport, Connectivity, Members.Lis
     return link == null ? null : link.endpoint();
   }
 
+  /** Whether messages reach a member only over the connection that it has opened. */
+  boolean usesReturnPath(long member) {
+    PeerLink link = links.get(member);
+    return link != null && link.usesReturnPath();
+  }
+
+  /** Sends a SNAPSHOT message without its files, and waits for the call with which the member fetches them. */
+  Optional<SnapshotCall> askToFetch(Message snapshot) throws InterruptedException {
+    PeerLink link = links.get(snapshot.to());
+    return link == null || link.connectedMillis() < 0 ? Optional.empty() : fetches.await(snapshot.to(), () -> link.offer(snapshot));
+  }
+
+  SnapshotFetches fetches() {
+    return fetches;
+  }
+
+  void fetchWith(SnapshotReceiver newReceiver) {
+    receiver = newReceiver;
+  }
+
+  /** Uses the existing connection, because the sender's proxy may accept no new one either. */
+  void fetchSnapshot(long from) {
+    Channel channel = channel(from);
+    if (channel != null && receiver != null) {
+      receiver.fetch(from, channel, meter.of(from).received);
+    }
+  }
+
   private void execute(Runnable task) {
     try {
       loop.execute(task);
@@ -290,7 +321,7 @@ public final class PeerTransport implements Transport, Connectivity, Members.Lis
       RaftNode raft = node;
       ClusterView now = view;
       if (raft != null && !closed && (now == null || !now.isRemoved(member))) {
-        InboundStreams.deliver(batch, member, raft, meter.of(member));
+        InboundStreams.deliver(batch, member, raft, PeerTransport.this);
       }
     }
 

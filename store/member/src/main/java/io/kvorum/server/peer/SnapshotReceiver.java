@@ -1,10 +1,15 @@
 package io.kvorum.server.peer;
 
+import io.grpc.Channel;
 import io.grpc.Status;
+import io.grpc.stub.CallStreamObserver;
+import io.grpc.stub.ClientCallStreamObserver;
+import io.grpc.stub.ClientResponseObserver;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.SnapshotFiles;
+import io.kvorum.protocol.internal.PeerGrpc;
 import io.kvorum.protocol.internal.SnapshotChunk;
 import io.kvorum.protocol.internal.SnapshotFile;
 import io.kvorum.protocol.internal.SnapshotOffer;
@@ -78,6 +83,43 @@ public final class SnapshotReceiver implements AutoCloseable {
     return transfer;
   }
 
+  /** Opens the transfer from this side, for a sender that cannot connect. */
+  void fetch(long from, Channel channel, PeerMeter.Transfers transfers) {
+    PeerGrpc.newStub(channel).fetchSnapshot(new Fetch(from, transfers));
+  }
+
+  private final class Fetch implements ClientResponseObserver<SnapshotReply, SnapshotPart> {
+    private final long from;
+    private final PeerMeter.Transfers transfers;
+    private Transfer transfer;
+
+    Fetch(long from, PeerMeter.Transfers transfers) {
+      this.from = from;
+      this.transfers = transfers;
+    }
+
+    @Override
+    public void beforeStart(ClientCallStreamObserver<SnapshotReply> out) {
+      out.disableAutoRequestWithInitial(CHUNKS_AHEAD);
+      transfer = new Transfer(from, out, transfers);
+    }
+
+    @Override
+    public void onNext(SnapshotPart part) {
+      transfer.onNext(part);
+    }
+
+    @Override
+    public void onError(Throwable reason) {
+      transfer.onError(reason);
+    }
+
+    @Override
+    public void onCompleted() {
+      transfer.onCompleted();
+    }
+  }
+
   private void run(Runnable task) {
     try {
       disk.execute(task);
@@ -94,13 +136,13 @@ public final class SnapshotReceiver implements AutoCloseable {
 
   private final class Transfer implements StreamObserver<SnapshotPart> {
     private final long from;
-    private final ServerCallStreamObserver<SnapshotReply> out;
+    private final CallStreamObserver<SnapshotReply> out;
     private final PeerMeter.Transfers transfers;
     private final long began;
     private Message message;
     private boolean ended;
 
-    Transfer(long from, ServerCallStreamObserver<SnapshotReply> out, PeerMeter.Transfers transfers) {
+    Transfer(long from, CallStreamObserver<SnapshotReply> out, PeerMeter.Transfers transfers) {
       this.transfers = transfers;
       this.began = transfers.began();
       this.from = from;

@@ -5,10 +5,10 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.CallOptions;
 import io.grpc.ClientInterceptors;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.kvorum.mvcc.MvccStore;
@@ -33,9 +33,13 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /**
@@ -43,6 +47,7 @@ import java.util.function.Consumer;
  * files. At most one transfer for each follower.
  *
  * <ol>
+ *   <li>Connect to the follower. If it accepts no connections, ask it to fetch the snapshot over its own connection.
  *   <li>Pin the newest checkpoint. It may be newer than what consensus announced: the message that is sent along names what is really shipped.
  *       None, or an older one: give up.
  *   <li>Offer its files; the follower answers with those that it lacks.
@@ -114,8 +119,10 @@ public final class SnapshotSender implements Consumer<Message>, AutoCloseable {
     long began = transfers.began();
     try {
       installed = transfer(message);
-    } catch (IOException | StatusException | StatusRuntimeException | TimeoutException e) {
+    } catch (IOException | StatusException | StatusRuntimeException e) {
       LOG.warn("failed to send database snapshot", "remote-peer-id", MemberIds.hex(message.to()), "error", String.valueOf(e.getMessage()));
+    } catch (TimeoutException e) {
+      LOG.warn("failed to send database snapshot", "remote-peer-id", MemberIds.hex(message.to()), "error", "the member stopped responding during the transfer; check its log and its disk");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (RuntimeException e) {
@@ -132,24 +139,51 @@ public final class SnapshotSender implements Consumer<Message>, AutoCloseable {
     if (endpoint == null) {
       throw new IOException("the member's address is unknown");
     }
-    ManagedChannel channel = channels.open(endpoint);
-    try (SnapshotFiles files = store.snapshot()) {
+    Optional<SnapshotCall> fetched = transport.usesReturnPath(message.to()) ? transport.askToFetch(message) : Optional.empty();
+    if (fetched.isPresent()) {
+      return transfer(fetched.get(), message);
+    }
+    AtomicReference<String> connectFailure = new AtomicReference<>();
+    ManagedChannel channel = channels.open(endpoint, connectFailure::set, HandshakeTimeouts.SINGLE_CALL_MILLIS);
+    try {
+      if (connects(channel)) {
+        var identified = ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(self.headers(message.to())));
+        return transfer(new SnapshotCall.Pushed(ClientCalls.blockingBidiStreamingCall(identified, PeerGrpc.getSnapshotMethod(), CallOptions.DEFAULT)), message);
+      }
+    } finally {
+      channel.shutdownNow();
+    }
+    fetched = transport.askToFetch(message);
+    if (fetched.isEmpty()) {
+      throw new IOException(
+          "cannot connect to " + endpoint + " (" + Objects.requireNonNullElse(connectFailure.get(), "cannot resolve the host name")
+              + "), and the member did not fetch the snapshot; check its peer URL and any proxy in front of it");
+    }
+    return transfer(fetched.get(), message);
+  }
+
+  /** Waits for the outcome of the channel's first connection, whose steps have their own timeouts. */
+  private static boolean connects(ManagedChannel channel) throws InterruptedException {
+    ConnectivityState state = channel.getState(true);
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(STALL_SECONDS);
+    while (state == ConnectivityState.IDLE || state == ConnectivityState.CONNECTING) {
+      CountDownLatch changed = new CountDownLatch(1);
+      channel.notifyWhenStateChanged(state, changed::countDown);
+      if (!changed.await(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+        return false;
+      }
+      state = channel.getState(false);
+    }
+    return state == ConnectivityState.READY;
+  }
+
+  private boolean transfer(SnapshotCall call, Message message) throws IOException, StatusException, InterruptedException, TimeoutException {
+    try (call; SnapshotFiles files = store.snapshot()) {
       SnapshotMeta meta = metaOf(files.checkpoint());
       if (meta.index() < message.snapshot().index() || meta.index() == 0) {
         throw new IOException("the newest checkpoint is at index " + meta.index() + ", but the member needs index " + message.snapshot().index());
       }
-      BlockingClientCall<SnapshotPart, SnapshotReply> call =
-          ClientCalls.blockingBidiStreamingCall(
-              ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(self.headers(message.to()))),
-              PeerGrpc.getSnapshotMethod(),
-              CallOptions.DEFAULT);
-      try {
-        return send(call, files, withMeta(message, meta));
-      } finally {
-        call.cancel("transfer ended", null);
-      }
-    } finally {
-      channel.shutdownNow();
+      return send(call, files, withMeta(message, meta));
     }
   }
 
@@ -163,7 +197,7 @@ public final class SnapshotSender implements Consumer<Message>, AutoCloseable {
         m.type(), m.from(), m.to(), m.term(), m.logTerm(), m.index(), m.commit(), m.reject(), m.rejectHint(), m.context(), m.entries(), meta);
   }
 
-  private boolean send(BlockingClientCall<SnapshotPart, SnapshotReply> call, SnapshotFiles files, Message message)
+  private boolean send(SnapshotCall call, SnapshotFiles files, Message message)
       throws IOException, StatusException, InterruptedException, TimeoutException {
     String peer = MemberIds.hex(message.to());
     SnapshotOffer.Builder offer = SnapshotOffer.newBuilder().setMessage(MessageCodec.encode(message));
@@ -187,7 +221,7 @@ public final class SnapshotSender implements Consumer<Message>, AutoCloseable {
   }
 
   private void sendFile(
-      BlockingClientCall<SnapshotPart, SnapshotReply> call, SnapshotFiles files, SnapshotFiles.Entry entry)
+      SnapshotCall call, SnapshotFiles files, SnapshotFiles.Entry entry)
       throws IOException, StatusException, InterruptedException, TimeoutException {
     long offset = 0;
     while (offset < entry.length()) {
@@ -204,16 +238,16 @@ public final class SnapshotSender implements Consumer<Message>, AutoCloseable {
     }
   }
 
-  private static void write(BlockingClientCall<SnapshotPart, SnapshotReply> call, SnapshotPart part)
+  private static void write(SnapshotCall call, SnapshotPart part)
       throws StatusException, InterruptedException, TimeoutException {
-    if (!call.write(part, STALL_SECONDS, TimeUnit.SECONDS)) {
+    if (!call.write(part, STALL_SECONDS)) {
       throw new IllegalStateException("the receiver ended the transfer, its log may say why");
     }
   }
 
-  private static SnapshotReply read(BlockingClientCall<SnapshotPart, SnapshotReply> call, long seconds)
+  private static SnapshotReply read(SnapshotCall call, long seconds)
       throws IOException, StatusException, InterruptedException, TimeoutException {
-    SnapshotReply reply = call.read(seconds, TimeUnit.SECONDS);
+    SnapshotReply reply = call.read(seconds);
     if (reply == null) {
       throw new IOException("the receiver ended the transfer, its log may say why");
     }

@@ -86,6 +86,20 @@ class SnapshotTransferTest {
   }
 
   @Test
+  void aMemberThatAcceptsNoConnectionsFetchesTheSnapshot() throws Exception {
+    source.files.put("segment", random(1, 9 * MEBIBYTE));
+    start();
+    await("connected in both directions", () -> two.isConnected(one));
+    two.stopListening();
+
+    announce();
+    awaitReports(1);
+
+    assertThat(one.node.snapshotReports).containsExactly(true);
+    assertThat(two.node.snapshotDirectories.getFirst().resolve("segment")).hasBinaryContent(source.files.get("segment"));
+  }
+
+  @Test
   void missingFilesAreSentAndTheRealCheckpointIsNamed() throws Exception {
     source.files.put("manifest", random(1, 777));
     source.files.put("segment-a", random(2, 3 * MEBIBYTE + 5));

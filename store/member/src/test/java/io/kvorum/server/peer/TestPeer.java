@@ -76,6 +76,11 @@ final class TestPeer implements AutoCloseable {
             .start();
   }
 
+  /** Open streams continue. */
+  void stopListening() {
+    server.shutdown();
+  }
+
   void stopServing() throws InterruptedException {
     server.shutdownNow();
     assertThat(server.awaitTermination(30, TimeUnit.SECONDS)).isTrue();
