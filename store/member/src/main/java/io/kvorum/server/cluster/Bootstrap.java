@@ -17,7 +17,7 @@ import java.util.TreeMap;
  *   <li>New cluster: ids follow from URLs and token. If a running member already knows this one as started, its data directory was lost: refuse,
  *       because a member that forgot its vote must not vote again under the same id.
  *   <li>Existing cluster: the first peer that answers tells the members. Their number and URLs must equal the initial cluster's; the own id is that
- *       of the member with the own URLs; the founders come from the answer, so that log index 0 means the same here.
+ *       of the member with the own URLs; the founders come from the answer, so that log index 0 means the same here. A started member is refused as above.
  * </ol>
  */
 public final class Bootstrap {
@@ -84,11 +84,23 @@ public final class Bootstrap {
     List<String> others = flags.otherPeerUrls();
     if (!others.isEmpty()) {
       Optional<MembersResponse> answer = directory.ask(others, KNOWN_CHECK_MILLIS);
-      if (answer.isPresent() && answer.get().getMembersList().stream().anyMatch(m -> m.getId() == self && m.getClientUrlsCount() > 0)) {
-        throw new BootstrapException("member " + MemberIds.hex(self) + " has already been bootstrapped");
+      if (answer.isPresent()) {
+        requireUnstarted(self, answer.get());
       }
     }
     return new Genesis(MemberIds.cluster(ids.keySet()), self, founders, founders, Genesis.EMPTY_STATE);
+  }
+
+  private static void requireUnstarted(long self, MembersResponse cluster) throws BootstrapException {
+    if (cluster.getMembersList().stream().anyMatch(m -> m.getId() == self && m.getClientUrlsCount() > 0)) {
+      throw new BootstrapException(alreadyBootstrapped(self));
+    }
+  }
+
+  /** Why a member cannot start empty a second time. It begins with etcd's words. */
+  public static String alreadyBootstrapped(long memberId) {
+    return "member " + MemberIds.hex(memberId) + " has already been bootstrapped, but its data directory was empty, so it has forgotten its votes and the writes that it"
+        + " acknowledged. Mount its volume, or run etcdctl member remove and member add, and start it with an empty directory and --initial-cluster-state=existing";
   }
 
   private Genesis join() throws BootstrapException {
@@ -114,7 +126,9 @@ public final class Bootstrap {
           "the cluster's feature level is " + answer.getFeatureLevel() + ", but this version supports at most " + FeatureLevel.SUPPORTED + "; start this member with the version of the others");
     }
     List<Member> founders = answer.getFoundersList().stream().map(c -> Member.of(c, c.getIsLearner())).toList();
-    return new Genesis(answer.getClusterId(), ownId(members, prefix), founders, members, answer.getInitialState());
+    long self = ownId(members, prefix);
+    requireUnstarted(self, answer);
+    return new Genesis(answer.getClusterId(), self, founders, members, answer.getInitialState());
   }
 
   private long ownId(List<Member> members, String prefix) throws BootstrapException {

@@ -55,6 +55,9 @@ final class InboundStreams implements Members.Listener {
   static void deliver(RaftMessages batch, long from, RaftNode node, PeerTransport transport) {
     PeerMeter.Peer counts = transport.meter().of(from);
     counts.receivedBytes.add(batch.getSerializedSize());
+    if (!transport.guard().admits(from, batch)) {
+      return;
+    }
     for (RaftMessage encoded : batch.getMessagesList()) {
       Message message;
       try {

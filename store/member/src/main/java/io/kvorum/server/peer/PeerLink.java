@@ -61,6 +61,7 @@ final class PeerLink {
   private final PeerChannels channels;
   private final ScheduledExecutorService loop;
   private final PeerEvents events;
+  private final MessageGuard guard;
   private final PeerMeter meter;
   private final PeerMeter.Peer counts;
   private final Outbox outbox = new Outbox(System::nanoTime);
@@ -109,7 +110,8 @@ final class PeerLink {
     void removed();
   }
 
-  PeerLink(long id, PeerIdentity self, PeerChannels channels, ScheduledExecutorService loop, PeerEvents events, PeerMeter meter) {
+  PeerLink(long id, PeerIdentity self, PeerChannels channels, ScheduledExecutorService loop, PeerEvents events, MessageGuard guard, PeerMeter meter) {
+    this.guard = guard;
     this.meter = meter;
     this.counts = meter.of(id);
     this.counts.known = true;
@@ -303,6 +305,7 @@ final class PeerLink {
       }
       RaftMessages.Builder out = RaftMessages.newBuilder();
       batch.forEach(m -> out.addMessages(MessageCodec.encode(m)));
+      guard.annotate(id, out);
       RaftMessages messages = out.build();
       counts.sentBytes.add(messages.getSerializedSize());
       if (returning) {

@@ -47,6 +47,7 @@ public final class PeerTransport implements Transport, Connectivity, Members.Lis
   private final PeerIdentity self;
   private final PeerChannels channels;
   private final ScheduledExecutorService loop;
+  private final MessageGuard guard;
   private final Runnable removed;
   private final PeerMeter meter;
   private final Map<Long, PeerLink> links = new ConcurrentHashMap<>();
@@ -65,7 +66,8 @@ public final class PeerTransport implements Transport, Connectivity, Members.Lis
    * @param loop one thread, best that of the channels; not stopped by {@link #close}
    * @param removed called once, on that thread, when this member was removed from the cluster: it is to stop itself
    */
-  public PeerTransport(PeerIdentity self, PeerChannels channels, ScheduledExecutorService loop, Runnable removed) {
+  public PeerTransport(PeerIdentity self, PeerChannels channels, ScheduledExecutorService loop, MessageGuard guard, Runnable removed) {
+    this.guard = guard;
     this.self = self;
     this.meter = new PeerMeter(self.memberId());
     this.channels = channels;
@@ -93,6 +95,10 @@ public final class PeerTransport implements Transport, Connectivity, Members.Lis
 
   Executor loop() {
     return loop;
+  }
+
+  MessageGuard guard() {
+    return guard;
   }
 
   PeerMeter meter() {
@@ -184,7 +190,7 @@ public final class PeerTransport implements Transport, Connectivity, Members.Lis
         LOG.warn("ignored an invalid peer URL", "remote-peer-id", MemberIds.hex(id), "error", e.getMessage());
       }
     }
-    links.computeIfAbsent(id, k -> new PeerLink(k, self, channels, loop, new Events(), meter)).update(endpoints);
+    links.computeIfAbsent(id, k -> new PeerLink(k, self, channels, loop, new Events(), guard, meter)).update(endpoints);
   }
 
   private void hangUp(long id) {

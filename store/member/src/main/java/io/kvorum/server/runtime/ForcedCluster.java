@@ -1,5 +1,9 @@
 package io.kvorum.server.runtime;
 
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.protocol.internal.MachineState;
+import io.kvorum.raft.Entry;
+import io.kvorum.raft.EntryType;
 import io.kvorum.raft.SnapshotMeta;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.server.apply.Machine;
@@ -9,6 +13,8 @@ import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.cluster.Members;
 import io.kvorum.server.logging.Log;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
 
 /**
  * {@code --force-new-cluster}: the majority is lost for good, and this member goes on alone with all that it has.
@@ -23,8 +29,34 @@ import java.io.IOException;
  */
 final class ForcedCluster {
   private static final Log LOG = Log.of(ForcedCluster.class);
+  private static final long READ_BYTES = 1 << 20;
 
   private ForcedCluster() {}
+
+  /** An empty member would tell those that have the data that they were removed. */
+  static StartException withoutData(Path dataDirectory) {
+    return new StartException(
+        "failed to start",
+        "--force-new-cluster cannot be used, because " + dataDirectory + " holds no data. Check --data-dir and its volume, or use the flag on a member that has the data");
+  }
+
+  /** Whether this token has already made a new cluster that has gained members since. Flags that were left in a unit file must not drop those. */
+  static boolean isDone(String token, Genesis genesis, MvccStore.Checkpoint checkpoint, SegmentedLog log) throws IOException {
+    MachineState state = MachineState.parseFrom(checkpoint.machineState());
+    if (token.isEmpty() || state.getClusterId() != genesis.clusterId()) {
+      return false;
+    }
+    boolean grown = state.getMembersCount() > 1;
+    for (long next = Math.max(checkpoint.index() + 1, log.firstIndex()); !grown && next <= log.lastIndex(); ) {
+      List<Entry> entries = log.entries(next, log.lastIndex() + 1, READ_BYTES);
+      grown = entries.stream().anyMatch(entry -> entry.type() == EntryType.MEMBERSHIP);
+      next += entries.size();
+    }
+    if (grown) {
+      LOG.warn("ignored --force-new-cluster, because its token has been used already; remove both flags, or choose another token to drop the other members again");
+    }
+    return grown;
+  }
 
   /**
    * Gives the cluster an id of its own, derived from the member and the token, so that doing it again changes nothing. The genesis is written before the

@@ -101,6 +101,7 @@ final class Member implements AutoCloseable {
   private final SnapshotReceiver received;
   private final ChainMarks chains;
   private final EtcdPeerGuard etcdPeers;
+  private final LostDataGuard lostData;
   private final DamageAlarm damage;
   private final ClientPorts.Content content;
   private final List<GrpcPort> peerPorts = new ArrayList<>();
@@ -140,9 +141,10 @@ final class Member implements AutoCloseable {
     replica.members().listen(view -> directory.noteFeatureLevel(view.featureLevel()));
     current.listen(() -> replica.meter().warnAfter(current.get().maintenance().warningApplyDuration()));
     this.identity = new PeerIdentity(genesis.clusterId(), genesis.memberId(), this::ownPeerUrls, genesis.initialState());
-    this.transport = new PeerTransport(identity, network.channels(), network.loop(), () -> failure.complete(new RemovedException(genesis.memberId())));
+    this.lostData = new LostDataGuard(directory.member(), replica.members(), opened.log.lastIndex() > 0, failure::complete);
+    this.transport = new PeerTransport(identity, network.channels(), network.loop(), lostData, () -> failure.complete(new RemovedException(genesis.memberId())));
     this.node = consensus(opened, random);
-    node.failure().thenAccept(failure::complete);
+    node.failure().thenAccept(lostData::raftFailed);
     // Only the alarm stops other members from admitting writes that fill this disk, so it may be delayed only without them.
     WalBacklog backlog = new WalBacklog(() -> replica.members().view().members().size() == 1 && opened.log.checkpointOverdue(), System::nanoTime);
     SpaceQuota quota = new SpaceQuota(backlog, genesis.memberId(), opened.store, opened::spaceLow, replica.alarms(), () -> current.get().limits().quotaBytes(), replica.lessor()::keyCount);
@@ -243,8 +245,12 @@ final class Member implements AutoCloseable {
   /** Where the state machine stands at the start: at its checkpoint; behind the log's last committed entry when its content is to be compared first. */
   private SnapshotMeta standing(Opened opened) throws IOException, StartException {
     long checkpointTerm = opened.store.checkpoint().term();
-    if (config.cluster().forceNew()) {
-      return ForcedCluster.force(genesis.memberId(), replica.machine(), replica.members(), opened.log, checkpointTerm, HistoryId.forNewHistory(new SecureRandom()));
+    boolean force = config.cluster().forceNew() && !ForcedCluster.isDone(config.cluster().forceNewToken(), genesis, opened.store.checkpoint(), opened.log);
+    lostData.checkStart(force);
+    if (force) {
+      SnapshotMeta alone = ForcedCluster.force(genesis.memberId(), replica.machine(), replica.members(), opened.log, checkpointTerm, HistoryId.forNewHistory(new SecureRandom()));
+      lostData.forced();
+      return alone;
     }
     long checkpoint = replica.machine().appliedIndex();
     if (config.featureGates().get(CONTENT_COMPARED_FIRST)) {
@@ -377,7 +383,10 @@ final class Member implements AutoCloseable {
 
   /** Announces name and client URLs through the log; completes when they are there, then this member is up to date as of its start. */
   CompletableFuture<Void> publish(String name, List<String> clientUrls) {
-    return new Publisher(proposals, threads.timer()).publish(genesis.memberId(), name, clientUrls, HistoryId.forNewHistory(new SecureRandom())).thenCompose(announced -> setVersionIfAlone());
+    return lostData
+        .mayAnnounce(() -> node.status().leader() != 0, threads.timer())
+        .thenCompose(allowed -> new Publisher(proposals, threads.timer()).publish(genesis.memberId(), name, clientUrls, HistoryId.forNewHistory(new SecureRandom())))
+        .thenCompose(announced -> setVersionIfAlone());
   }
 
   /** Before the first client is let in: a member that it adds at once would leave a new cluster with the oldest version. */

@@ -206,6 +206,12 @@ public final class Server implements AutoCloseable {
     try {
       Genesis genesis = bootstrap(InitialMembers.flags(config), network);
       directory.guardAgainstEtcd();
+      if (genesis.contacts().size() > 1) {
+        if (config.cluster().forceNew()) {
+          throw ForcedCluster.withoutData(config.dataDir());
+        }
+        LostDataGuard.markUnannounced(directory.member());
+      }
       file.write(genesis);
       return genesis;
     } catch (BootstrapException refused) {

@@ -78,7 +78,7 @@ class BootstrapTest {
     known.getMembersBuilder(0).addClientUrls("http://127.0.0.1:2379");
 
     assertThatThrownBy(() -> run("a", "http://127.0.0.1:1", THREE, false, known.build()))
-        .hasMessage("member " + MemberIds.hex(first.memberId()) + " has already been bootstrapped");
+        .hasMessageStartingWith("member " + MemberIds.hex(first.memberId()) + " has already been bootstrapped");
   }
 
   private static MembersResponse running() {
@@ -89,6 +89,12 @@ class BootstrapTest {
         .addMembers(StoredMember.newBuilder().setId(12).addPeerUrls("http://localhost:2").setIsLearner(true))
         .addFounders(MemberContext.newBuilder().setId(11).setName("a").addPeerUrls("http://127.0.0.1:1"))
         .build();
+  }
+
+  @Test
+  void aMemberThatLostItsDataDoesNotJoinUnderItsOldId() {
+    assertThatThrownBy(() -> run("a", "http://127.0.0.1:1", "a=http://127.0.0.1:1,new=http://127.0.0.1:2", true, running()))
+        .hasMessageStartingWith("member b has already been bootstrapped");
   }
 
   @Test

@@ -47,7 +47,7 @@ final class TestPeer implements AutoCloseable {
     this.members = new Members(new Genesis(cluster, id, members, members));
     this.identity = new PeerIdentity(cluster, id, () -> List.of("http://127.0.0.1:" + port));
     PeerChannels channels = new NettyPeerChannels(loop, NioSocketChannel.class, null);
-    transport = new PeerTransport(identity, channels, loop, removals::incrementAndGet);
+    transport = new PeerTransport(identity, channels, loop, new AdmitAll(), removals::incrementAndGet);
     receiver = directory == null ? null : new SnapshotReceiver(directory, store, node, failPoint);
     serve();
     sender = new SnapshotSender(identity, transport, channels, store, node, failPoint);

@@ -1,5 +1,6 @@
 package io.kvorum.raft.core;
 
+import io.kvorum.raft.LostEntriesException;
 import io.kvorum.raft.Message;
 import io.kvorum.raft.SnapshotMeta;
 
@@ -92,6 +93,10 @@ final class Follower {
     answeredTo = 0;
     if (obeys(m)) {
       // The leader never names more than it knows to match here.
+      boolean otherEntry = m.logTerm() != 0 && m.commit() > parts.log.commit() && !parts.log.matches(m.commit(), m.logTerm());
+      if (m.commit() > parts.log.lastIndex() || otherEntry) {
+        throw new LostEntriesException(m.commit());
+      }
       parts.log.commitTo(m.commit());
     }
     parts.outbox.send(parts.outbox.heartbeatResponse(m.from(), parts.roles.term(), parts.log.commit(), m.context(), parts.health != Health.GOOD));

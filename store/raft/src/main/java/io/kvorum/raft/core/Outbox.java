@@ -50,6 +50,10 @@ final class Outbox {
     }
   }
 
+  Message heartbeat(long to, long term, long commit, long commitTerm, long round) {
+    return new Message(Message.Type.HEARTBEAT, self, to, term, commitTerm, 0, commit, false, 0, round, List.of(), null);
+  }
+
   Message heartbeatResponse(long to, long term, long commit, long round, boolean slow) {
     return new Message(Message.Type.HEARTBEAT_RESPONSE, self, to, term, 0, 0, commit, slow, 0, round, List.of(), null);
   }

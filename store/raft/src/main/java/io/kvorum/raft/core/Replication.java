@@ -300,7 +300,8 @@ final class Replication {
   void heartbeat(long round) {
     for (Progress p : followers) {
       long commit = Math.min(p.match(), parts.log.commit());
-      parts.outbox.send(parts.outbox.plain(Message.Type.HEARTBEAT, p.id, parts.roles.term(), commit, round));
+      long commitTerm = commit < parts.log.firstIndex() ? 0 : parts.log.term(commit);
+      parts.outbox.send(parts.outbox.heartbeat(p.id, parts.roles.term(), commit, commitTerm, round));
     }
   }
 

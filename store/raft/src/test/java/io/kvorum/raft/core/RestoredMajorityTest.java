@@ -1,5 +1,6 @@
 package io.kvorum.raft.core;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.raft.HardState;
@@ -8,7 +9,7 @@ import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** The volumes of a running cluster are snapshotted one after the other, and all are restored. */
+/** Volumes are snapshotted while the cluster runs, and restored later. */
 class RestoredMajorityTest {
   private static final List<Long> IDS = List.of(1L, 2L, 3L);
   private final ScriptCluster cluster = new ScriptCluster(Rules.RAFT);
@@ -18,6 +19,31 @@ class RestoredMajorityTest {
       IDS.forEach(id -> cluster.node(id).core.tick());
       cluster.stabilize();
     }
+  }
+
+  @Test
+  void aRolledBackMemberDoesNotCommitAnEntryThatWasOverwritten() {
+    Membership voters = new Membership(new TreeSet<>(IDS), new TreeSet<>());
+    IDS.forEach(id -> cluster.add(id, voters, 16, 200));
+    cluster.elect(1, List.of(2L, 3L));
+    pass(3);
+    TestMember member = cluster.node(1);
+    cluster.isolate(List.of(1L));
+    member.core.propose(List.of(new byte[] {1}), 0);
+    pass(1);
+    MemoryLog earlyLog = member.durable.copy();
+    HardState earlyState = member.hardState;
+    pass(50);
+    cluster.heal();
+    pass(3);
+    assertThat(member.durable.lastIndex()).isEqualTo(earlyLog.lastIndex());
+
+    cluster.crash(1, -1);
+    member.durable = earlyLog;
+    member.hardState = earlyState;
+    cluster.restart(1);
+
+    assertThatThrownBy(() -> pass(3)).hasMessageContaining("has acknowledged entry 2");
   }
 
   @Test
