@@ -60,11 +60,15 @@ func replaceBehindProxy(t *testing.T, fillQueue bool) {
 		}
 	}()
 
-	// These values fill the first WAL files. The members delete those at the next checkpoint.
-	for i := range 40 {
-		_, err := client.Put(ctx, "large"+strconv.Itoa(i), strings.Repeat("x", 100_000))
+	// These values fill the first WAL files. The members delete those at the checkpoint that follows the compaction.
+	var revision int64
+	for range 16 {
+		put, err := client.Put(ctx, "large", strings.Repeat("x", 200_000))
 		must(t, err)
+		revision = put.Header.Revision
 	}
+	_, err = client.Compact(ctx, revision)
+	must(t, err)
 	for _, m := range c.Members {
 		await(t, m, "the truncation of the WAL", func() bool {
 			_, err := os.Stat(firstWALFile[m])
