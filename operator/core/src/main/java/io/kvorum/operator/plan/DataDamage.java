@@ -10,6 +10,7 @@ final class DataDamage {
   private static final List<String> PHRASES =
       List.of(
           "data is damaged; replace this member",
+          "has already been bootstrapped",
           "damaged marker file",
           "is half-initialised",
           "do not mix the files of different members");
