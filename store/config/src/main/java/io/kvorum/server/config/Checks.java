@@ -379,7 +379,7 @@ final class Checks {
         advertisePeer, advertiseClient, initial, values.text("initial-cluster-state").equals("existing"),
         discovery instanceof Discovery.Registry registry ? registry.token() : values.text("initial-cluster-token"),
         values.bool("strict-reconfig-check"), learners, values.bool("force-new-cluster"), values.text("force-new-cluster-token"),
-        values.bool("initial-election-tick-advance"), discovery);
+        values.bool("drop-v2-keys"), values.bool("initial-election-tick-advance"), discovery);
   }
 
   private Limits limits() {

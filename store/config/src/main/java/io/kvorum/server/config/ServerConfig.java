@@ -80,6 +80,7 @@ public record ServerConfig(
    * @param forceNew drop all other members
    * @param discovery how the founders of a new cluster learn of each other; unless it is by {@code initial}, that has this member alone
    * @param forceNewToken with {@code forceNew}: gives the cluster a new id, so that none of the dropped members is ever taken for one of it; empty keeps the id
+   * @param dropV2Keys convert etcd's data directory although it has keys of the v2 API
    */
   public record Cluster(
       List<String> advertisePeerUrls,
@@ -91,6 +92,7 @@ public record ServerConfig(
       int maxLearners,
       boolean forceNew,
       String forceNewToken,
+      boolean dropV2Keys,
       boolean electionTickAdvance,
       Discovery discovery) {}
 

@@ -21,6 +21,7 @@ import io.kvorum.server.logging.Log;
 import io.kvorum.server.migrate.EtcdImport;
 import io.kvorum.server.migrate.EtcdLogImport;
 import io.kvorum.server.migrate.EtcdMemberState;
+import io.kvorum.server.migrate.EtcdV2Keys;
 import io.kvorum.server.migrate.EtcdWal;
 import io.kvorum.server.migrate.EtcdWalDirectory;
 import io.kvorum.server.migrate.Progress;
@@ -41,7 +42,7 @@ import java.util.function.ToLongFunction;
  *
  * <ol>
  *   <li>etcd's WAL is locked, which fails while etcd runs on it.
- *   <li>The WAL is verified, and the database is checked against it.
+ *   <li>The WAL is verified, and the database is checked against it. There must be no v2 keys.
  *   <li>No other member may still run etcd, and there must be space for a second copy.
  *   <li>The database becomes a checkpoint at the index that it has applied.
  *   <li>The later entries become the log. They are also applied on trial, which is not stored.
@@ -127,6 +128,10 @@ final class EtcdConversion {
   }
 
   private Genesis stage(EtcdWal wal) throws IOException, StartException {
+    // This comes first, because other refusals recommend a snapshot, which lacks these keys too.
+    if (!config.cluster().dropV2Keys()) {
+      EtcdV2Keys.read(files.snap(), wal).requireNone();
+    }
     EtcdMemberState state = EtcdMemberState.read(files.snap(), wal);
     var contacts = List.copyOf(Members.viewOf(state.cluster()).members().values());
     Genesis genesis = new Genesis(wal.clusterId(), wal.memberId(), List.of(), contacts);

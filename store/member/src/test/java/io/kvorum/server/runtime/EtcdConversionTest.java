@@ -24,6 +24,8 @@ import io.kvorum.server.migrate.EtcdWalWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -61,16 +63,21 @@ final class EtcdConversionTest {
   }
 
   /** Creates a member of etcd, whose {@code --wal-dir} is not set if it is empty. */
-  private void create(String walDirectory) throws IOException {
+  private void create(String walDirectory, String... otherFlags) throws IOException {
     home = Files.createTempDirectory(temporary, "it's ");
-    String[] flags =
-        walDirectory.isEmpty()
-            ? new String[0]
-            : new String[] {"--wal-dir=" + home.resolve(walDirectory)};
+    List<String> flags = new ArrayList<>(List.of(otherFlags));
+    if (!walDirectory.isEmpty()) {
+      flags.add("--wal-dir=" + home.resolve(walDirectory));
+    }
     String peer = "http://127.0.0.1:2";
     config =
         MemberFlags.config(
-            "m", home.resolve("data"), "http://127.0.0.1:1", peer, "m=" + peer, flags);
+            "m",
+            home.resolve("data"),
+            "http://127.0.0.1:1",
+            peer,
+            "m=" + peer,
+            flags.toArray(String[]::new));
     wal.writeTo(home.resolve(walDirectory.isEmpty() ? "data/member/wal" : walDirectory));
     new EtcdDatabaseWriter("3.7.0", 2, 11)
         .member(MEMBER, false)
@@ -205,6 +212,37 @@ final class EtcdConversionTest {
     assertRefused(
         new EtcdConversion(config, etcd, path -> Long.MAX_VALUE, FailPoint.NONE),
         "etcd runs at [http://127.0.0.1:2]");
+  }
+
+  @Test
+  void v2KeysAreNamedAndNotDropped() throws Exception {
+    wal.entry(4, 14, message(2, "PUT", 3, "/1/service/leader", 4, "secret"))
+        .entry(4, 15, message(2, "DELETE", 3, "/1/old", 12, 1))
+        .entry(4, 16, message(2, "DELETE", 3, "/1/older", 6, "another value"))
+        .state(new HardState(4, 2, 16))
+        .entry(4, 17, message(2, "DELETE", 3, "/1/service/leader"));
+    create("");
+    String store =
+        """
+        {"Root":{"Path":"/","Children":{
+          "0":{"Path":"/0","Children":{"version":{"Path":"/0/version","Children":null}}},
+          "1":{"Path":"/1","Children":{
+            "empty":{"Path":"/1/empty","Children":{}},
+            "old":{"Path":"/1/old","Children":{"a":{"Path":"/1/old/a","Children":null}}},
+            "older":{"Path":"/1/older","Value":"secret","Children":null}}}}},"CurrentIndex":7}
+        """;
+    Files.write(
+        home.resolve("data/member/snap/%016x-%016x.snap".formatted(2, 10)),
+        message(2, message(1, store)).toByteArray());
+    assertRefused("does not serve: /older, /service/leader. Move");
+  }
+
+  @Test
+  void v2KeysAreDroppedOnRequest() throws Exception {
+    wal.entry(4, 14, message(2, "PUT", 3, "/1/key", 4, "value"));
+    create("", "--drop-v2-keys");
+    convert(FailPoint.NONE);
+    assertThat(new GenesisFile(home.resolve("data/member")).read().memberId()).isEqualTo(MEMBER);
   }
 
   @Test

@@ -15,6 +15,9 @@ import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.cluster.Members;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.migrate.EtcdImport;
+import io.kvorum.server.migrate.EtcdV2Keys;
+import io.kvorum.server.migrate.EtcdWal;
+import io.kvorum.server.migrate.EtcdWalDirectory;
 import io.kvorum.server.migrate.RefusedFileException;
 import io.kvorum.server.migrate.SnapshotFile;
 import io.kvorum.server.runtime.DataDirectory;
@@ -59,6 +62,9 @@ public final class ImportCommand implements Callable<Integer> {
 
   @Option(names = "--skip-existing", description = "succeed without a change if the data directory already belongs to this member of this cluster")
   private boolean skipExisting;
+
+  @Option(names = "--drop-v2-keys", description = "import member/snap/db although its data directory has keys of etcd's v2 API, which are not imported")
+  private boolean dropV2Keys;
 
   @Mixin private BucketOptions bucket;
 
@@ -116,6 +122,9 @@ public final class ImportCommand implements Callable<Integer> {
       try (SnapshotFile source = SnapshotFile.open(remote ? copy : Path.of(file))) {
         if (!source.hasDigest()) {
           err.println("import: warning: " + file + " has no digest; if etcd was running or was killed, its last writes may be missing");
+          if (!remote && !dropV2Keys) {
+            requireNoV2Keys(Path.of(file).toAbsolutePath().getParent());
+          }
         }
         try {
           result = work.run(source, state.build(), staged.store());
@@ -131,6 +140,21 @@ public final class ImportCommand implements Callable<Integer> {
       err.println("import: " + refused.getMessage() + "; nothing was imported");
       return 1;
     }
+  }
+
+  /** A damaged WAL is a reason to import the database alone, so it causes only a warning. */
+  private void requireNoV2Keys(Path snap) throws RefusedFileException {
+    if (!snap.endsWith("member/snap")) {
+      return;
+    }
+    EtcdV2Keys keys;
+    try (EtcdWalDirectory wal = EtcdWalDirectory.lock(snap.resolveSibling("wal"))) {
+      keys = EtcdV2Keys.read(snap, EtcdWal.read(wal));
+    } catch (IOException unreadable) {
+      err.println("import: warning: cannot check for keys of etcd's v2 API, which are not imported: " + unreadable.getMessage());
+      return;
+    }
+    keys.requireNone();
   }
 
   private EtcdImport.AuthChange authChange(Genesis genesis) throws IOException {
