@@ -22,7 +22,8 @@ var (
 
 // mirrored checks that an exact mirror brings a new etcd to the history that write gives a Kvorum member.
 func mirrored(t *testing.T, write func(*clientv3.Client)) {
-	from, to := running(t, *server, 1), running(t, etcd(), 1)
+	// Only etcd's limit is under test, so the source must accept all that etcd does.
+	from, to := running(t, *server, 1, "--max-request-bytes=1600000"), running(t, etcd(), 1)
 	write(login(t, "root", from.Members...))
 	cmd, log := mirror(t, from, to, "--until-caught-up")
 	if err := cmd.Run(); err != nil {
