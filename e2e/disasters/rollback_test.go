@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -140,6 +141,14 @@ func (w *world) overtake(lost *ledger.History) {
 	})
 }
 
+// deleteAllKeys leaves no old key that could contradict the standby's history.
+func (w *world) deleteAllKeys() {
+	w.stopClients()
+	w.retry("the deletion of all keys", func(ctx context.Context) error { return errorOf(w.primary.Delete(ctx, "", clientv3.WithPrefix())) })
+	w.startClients(shortLeases)
+	w.advance(2)
+}
+
 // meetChangedSource connects the standby to a source that has lost its history. The standby must stop with its keys and users, and a person then
 // chooses one side.
 func (w *world) meetChangedSource(lost *ledger.History) {
@@ -147,10 +156,13 @@ func (w *world) meetChangedSource(lost *ledger.History) {
 	// Each of these hides more of the evidence.
 	if disguise := w.below(4); disguise > 0 {
 		w.overtake(lost)
+		if disguise > 2 {
+			w.deleteAllKeys()
+		}
 		if disguise > 1 {
 			w.compact()
 		}
-		if disguise > 2 {
+		if w.chance() {
 			w.changeUsers()
 			w.changeUsers()
 		}
