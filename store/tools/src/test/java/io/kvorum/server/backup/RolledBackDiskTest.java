@@ -7,6 +7,7 @@ import io.kvorum.protocol.etcdserverpb.CompactionRequest;
 import io.kvorum.protocol.etcdserverpb.DefragmentRequest;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
+import io.kvorum.server.runtime.Await;
 import io.kvorum.server.runtime.FixedAddressMembers;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -107,9 +108,15 @@ class RolledBackDiskTest {
     cloneDisk();
     try (var member = address.start(temp.resolve("a"))) {
       put(member, "old", 3);
-      checkpoint(member);
-      backup(0, "old", "full");
-      assertThat(world.files("log")).isEmpty();
+      // A new leader logs entries of its own for a while.
+      Await.until(
+          "a backup ends at the checkpoint",
+          () -> {
+            world = new BackupWorld(Files.createTempDirectory(temp, "repository"));
+            checkpoint(member);
+            backup(0, "old", "full");
+            return world.files("log").isEmpty();
+          });
     }
     try (var member = address.start(temp.resolve("b"))) {
       put(member, "new", 9);
