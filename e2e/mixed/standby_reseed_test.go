@@ -196,7 +196,10 @@ func TestStandbyReseedsWithinTheSourcesQuota(t *testing.T) {
 	p.mend()
 	awaitVerified(t, p.standby, revisionOf(t, p.writer))
 	promote(t, p.standby)
-	etcdctl(t, p.standby, "put", "there is", "room")
+	put(t, p.reader, "there is", "room")
+	if alarms := etcdctl(t, p.standby, "alarm", "list"); alarms != "" {
+		t.Fatal(alarms)
+	}
 }
 
 // withHeap limits the heap of the JVMs that the test starts.
@@ -228,8 +231,9 @@ func TestStandbyFollowsALargeDeleteInEtcd(t *testing.T) {
 		bySeeds[seeds] = standbyOf(t, 1, old).Members[0]
 		awaitVerified(t, bySeeds[seeds], revisionOf(t, writer))
 	}
-	deleted, err := writer.Delete(t.Context(), "many/", clientv3.WithPrefix())
-	must(t, err)
+	deleted := retried(t, func(ctx context.Context) (*clientv3.DeleteResponse, error) {
+		return writer.Delete(ctx, "many/", clientv3.WithPrefix())
+	})
 	for seeds, standby := range bySeeds {
 		awaitVerified(t, standby, deleted.Header.Revision)
 		if got := metric(standby, "kvorum_standby_seeds_total"); got != seeds {

@@ -58,9 +58,9 @@ public final class SpaceQuota {
     return room;
   }
 
-  /** For a request that found no room: whether the next checkpoint is likely to make some, so that no alarm is due yet. */
+  /** For a request that found no room: whether a running compaction or the next checkpoint is likely to make some, so that no alarm is due yet. */
   boolean hasRoomSoon(long cost, boolean limited) {
-    return (!limited || fitsQuota(cost)) && !isAlarmed() && backlog.freesSpaceSoon();
+    return !isAlarmed() && (!limited || fitsQuota(cost) ? backlog.freesSpaceSoon() : !store.physicalCompaction().isDone());
   }
 
   private boolean fitsQuota(long cost) {

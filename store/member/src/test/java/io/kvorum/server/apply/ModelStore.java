@@ -33,6 +33,7 @@ public final class ModelStore implements MvccStore {
   private long floor = -1;
   private long published = 1;
   private long publishedFloor = -1;
+  public volatile CompletableFuture<Void> compaction = CompletableFuture.completedFuture(null);
   public volatile boolean spaceLow;
   public volatile boolean wantsCheckpoint;
   private final AtomicInteger openViews = new AtomicInteger();
@@ -95,7 +96,7 @@ public final class ModelStore implements MvccStore {
 
   @Override
   public CompletableFuture<Void> physicalCompaction() {
-    return CompletableFuture.completedFuture(null);
+    return compaction;
   }
 
   @Override

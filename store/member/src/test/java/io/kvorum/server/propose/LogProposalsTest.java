@@ -39,6 +39,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -319,6 +320,16 @@ class LogProposalsTest {
     assertRefused(exceeds, EtcdError.NO_SPACE);
     assertRefused(propose(log(put("a", "x".repeat(1_744)))), EtcdError.NO_SPACE);
     assertThat(node.proposed).as("the alarm is raised once").hasSize(2);
+  }
+
+  @Test
+  void theQuotaRaisesNoAlarmWhileACompactionIsFreeingSpace() {
+    store.compaction = new CompletableFuture<>();
+    assertRefused(propose(log(put("a", "x".repeat(1_744)))), EtcdError.TOO_MANY_REQUESTS);
+    assertThat(node.proposed).isEmpty();
+    store.compaction.complete(null);
+    propose(log(put("a", "x".repeat(1_744))));
+    assertThat(proposed(0).getAlarm().getAlarm()).isEqualTo(AlarmType.NOSPACE);
   }
 
   @Test
