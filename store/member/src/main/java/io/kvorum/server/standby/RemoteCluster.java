@@ -53,7 +53,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -147,17 +146,12 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
         .getCount();
   }
 
-  /** Returns the cluster's status if it is a standby. */
-  public Optional<StandbyStatus> standby() {
+  /** Returns the state NONE for etcd. */
+  public StandbyStatus standbyStatus() {
     try {
       if (hasStandbyService) {
-        return Optional.of(
-                call(StandbyGrpc.getStatusMethod(), StandbyStatusRequest.getDefaultInstance())
-                    .getStatus())
-            .filter(
-                status ->
-                    status.getState() != StandbyStatus.State.NONE
-                        && status.getState() != StandbyStatus.State.PROMOTED);
+        return call(StandbyGrpc.getStatusMethod(), StandbyStatusRequest.getDefaultInstance())
+            .getStatus();
       }
     } catch (StatusRuntimeException failed) {
       if (failed.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
@@ -165,7 +159,16 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
       }
       hasStandbyService = false;
     }
-    return Optional.empty();
+    return StandbyStatus.getDefaultInstance();
+  }
+
+  public boolean isStandby() {
+    return isStandby(standbyStatus());
+  }
+
+  private static boolean isStandby(StandbyStatus status) {
+    return status.getState() != StandbyStatus.State.NONE
+        && status.getState() != StandbyStatus.State.PROMOTED;
   }
 
   /**
@@ -173,10 +176,9 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
    * renews no leases either, so it counts too.
    */
   boolean follows(long clusterId) {
-    return standby()
-        .map(StandbyStatus::getSourceClusterId)
-        .filter(id -> id == clusterId || id == 0)
-        .isPresent();
+    StandbyStatus status = standbyStatus();
+    return isStandby(status)
+        && (status.getSourceClusterId() == clusterId || status.getSourceClusterId() == 0);
   }
 
   private static RangeRequest probe(long revision) {
@@ -283,7 +285,7 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
   }
 
   /** Divides leases into the groups that are asked about at one time. */
-  static List<List<Long>> batches(Collection<Long> ids) {
+  public static List<List<Long>> batches(Collection<Long> ids) {
     return ids.stream().gather(Gatherers.windowFixed(LEASE_QUERIES_MAX)).toList();
   }
 

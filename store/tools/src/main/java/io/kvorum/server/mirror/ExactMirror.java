@@ -8,9 +8,7 @@ import io.kvorum.client.Cluster;
 import io.kvorum.protocol.etcdserverpb.CompactionRequest;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.mvccpb.Event;
-import io.kvorum.protocol.v1.StandbyGrpc;
 import io.kvorum.protocol.v1.StandbyStatus;
-import io.kvorum.protocol.v1.StandbyStatusRequest;
 import io.kvorum.server.standby.DivergedException;
 import io.kvorum.server.standby.EventStream;
 import io.kvorum.server.standby.KeyHistory;
@@ -107,20 +105,15 @@ final class ExactMirror {
 
   private void awaitPromotion(RemoteCluster source, RemoteCluster destination)
       throws InterruptedException {
-    if (written == 0 && isStandby(source)) {
+    if (written == 0 && source.isStandby()) {
       // A wrong address or password should show now, not after the promotion.
       destination.header();
       err.println("mirror: waiting until the source is promoted");
-      while (isStandby(source)) {
+      while (source.isStandby()) {
         worked();
         Thread.sleep(PROMOTION_POLL_TIME);
       }
     }
-  }
-
-  private static boolean isStandby(RemoteCluster cluster) {
-    StandbyStatus.State state = standbyStatus(cluster).getState();
-    return state != StandbyStatus.State.NONE && state != StandbyStatus.State.PROMOTED;
   }
 
   /** A destination that was restored from the source after the promotion is past the gap. */
@@ -139,24 +132,11 @@ final class ExactMirror {
     }
   }
 
-  private static StandbyStatus standbyStatus(RemoteCluster cluster) {
-    try {
-      return cluster
-          .call(StandbyGrpc.getStatusMethod(), StandbyStatusRequest.getDefaultInstance())
-          .getStatus();
-    } catch (StatusRuntimeException failed) {
-      if (failed.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
-        return StandbyStatus.newBuilder().setState(StandbyStatus.State.NONE).build();
-      }
-      throw failed;
-    }
-  }
-
   private long follow(RemoteCluster source, RemoteCluster destination, ExactLeases leases)
       throws IOException, EventStream.CompactedException {
     long start = destination.header().getRevision();
     long target = source.header().getRevision();
-    requireNoSkippedRevisions(standbyStatus(source), start);
+    requireNoSkippedRevisions(source.standbyStatus(), start);
     if (start > target) {
       throw new DivergedException(
           "the destination is at revision " + start + ", but the source only at " + target);

@@ -1,18 +1,13 @@
 package io.kvorum.server.mirror;
 
-import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
-import io.kvorum.client.Calls;
 import io.kvorum.client.Cluster;
-import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
-import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveResponse;
 import io.kvorum.server.standby.RemoteCluster;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
@@ -23,8 +18,7 @@ import java.util.concurrent.TimeUnit;
 final class LeaseRenewer implements AutoCloseable {
   private static final Duration ROUND_TIME = Duration.ofMillis(200);
   private static final int RENEWALS_IN_A_TTL = 4;
-  private static final int IN_FLIGHT_MAX = 256;
-  private static final long CALL_SECONDS = 2;
+  private static final Duration CALL_TIME = Duration.ofSeconds(2);
 
   private final Cluster cluster;
 
@@ -77,14 +71,8 @@ final class LeaseRenewer implements AutoCloseable {
             .filter(lease -> now - lease.getValue() >= 0)
             .map(Map.Entry::getKey)
             .toList();
-    for (int first = 0; first < ids.size(); first += IN_FLIGHT_MAX) {
-      List<Long> some = ids.subList(first, Math.min(ids.size(), first + IN_FLIGHT_MAX));
-      for (LeaseKeepAliveResponse lease :
-          remote.use(
-              channel ->
-                  some.stream().map(id -> renew(channel, id)).toList().stream()
-                      .map(Calls::join)
-                      .toList())) {
+    for (List<Long> some : RemoteCluster.batches(ids)) {
+      for (LeaseKeepAliveResponse lease : remote.renew(some, CALL_TIME)) {
         if (lease.getTTL() > 0) {
           due.put(
               lease.getID(), now + TimeUnit.SECONDS.toNanos(lease.getTTL()) / RENEWALS_IN_A_TTL);
@@ -94,14 +82,6 @@ final class LeaseRenewer implements AutoCloseable {
         }
       }
     }
-  }
-
-  private static CompletableFuture<LeaseKeepAliveResponse> renew(Channel channel, long id) {
-    return Calls.unary(
-        channel,
-        LeaseGrpc.getLeaseKeepAliveMethod(),
-        LeaseKeepAliveRequest.newBuilder().setID(id).build(),
-        TimeUnit.SECONDS.toNanos(CALL_SECONDS));
   }
 
   @Override
