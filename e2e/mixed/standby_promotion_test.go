@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"regexp"
 	"testing"
 
@@ -112,6 +114,20 @@ func TestStandbyKeepsTheLockOfAClientThatStaysOnTheFormerPrimary(t *testing.T) {
 	}
 	promote(t, p.standby)
 	awaitStillLocked(t, p.standby, holder)
+}
+
+func TestStandbyThatGotItsSourceWithoutARestartSkipsRevisionsToo(t *testing.T) {
+	o := running(t, etcd(), 1).Members[0]
+	c := newCluster(t, 1)
+	m, file := c.Members[0], filepath.Join(c.Dir, "kvorum.yaml")
+	options := fmt.Sprintf("data-dir: %s\nlisten-client-urls: %s\nadvertise-client-urls: %[2]s\nlisten-peer-urls: %s\n", m.Dir, m.Client, m.Peer)
+	must(t, os.WriteFile(file, []byte(options), 0o600))
+	c.Extra = []string{"--config-file", file}
+	serve(t, c, *server, m)
+	must(t, os.WriteFile(file, []byte(options+"standby-of: "+o.Client+"\n"), 0o600))
+	commandPrints(t, m, "", "reload")
+	awaitState(t, m, "following")
+	commandPrints(t, m, "continues at revision 1000000001", "promote", "--force")
 }
 
 func TestStandbyPromotedByForceIssuesLargerFencingTokensAndWarns(t *testing.T) {

@@ -62,7 +62,9 @@ public final class LeaderDuties implements Runnable {
       return LogRequest.newBuilder().setClusterVersionSet(ClusterVersionSetRequest.newBuilder().setVer(version.full()));
     }
     // A member that has not announced itself counts as 0: nothing is known of its software yet.
-    int lowest = FeatureLevel.withFormats(view.members().values().stream().mapToInt(Member::featureLevel).min().orElse(0));
+    int announced = view.members().values().stream().mapToInt(Member::featureLevel).min().orElse(0);
+    // After a rollback, this member's own announcement may still be that of a newer release.
+    int lowest = FeatureLevel.withFormats(Math.min(announced, FeatureLevel.SUPPORTED));
     if (lowest > view.featureLevel()) {
       return LogRequest.newBuilder().setFeatureLevelSet(FeatureLevelSetRequest.newBuilder().setLevel(lowest));
     }

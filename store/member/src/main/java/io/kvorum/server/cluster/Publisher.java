@@ -6,7 +6,6 @@ import io.kvorum.protocol.internal.Attributes;
 import io.kvorum.protocol.internal.ClusterMemberAttrSetRequest;
 import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.server.base.Completion;
-import io.kvorum.server.base.FeatureLevel;
 import io.kvorum.server.base.Proposals;
 import io.kvorum.server.logging.Log;
 import java.util.List;
@@ -35,12 +34,12 @@ public final class Publisher {
    * @param offeredHistoryId random; becomes the history id if no member has announced itself before
    * @return completes when the log has it
    */
-  public CompletableFuture<Void> publish(long memberId, String name, List<String> clientUrls, long offeredHistoryId) {
+  public CompletableFuture<Void> publish(long memberId, String name, List<String> clientUrls, int featureLevel, long offeredHistoryId) {
     attempt(
         ClusterMemberAttrSetRequest.newBuilder()
             .setMemberId(memberId)
             .setMemberAttributes(Attributes.newBuilder().setName(name).addAllClientUrls(clientUrls))
-            .setFeatureLevel(FeatureLevel.SUPPORTED)
+            .setFeatureLevel(featureLevel)
             .setOfferedHistoryId(offeredHistoryId)
             .build());
     return published;

@@ -27,7 +27,7 @@
  * transport.start(node, genesis.contacts(), new SnapshotSender(self, transport, channels, store, node, failPoint));
  * members.listen(transport);
  * node.start();
- * new Publisher(proposals, timer).publish(genesis.memberId(), name, advertisedClientUrls, HistoryId.forNewHistory(random));
+ * new Publisher(proposals, timer).publish(genesis.memberId(), name, advertisedClientUrls, featureLevel, HistoryId.forNewHistory(random));
  * timer.scheduleWithFixedDelay(new LeaderDuties(members, node::status, proposals, Version.CLUSTER), 100, 500, MILLISECONDS);
  * }</pre>
  *

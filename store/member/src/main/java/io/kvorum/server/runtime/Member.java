@@ -385,7 +385,7 @@ final class Member implements AutoCloseable {
   CompletableFuture<Void> publish(String name, List<String> clientUrls) {
     return lostData
         .mayAnnounce(() -> node.status().leader() != 0, threads.timer())
-        .thenCompose(allowed -> new Publisher(proposals, threads.timer()).publish(genesis.memberId(), name, clientUrls, HistoryId.forNewHistory(new SecureRandom())))
+        .thenCompose(allowed -> new Publisher(proposals, threads.timer()).publish(genesis.memberId(), name, clientUrls, services.standby.announcedLevel(), HistoryId.forNewHistory(new SecureRandom())))
         .thenCompose(announced -> setVersionIfAlone());
   }
 

@@ -78,7 +78,10 @@ record SourceCheck(
           "the cluster at --standby-of has the id %x instead of %x"
               .formatted(header.getClusterId(), state.getSourceCluster()));
     }
-    if (!known.getHistory().isEmpty() && !known.getHistory().equals(identity.getHistory())) {
+    // A member of a release without history ids sends none.
+    if (!known.getHistory().isEmpty()
+        && !identity.getHistory().isEmpty()
+        && !known.getHistory().equals(identity.getHistory())) {
       throw DivergedException.doubt(
           "the source no longer has the history id " + known.getHistory());
     }

@@ -5,6 +5,10 @@ import io.kvorum.client.Cluster;
 import io.kvorum.client.Credentials;
 import io.kvorum.client.Tls;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
+import io.kvorum.protocol.internal.Attributes;
+import io.kvorum.protocol.internal.ClusterMemberAttrSetRequest;
+import io.kvorum.protocol.internal.FeatureLevelSetRequest;
+import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.protocol.internal.StandbyNote;
 import io.kvorum.protocol.internal.StandbyRequest;
 import io.kvorum.protocol.internal.StandbyStart;
@@ -14,6 +18,7 @@ import io.kvorum.raft.RaftStatus;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.FeatureLevel;
 import io.kvorum.server.base.TextFile;
+import io.kvorum.server.cluster.ClusterView;
 import io.kvorum.server.config.StandbyConfig;
 import io.kvorum.server.lease.LeaseSource;
 import io.kvorum.server.logging.Log;
@@ -54,6 +59,7 @@ public final class StandbySupervisor implements AutoCloseable {
   private final Supplier<StandbyConfig> config;
   private final ScheduledExecutorService timer;
   private final LagMeter lag;
+  private final int levelAtStart;
   private final AtomicBoolean proposing = new AtomicBoolean();
   private final List<CompletableFuture<Void>> waiting = new ArrayList<>();
   private volatile StandbyConfig settings;
@@ -81,6 +87,7 @@ public final class StandbySupervisor implements AutoCloseable {
     this.config = config;
     this.timer = timer;
     this.settings = config.get();
+    this.levelAtStart = announcedLevel();
   }
 
   public void start() {
@@ -203,6 +210,7 @@ public final class StandbySupervisor implements AutoCloseable {
     if (raft.isLeader() && isPending() && isSupported()) {
       propose(StandbyRequest.newBuilder().setStart(StandbyStart.newBuilder().setRevision(1)));
     }
+    raiseFeatureLevel(raft.isLeader() && state.getActive());
     boolean active = state.getActive() && settings.hasSource();
     if (!active) {
       lagWorkers = stop(lagWorkers);
@@ -221,6 +229,43 @@ public final class StandbySupervisor implements AutoCloseable {
         settings.hasSource() ? problem(leaderWorkers) : "the leader has no --standby-of";
     if (state.getActive() && raft.isLeader() && !problem.equals(state.getProblem())) {
       propose(StandbyRequest.newBuilder().setNote(StandbyNote.newBuilder().setProblem(problem)));
+    }
+  }
+
+  /** Returns the feature level that this member announces. */
+  public int announcedLevel() {
+    return FeatureLevel.announced(
+        settings.hasSource() || !local.state().equals(StoredStandby.getDefaultInstance()));
+  }
+
+  /**
+   * A member that gets --standby-of without a restart announces itself again. The leader raises the
+   * level early, so that a disaster does not find a new member unannounced.
+   */
+  private void raiseFeatureLevel(boolean leadsStandby) {
+    ClusterView view = local.members().view();
+    var self = view.member(local.kernel().memberId());
+    if (self != null
+        && self.featureLevel() == FeatureLevel.STANDBY_AND_QUOTAS
+        && announcedLevel() > self.featureLevel()
+        && announcedLevel() > levelAtStart) {
+      propose(
+          LogRequest.newBuilder()
+              .setClusterMemberAttrSet(
+                  ClusterMemberAttrSetRequest.newBuilder()
+                      .setMemberId(self.id())
+                      .setMemberAttributes(
+                          Attributes.newBuilder()
+                              .setName(self.name())
+                              .addAllClientUrls(self.clientUrls()))
+                      .setFeatureLevel(announcedLevel())));
+    } else if (leadsStandby
+        && view.featureLevel() < FeatureLevel.STAGED_SEEDS
+        && view.supports(FeatureLevel.STAGED_SEEDS)) {
+      propose(
+          LogRequest.newBuilder()
+              .setFeatureLevelSet(
+                  FeatureLevelSetRequest.newBuilder().setLevel(FeatureLevel.STAGED_SEEDS)));
     }
   }
 
@@ -291,8 +336,12 @@ public final class StandbySupervisor implements AutoCloseable {
     }
   }
 
-  /** Proposes without waiting, one entry at a time. A later tick repeats an entry that failed. */
   private void propose(StandbyRequest.Builder request) {
+    propose(local.entry(request));
+  }
+
+  /** Proposes without waiting, one entry at a time. A later tick repeats an entry that failed. */
+  private void propose(LogRequest.Builder request) {
     if (!proposing.compareAndSet(false, true)) {
       return;
     }
@@ -300,7 +349,7 @@ public final class StandbySupervisor implements AutoCloseable {
         .kernel()
         .proposals()
         .propose(
-            local.entry(request),
+            request,
             new Completion<ResponseHeader>() {
               @Override
               public void done(ResponseHeader header) {

@@ -183,7 +183,7 @@ class ClusterServiceTest {
   void publishingIsRepeatedUntilItWorks() throws Exception {
     rig.refusals.addAll(List.of(EtcdError.DEADLINE_EXCEEDED, EtcdError.TIMED_OUT));
 
-    new Publisher(rig, rig.timer).publish(1, "renamed", List.of("http://c:1"), 2).get(30, TimeUnit.SECONDS);
+    new Publisher(rig, rig.timer).publish(1, "renamed", List.of("http://c:1"), FeatureLevel.SUPPORTED, 2).get(30, TimeUnit.SECONDS);
 
     assertThat(rig.proposed).hasSize(3);
     assertThat(rig.members.view().member(1).name()).isEqualTo("renamed");
@@ -210,7 +210,7 @@ class ClusterServiceTest {
 
   @Test
   void aClusterOfThisVersionKeepsTheFormatsThatTheOneBeforeCanRead() throws Exception {
-    new Publisher(rig, rig.timer).publish(1, "one", List.of("http://c:1"), 2).get(30, TimeUnit.SECONDS);
+    new Publisher(rig, rig.timer).publish(1, "one", List.of("http://c:1"), FeatureLevel.SUPPORTED, 2).get(30, TimeUnit.SECONDS);
     LeaderDuties duties = new LeaderDuties(rig.members, rig::status, rig, "3.7.0");
     for (int round = 0; round < 4; round++) {
       duties.run();

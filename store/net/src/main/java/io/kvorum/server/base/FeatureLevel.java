@@ -20,13 +20,21 @@ public final class FeatureLevel {
    */
   public static final int STANDBY_AND_QUOTAS = 4;
 
-  /** A standby may stage a snapshot beside its data, and skip revisions when it is promoted by force. A cluster enters this level only with the first such entry. */
+  /** A standby may stage a snapshot beside its data, and skip revisions when it is promoted by force. Only a standby enters this level. */
   public static final int STAGED_SEEDS = 5;
 
   /** Highest level that this software understands, as the build stamped it (-Dkvorum.featureLevel; higher than the default only to test rolls between builds). */
   public static final int SUPPORTED = Version.stamp().featureLevel();
 
   private FeatureLevel() {}
+
+  /**
+   * The level that a member announces. After a rollback, a leader of level 4 that still finds only higher announcements proposes their level, and stops at its own entry.
+   * Members therefore announce level 5 only if they may need it.
+   */
+  public static int announced(boolean standby) {
+    return SUPPORTED == STAGED_SEEDS && !standby ? STANDBY_AND_QUOTAS : SUPPORTED;
+  }
 
   /** What the cluster's level may become when all members have announced at least this one: the highest up to it that has formats and does not wait for their first use. */
   public static int withFormats(int announced) {
