@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -134,9 +135,22 @@ func (d deployed) access() (access, error) {
 	if err != nil {
 		return access{}, err
 	}
+	trust.GetClientCertificate = d.operatorCertificate
 	held := new(atomic.Pointer[tls.Config])
 	held.Store(trust)
 	return access{tls: held, user: string(user), password: string(password), endpoints: d.follow(d.namespace, d.selector(), "https", d.name+"-peer")}, nil
+}
+
+// operatorCertificate answers a member that requires a client certificate.
+func (d deployed) operatorCertificate(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+	secret, err := d.kube.get("-n", d.namespace, "secret", d.name+"-operator-tls")
+	if err != nil {
+		return nil, err
+	}
+	certificate, err1 := base64.StdEncoding.DecodeString(secret.text("data", "tls.crt"))
+	key, err2 := base64.StdEncoding.DecodeString(secret.text("data", "tls.key"))
+	pair, err3 := tls.X509KeyPair(certificate, key)
+	return &pair, errors.Join(err1, err2, err3)
 }
 
 // follow keeps the names, below a headless Service, of the pods that a selector finds, asked for at most once a second. Only who asks first waits for the
