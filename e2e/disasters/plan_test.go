@@ -99,7 +99,7 @@ func pick[T any](random *rand.Rand, choices ...T) T { return choices[random.IntN
 func draw(seed uint64, withUpgrade bool) lifecycle {
 	random := rand.New(rand.NewPCG(seed, 0))
 	l := lifecycle{seed: seed, etcd: seed%2 == 1, auth: pick(random, false, true),
-		sourceMembers: pick(random, 1, 1, 3), standbyMembers: pick(random, 1, 1, 3)}
+		sourceMembers: pick(random, 1, 1, 1, 1, 3), standbyMembers: pick(random, 1, 1, 1, 1, 3)}
 	// The upgrade comes first, because the last release does not survive the other steps.
 	if random.IntN(4) == 0 && withUpgrade {
 		l.steps = []step{{name: upgrade}}

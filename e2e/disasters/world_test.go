@@ -17,7 +17,7 @@ const (
 	// waitLimit only ends a wait that hangs. It is far above what an overloaded machine needs.
 	waitLimit    = 3 * time.Minute
 	requestLimit = 30 * time.Second
-	pollTime     = 40 * time.Millisecond
+	pollTime     = 100 * time.Millisecond
 )
 
 // A world runs one lifecycle. Only the test's goroutine may use it.
