@@ -167,6 +167,9 @@ final class BackupRun {
         RepositoryGuard.requireOwn(known, cluster, history(running.begun));
       }
       warnOfOtherClusters(cluster);
+      if (member.getStandby().getStalled()) {
+        settings.err.println("backup: warning: this standby is stalled, so the backup may lack its source's writes of the last " + member.getStandby().getLagMillis() / 1_000 + " seconds; see kvorum standby");
+      }
       BackupManifest manifest = ship(running, chain, started, member.getLeader() != 0);
       PublishedBackup published = repository.publish(manifest);
       complete(running, place, source);

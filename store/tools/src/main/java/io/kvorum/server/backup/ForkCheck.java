@@ -8,6 +8,9 @@ import io.kvorum.server.backup.repository.Repository;
 import io.kvorum.server.backup.repository.Target;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -27,7 +30,7 @@ public final class ForkCheck {
   public static void run(Repository repository, Selection selection, long index, PrintStream err)
       throws IOException {
     Chain chosen = selection.chain();
-    for (Chain other : Chain.covering(selection.history().backups(), selection.target())) {
+    for (Chain other : rivals(repository, selection)) {
       try {
         if (!other.backups().contains(chosen.last())
             && disagrees(repository, selection, index, other)) {
@@ -52,6 +55,32 @@ public final class ForkCheck {
                 + unreadable.getMessage());
       }
     }
+  }
+
+  /**
+   * A chain that ends before a time counts too if it has a later entry than the selected one, whose
+   * disk was then not the live one.
+   */
+  private static List<Chain> rivals(Repository repository, Selection selection) throws IOException {
+    List<Chain> rivals =
+        new ArrayList<>(Chain.covering(selection.history().backups(), selection.target()));
+    if (selection.target() instanceof Target.AtTime at) {
+      Instant ours =
+          new ChainLog(repository, selection.chain())
+              .lastWithTime(at.time().toEpochMilli())
+              .map(entry -> Instant.ofEpochMilli(entry.timeMillis()))
+              .orElse(selection.chain().full().manifest().span().fromTime());
+      for (Chain other : Chain.covering(selection.history().backups(), new Target.Latest())) {
+        if (!rivals.contains(other)
+            && other.log().stream()
+                .anyMatch(
+                    chunk ->
+                        chunk.lastTime().isAfter(ours) && !chunk.lastTime().isAfter(at.time()))) {
+          rivals.add(other);
+        }
+      }
+    }
+    return rivals;
   }
 
   private static boolean disagrees(

@@ -10,6 +10,7 @@ import io.kvorum.server.backup.ForkCheck;
 import io.kvorum.server.backup.RepositoryCommand;
 import io.kvorum.server.backup.Restoring;
 import io.kvorum.server.backup.Selection;
+import io.kvorum.server.backup.repository.PublishedBackup;
 import io.kvorum.server.backup.repository.Repository;
 import io.kvorum.server.base.TextFile;
 import io.kvorum.server.cluster.BootstrapException;
@@ -22,6 +23,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -39,6 +41,8 @@ import picocli.CommandLine.Option;
       "Run it for each member of the new cluster with the same arguments except --name and --initial-advertise-peer-urls, or run it for one member and let the others join."
     })
 public final class RestoreCommand extends RepositoryCommand {
+  private static final long DEFAULT_BUMP = 1_000_000_000;
+
   private static final String NOTE = "restored";
 
   @Option(names = "--id", paramLabel = "NAME", description = "the backup to restore; the backups that it depends on are read too")
@@ -57,7 +61,7 @@ public final class RestoreCommand extends RepositoryCommand {
   private String time;
 
   @Option(
-      names = {"--bump-revision", "--revision-bump"}, paramLabel = "N", defaultValue = "1000000000",
+      names = {"--bump-revision", "--revision-bump"}, paramLabel = "N", defaultValue = "" + DEFAULT_BUMP,
       description = "number of revisions to skip, so that no client mistakes a new revision for one it has already seen (default: ${DEFAULT-VALUE})")
   private long bump;
 
@@ -129,7 +133,7 @@ public final class RestoreCommand extends RepositoryCommand {
         if (id == null) {
           ForkCheck.run(repository, selection, restored.index(), err);
         }
-        long begins = Restoring.found(staged.store(), withRootPassword(restored, genesis), genesis, selection.history().origin(), bump, markCompacted);
+        long begins = Restoring.found(staged.store(), withRootPassword(restored, genesis), genesis, selection.history().origin(), bumpPast(selection.history().backups(), restored.revision()), markCompacted);
         JsonObject json = json(selection.chain().last().id(), restored, begins, genesis);
         staged.note(NOTE, asked(genesis) + "\n" + json);
         staged.finish(genesis.withInitialState(InitialState.digest(staged.store(), restored.hash().hash())));
@@ -168,5 +172,12 @@ public final class RestoreCommand extends RepositoryCommand {
     err.printf(
         "restored revision %s of backup %s into %s: member %s of cluster %s, which begins at revision %s%n", json.get("restoredRevision"), json.get("id").getAsString(), dataDir,
         json.get("memberID").getAsString(), json.get("clusterID").getAsString(), json.get("revision"));
+  }
+
+  /** A forced promotion after the restored point has used up the bump. It grows in whole steps, so that members agree although backups are added between their restores. */
+  private long bumpPast(Collection<PublishedBackup> history, long restored) {
+    long highest = history.stream().mapToLong(backup -> backup.manifest().span().toRevision()).max().orElse(restored);
+    long missing = highest + DEFAULT_BUMP / 2 - (restored + bump);
+    return bump < DEFAULT_BUMP || missing <= 0 ? bump : bump + Math.ceilDiv(missing, DEFAULT_BUMP) * DEFAULT_BUMP;
   }
 }

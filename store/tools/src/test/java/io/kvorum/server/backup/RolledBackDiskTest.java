@@ -11,6 +11,7 @@ import io.kvorum.server.runtime.Await;
 import io.kvorum.server.runtime.FixedAddressMembers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -74,6 +75,7 @@ class RolledBackDiskTest {
       oldHash = BackupWorld.hash(member.channel(), 4);
       oldTime = "--time=" + backup(0, "old", "full").get("toTime").getAsString();
     }
+    String afterOld = "--time=" + Instant.now();
     try (var member = address.start(temp.resolve("b"))) {
       put(member, "new", 3);
       put(member, "same", 6);
@@ -82,6 +84,7 @@ class RolledBackDiskTest {
       backup(0, "new", "full");
     }
     assertThat(restore(2, "--revision=4").toString()).contains("backups new and old", "--id");
+    assertThat(restore(2, afterOld).toString()).contains("backups new and old", "--id");
     assertThat(restore(2, oldTime).toString()).contains("backups new and old", "--id");
     assertThat(restore(0, "--revision=4", "--id=old").get("contentHash").getAsLong())
         .isEqualTo(oldHash);
