@@ -98,6 +98,17 @@ func TestStandbyIsNotPromotedWhileALockIsHeldAtTheSource(t *testing.T) {
 	awaitStillLocked(t, p.standby, holder)
 }
 
+func TestStandbyOutwaitsALockWhoseHolderMayRenewLate(t *testing.T) {
+	p := newStandbyPair(t, etcd())
+	holder, _, err := tryLock(t, p.writer)
+	must(t, err)
+	holder.Orphan()
+	commandPrints(t, p.standby, "where the source had the same data", "promote")
+	if _, err := p.writer.KeepAliveOnce(t.Context(), holder.Lease()); err == nil {
+		t.Fatal("the holder can still renew its lock at the source")
+	}
+}
+
 func TestStandbyKeepsTheLockOfAClientThatStaysOnTheFormerPrimary(t *testing.T) {
 	p := newStandbyPair(t, *server)
 	must(t, p.source.Stop(limit))

@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
@@ -245,10 +246,23 @@ func TestStandbyFollowsALargeDeleteInEtcd(t *testing.T) {
 func TestStandbyReportsAStallAndCatchesUpWithMoreThanItsHeap(t *testing.T) {
 	withHeap(t, "96m")
 	p := newStandbyPair(t, etcd())
-	p.cut(t)
+	chained := standbyOf(t, 1, p.standby).Members[0]
+	awaitVerified(t, chained, p.cut(t))
 	p.putMegabytes(t, 0, 120, "a")
 	eventually(t, p.standby, "a stall", func() bool { return metric(p.standby, "kvorum_standby_stalled") == 1 })
 	commandPrints(t, p.standby, "following, stalled", "standby")
+	eventually(t, chained, "its source's stall", func() bool { return metric(chained, "kvorum_standby_stalled") == 1 })
+	commandFails(t, chained, "its source is itself a standby", "promote")
+	if out := run(t, *server, "backup", "--endpoints", p.standby.Client, "--destination", t.TempDir()); !strings.Contains(out, "is stalled") {
+		t.Errorf("the backup gave no warning: %s", out)
+	}
+	chained.Kill()
+	p.standby.Kill()
+	restarted := time.Now()
+	serve(t, p.standbys, *server, p.standby)
+	eventually(t, p.standby, "the lag from before the restart", func() bool {
+		return metric(p.standby, "kvorum_standby_lag_seconds") > time.Since(restarted).Seconds()+30
+	})
 	p.mend()
 	awaitVerified(t, p.standby, revisionOf(t, p.writer))
 	eventually(t, p.standby, "the end of the stall", func() bool { return metric(p.standby, "kvorum_standby_stalled") == 0 })

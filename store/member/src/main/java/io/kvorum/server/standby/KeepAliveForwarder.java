@@ -72,7 +72,7 @@ final class KeepAliveForwarder implements LeaseSource {
                     Status.UNAVAILABLE
                         .withDescription("it does not follow the source at the moment")
                         .asRuntimeException());
-    if (!source.follows(local.kernel().header().getClusterId())) {
+    if (!source.follows(local.clusterId())) {
       return source.renew(List.of(id), CALL_TIME).getFirst().getTTL();
     }
     long ttl = local.lessor().ttl(id);

@@ -8,19 +8,22 @@ import io.kvorum.server.lease.Lessor;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /**
  * Finds clients that still renew leases at the source. A renewal makes no revision, but after a
  * promotion such a lease would expire here while its client still holds its lock there.
  *
- * <p>A lease is cleared once its last renewal came through this standby, or it has gone more than
- * half of its TTL without one. Clients renew after a third or a half. The check covers the leases
- * of locks and elections, and all others with keys and a TTL of up to {@value
- * #SESSION_TTL_SECONDS_MAX} seconds. Longer ones mostly expire keys, and are never renewed.
+ * <p>A lease is cleared once its last renewal came through this standby, or it has ended. Unless it
+ * belongs to a lock or an election, it is also cleared after more than half of its TTL without a
+ * renewal, because clients renew after a third or a half. The check covers the leases of locks and
+ * elections, and all others with keys and a TTL of up to {@value #SESSION_TTL_SECONDS_MAX} seconds.
+ * Longer ones mostly expire keys, and are never renewed.
  */
 final class LeaseCheck {
   private static final long SESSION_TTL_SECONDS_MAX = 60;
@@ -37,6 +40,7 @@ final class LeaseCheck {
    */
   private final Map<Long, Double> expiries = new HashMap<>();
 
+  private final Set<Long> locks = new HashSet<>();
   private final long origin = System.nanoTime();
 
   LeaseCheck(Lessor lessor, RemoteCluster source, LeaseService standby) {
@@ -46,21 +50,28 @@ final class LeaseCheck {
         .ttls()
         .forEach(
             (id, ttl) -> {
-              if (lessor.keysOf(id).stream().anyMatch(key -> mayBeSession(id, ttl, key))) {
+              // The key of a lock or an election ends with its lease's id.
+              if (keys(lessor, id).anyMatch(key -> key.endsWith("/" + Long.toString(id, 16)))) {
+                locks.add(id);
+              }
+              if (locks.contains(id)
+                  || (ttl <= SESSION_TTL_SECONDS_MAX
+                      && !keys(lessor, id).allMatch(LeaseCheck::isOfApiServer))) {
                 expiries.put(id, Double.POSITIVE_INFINITY);
               }
             });
   }
 
+  private static Stream<String> keys(Lessor lessor, long id) {
+    return lessor.keysOf(id).stream().map(key -> new String(key, StandardCharsets.ISO_8859_1));
+  }
+
   /**
-   * The key of a lock or an election ends with its lease's id. kube-apiserver replaces its leases
-   * instead of renewing them, and a wait would cost its controllers their leadership.
+   * kube-apiserver replaces its leases instead of renewing them, and a wait would cost its
+   * controllers their leadership.
    */
-  private static boolean mayBeSession(long id, long ttlSeconds, byte[] key) {
-    String name = new String(key, StandardCharsets.ISO_8859_1);
-    boolean apiServer = name.contains("/masterleases/") || name.contains("/peerserverleases/");
-    return name.endsWith("/" + Long.toString(id, 16))
-        || (ttlSeconds <= SESSION_TTL_SECONDS_MAX && !apiServer);
+  private static boolean isOfApiServer(String key) {
+    return key.contains("/masterleases/") || key.contains("/peerserverleases/");
   }
 
   /**
@@ -84,7 +95,8 @@ final class LeaseCheck {
         boolean moved =
             forwardedTtl < ours.get(i).getGrantedTTL() && lease.getTTL() <= forwardedTtl + slack;
         // The remaining time is rounded down, and a client may be a second late.
-        boolean abandoned = lease.getTTL() + 2 <= lease.getGrantedTTL() / 2.0;
+        boolean abandoned =
+            !locks.contains(lease.getID()) && lease.getTTL() + 2 <= lease.getGrantedTTL() / 2.0;
         double expiry = expiries.get(lease.getID());
         if (!moved && lease.getTTL() > 0 && asked + lease.getTTL() > expiry + CLOCK_SLACK_SECONDS) {
           throw new IOException(

@@ -65,6 +65,10 @@ public record LocalCluster(
     return kernel.store().revision();
   }
 
+  long clusterId() {
+    return kernel.header().getClusterId();
+  }
+
   boolean supports(int featureLevel) {
     return members.view().supports(featureLevel);
   }

@@ -60,6 +60,12 @@ final class Promoter {
     SourceCheck check = SourceCheck.of(local, source);
     check.requireNotBehind();
     check.requireSameIdentity();
+    if (source.lagBehindAnother(local.clusterId()).isPresent()) {
+      throw new IOException(
+          "its source is itself a standby, so the primary's last writes and leases cannot be"
+              + " checked; promote the source instead, or point --standby-of at the primary and run"
+              + " `kvorum standby follow`");
+    }
     revision = check.header().getRevision();
     awaitRevision(revision);
     long quietAt = changedAt() + quietTime.toNanos();
@@ -68,7 +74,7 @@ final class Promoter {
     StateFollower state = new StateFollower(local, session);
     state.syncAuth();
     state.syncCompaction();
-    boolean switchover = source.follows(local.kernel().header().getClusterId());
+    boolean switchover = source.follows(local.clusterId());
     if (checkLeases && !switchover) {
       awaitLeases();
     }

@@ -53,6 +53,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -176,9 +177,19 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
    * renews no leases either, so it counts too.
    */
   boolean follows(long clusterId) {
-    StandbyStatus status = standbyStatus();
+    return follows(standbyStatus(), clusterId);
+  }
+
+  private static boolean follows(StandbyStatus status, long clusterId) {
     return isStandby(status)
         && (status.getSourceClusterId() == clusterId || status.getSourceClusterId() == 0);
+  }
+
+  /** Returns the cluster's own lag if it is a standby of another cluster than the given one. */
+  Optional<Duration> lagBehindAnother(long clusterId) {
+    return Optional.of(standbyStatus())
+        .filter(status -> isStandby(status) && !follows(status, clusterId))
+        .map(status -> Duration.ofMillis(status.getLagMillis()));
   }
 
   private static RangeRequest probe(long revision) {

@@ -210,10 +210,17 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
         return source;
       } catch (StatusRuntimeException failed) {
         source.close();
-        failures.add(source.address() + ": " + RemoteCluster.reason(failed));
+        boolean silent = failed.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED;
+        failures.add(
+            source.address()
+                + ": "
+                + (silent ? "no response in time" : RemoteCluster.reason(failed)));
       }
     }
-    throw new IOException("the source does not respond (" + String.join("; ", failures) + ")");
+    throw new IOException(
+        "the source does not respond ("
+            + String.join("; ", failures)
+            + "); if it is lost, a standby can be promoted with --force");
   }
 
   private <R> void run(

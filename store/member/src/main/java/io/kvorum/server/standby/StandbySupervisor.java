@@ -314,7 +314,10 @@ public final class StandbySupervisor implements AutoCloseable {
     Optional<RemoteCluster> own = Optional.of(source);
     try {
       while (true) {
-        long askedAt = System.nanoTime();
+        // A source that is itself a standby has only what its primary had that much earlier.
+        long askedAt =
+            System.nanoTime()
+                - source.lagBehindAnother(local.clusterId()).orElse(Duration.ZERO).toNanos();
         long revision = local.revision();
         ResponseHeader header = source.header();
         lag.sourceReported(header.getRevision());
@@ -392,6 +395,16 @@ public final class StandbySupervisor implements AutoCloseable {
         : StandbyStatus.State.PROMOTED;
   }
 
+  private Duration lagTime(long now, StoredStandby state, long caughtUpUnixMillis) {
+    // While the leader has a problem, the users or leases may be behind although the keys are not.
+    long nanos =
+        Math.max(now - lag.completeAt(), state.getProblem().isEmpty() ? 0 : now - healthyAt);
+    // A restart must not hide for how long the source has been unreachable.
+    boolean unreachable = caughtUpUnixMillis > 0 && !problem(lagWorkers).isEmpty();
+    long millis = unreachable ? System.currentTimeMillis() - caughtUpUnixMillis : 0;
+    return Duration.ofNanos(Math.max(nanos, TimeUnit.MILLISECONDS.toNanos(millis)));
+  }
+
   /** Returns what this member knows. Any thread. */
   public StandbyStatus status() {
     StoredStandby state = local.state();
@@ -413,11 +426,7 @@ public final class StandbySupervisor implements AutoCloseable {
       long now = System.nanoTime();
       lag.memberIsAt(now, revision);
       long sourceRevision = lag.sourceRevision();
-      // While the leader has a problem, the users or leases may be behind although the keys are
-      // not.
-      Duration behindBy =
-          Duration.ofNanos(
-              Math.max(now - lag.completeAt(), state.getProblem().isEmpty() ? 0 : now - healthyAt));
+      Duration behindBy = lagTime(now, state, status.getCaughtUpUnixMillis());
       status
           .setSourceRevision(sourceRevision == 0 ? 0 : Math.max(sourceRevision, revision))
           .setLagRevisions(Math.max(0, sourceRevision - revision))
@@ -427,8 +436,9 @@ public final class StandbySupervisor implements AutoCloseable {
       String behind =
           state.hasSeedPosition()
               ? "the standby is still loading a snapshot of the source"
-              : "the source's revisions arrive or are stored too slowly; check the network, and the"
-                  + " standby's quorum and disks";
+              : "the standby has not caught up yet; if the lag keeps growing, check the network,"
+                  + " the standby's quorum and disks, and whether the source is itself a stalled"
+                  + " standby";
       String unsupported = isPending() && !isSupported() ? NOT_SUPPORTED : "";
       Stream.of(
               state.getDivergence(),

@@ -78,6 +78,11 @@ public final class StandbyCommand extends ClientCommand {
                       StandbyStatusRequest.getDefaultInstance())
                   .getStatus();
       printer.line(printer.isJson() ? Printer.json(status) : text(status));
+      if (action.equals("follow") && !printer.isJson()) {
+        printer.line(
+            "If the standby needs a snapshot, it checks that too and may stop again. `kvorum"
+                + " standby` shows the result.");
+      }
       printer.flush();
       return 0;
     }
