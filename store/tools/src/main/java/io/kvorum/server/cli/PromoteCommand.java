@@ -78,7 +78,7 @@ public final class PromoteCommand extends ClientCommand {
         + "\n"
         + (status.getSkippedRevisions() == 0
             ? "Not all members were upgraded, so no revisions were skipped, and fencing tokens may"
-                  + " repeat those of the source."
+                + " repeat those of the source."
             : "The cluster continues at revision "
                 + (status.getPromotedRevision() + status.getSkippedRevisions())
                 + ", above the source's fencing tokens. Keep all clients away from the source.");
