@@ -65,6 +65,8 @@ type written struct {
 
 // load writes and watches with one client, whichever program serves, and remembers what was acknowledged.
 type load struct {
+	// writing is locked to hold up the writers.
+	writing sync.RWMutex
 	client  *clientv3.Client
 	writers sync.WaitGroup
 	stop    context.CancelFunc
@@ -97,6 +99,8 @@ func startLoad(t *testing.T, client *clientv3.Client) *load {
 func (l *load) slow() { l.pause.Store(int64(300 * time.Millisecond)) }
 
 func (l *load) write(ctx context.Context, key string, n int) {
+	l.writing.RLock()
+	defer l.writing.RUnlock()
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
 	var lease clientv3.LeaseID

@@ -63,8 +63,11 @@ func TestStandbyReplacesEtcdUnderLoadAndGoesBack(t *testing.T) {
 
 	t.Log("the source compacts past the standby")
 	retried(t, func(ctx context.Context) (*clientv3.PutResponse, error) { return oldRoot.Put(ctx, "app/deleted", "") })
+	// The standby's last write must survive at the source. Otherwise it cannot rule out a rollback, and waits for a person.
+	l.writing.Lock()
 	awaitVerified(t, m, put(t, oldRoot, "app/kept", ""))
 	link.leadTo()
+	l.writing.Unlock()
 	retried(t, func(ctx context.Context) (*clientv3.DeleteResponse, error) { return oldRoot.Delete(ctx, "app/deleted") })
 	l.advance(t, m, 30)
 	compact(t, oldRoot, l.lastWatched())
