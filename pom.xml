@@ -22,6 +22,9 @@
     <module>store/net</module>
     <module>store/config</module>
     <module>store/repository</module>
+    <module>store/core</module>
+    <module>store/migration</module>
+    <module>store/observability</module>
     <module>store/member</module>
     <module>store/tools</module>
     <module>store/agent</module>
@@ -154,6 +157,21 @@
       </dependency>
       <dependency>
         <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-core</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-migration</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-observability</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
         <artifactId>kvorum-member</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -176,6 +194,18 @@
       <dependency>
         <groupId>io.kvorum</groupId>
         <artifactId>kvorum-net</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-core</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-migration</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
       </dependency>

@@ -16,7 +16,12 @@
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
       <artifactId>kvorum-member</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.netty</groupId>
@@ -78,6 +83,12 @@
         <dependency>
           <groupId>io.kvorum</groupId>
           <artifactId>kvorum-member</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.kvorum</groupId>
+          <artifactId>kvorum-core</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>

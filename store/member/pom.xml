@@ -15,51 +15,11 @@
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-config</artifactId>
+      <artifactId>kvorum-migration</artifactId>
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-raft</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-mvcc</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-bbolt</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>at.favre.lib</groupId>
-      <artifactId>bcrypt</artifactId>
-      <version>0.10.2</version>
-    </dependency>
-    <dependency>
-      <groupId>org.bitbucket.b_c</groupId>
-      <artifactId>jose4j</artifactId>
-    </dependency>
-    <dependency>
-      <!-- Brings the tracing SDK. Kvorum exports neither logs nor metrics, configures the SDK in code, and sends with its own gRPC (ChannelSender). -->
-      <groupId>io.opentelemetry</groupId>
-      <artifactId>opentelemetry-exporter-otlp</artifactId>
-      <exclusions>
-        <exclusion>
-          <groupId>io.opentelemetry</groupId>
-          <artifactId>opentelemetry-exporter-sender-okhttp</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>io.opentelemetry</groupId>
-          <artifactId>opentelemetry-sdk-extension-autoconfigure-spi</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>io.opentelemetry</groupId>
-          <artifactId>opentelemetry-sdk-logs</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>io.opentelemetry</groupId>
-          <artifactId>opentelemetry-sdk-metrics</artifactId>
-        </exclusion>
-      </exclusions>
+      <artifactId>kvorum-observability</artifactId>
     </dependency>
     <dependency>
       <!-- Certificates of tests. Never in the server: Netty sets it up as a security provider when it is there, which costs each start with TLS most of a second. -->
@@ -107,6 +67,18 @@
         <dependency>
           <groupId>io.kvorum</groupId>
           <artifactId>kvorum-net</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.kvorum</groupId>
+          <artifactId>kvorum-core</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.kvorum</groupId>
+          <artifactId>kvorum-migration</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>

@@ -52,7 +52,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   private final Alarms alarms;
   private final RaftNode node;
   private final ContentHash hash;
-  private final Snapshots snapshots;
+  private final SnapshotExporter snapshots;
   private final LongSupplier quotaFlag;
   private final Defragmentation defragmentation;
 
@@ -73,7 +73,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   }
 
   /** As the other one, with nobody who hears of defragmentations. */
-  public MaintenanceService(Kernel kernel, Members members, Alarms alarms, RaftNode node, ContentHash hash, Snapshots snapshots, LongSupplier quotaFlag) {
+  public MaintenanceService(Kernel kernel, Members members, Alarms alarms, RaftNode node, ContentHash hash, SnapshotExporter snapshots, LongSupplier quotaFlag) {
     this(kernel, members, alarms, node, hash, snapshots, quotaFlag, Defragmentation.UNHEARD);
   }
 
@@ -81,7 +81,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
    * @param quotaFlag --quota-backend-bytes as given, now: 0 is reported as etcd's default, a negative value as it is
    */
   public MaintenanceService(
-      Kernel kernel, Members members, Alarms alarms, RaftNode node, ContentHash hash, Snapshots snapshots, LongSupplier quotaFlag, Defragmentation defragmentation) {
+      Kernel kernel, Members members, Alarms alarms, RaftNode node, ContentHash hash, SnapshotExporter snapshots, LongSupplier quotaFlag, Defragmentation defragmentation) {
     this.kernel = kernel;
     this.members = members;
     this.alarms = alarms;

@@ -21,7 +21,7 @@ import java.util.function.LongConsumer;
  * Sends this member's state as an etcd snapshot: a bbolt file, then its SHA-256. It is the state as of one log entry, whatever is written meanwhile; the history that it needs
  * stays pinned until the stream ends. Nothing is kept in memory or on disk but the page that is being filled and one burst of messages.
  */
-public final class Snapshots {
+public final class Snapshots implements SnapshotExporter {
   private static final Log LOG = Log.of(Snapshots.class);
 
   private final FrozenState.Source source;
@@ -38,8 +38,8 @@ public final class Snapshots {
     this.durations = durations;
   }
 
-  /** Begins one stream; to be called while the call is being taken. */
-  void send(ServerCallStreamObserver<SnapshotResponse> observer) {
+  @Override
+  public void send(ServerCallStreamObserver<SnapshotResponse> observer) {
     SnapshotStream stream = new SnapshotStream(observer);
     try {
       senders.execute(() -> run(stream));
