@@ -1,0 +1,81 @@
+// Package groups divides the operator's scenarios into runs that fit CI.
+// The command `go run ./operator -short -group NAME` runs one group.
+package groups
+
+import "time"
+
+// Group is a set of scenarios that needs nothing but a fresh Kubernetes cluster.
+type Group struct {
+	Name  string
+	Nodes int
+	// Time estimates a run with -short on two idle cores, including the images and the cluster's start.
+	Time time.Duration
+	// Stages run one after the other. A stage has lanes that run at the same time, and a lane
+	// names scenarios that run in order.
+	Stages [][][]string
+}
+
+// All returns every group. Each CI run has "essentials", and "native" needs GraalVM.
+func All() []Group {
+	return []Group{
+		{"essentials", 1, 210 * time.Second, [][][]string{
+			{{"install", "version"}},
+		}},
+		{"node-failures", 3, 420 * time.Second, [][][]string{
+			{{"install", "drain", "plug", "claim", "quorum"}},
+		}},
+		{"node-losses", 3, 420 * time.Second, [][][]string{
+			{{"install", "delete-a-node", "abandon-a-node"}},
+		}},
+		{"updates", 3, 420 * time.Second, [][][]string{
+			{{"install", "configuration", "operator-killed", "operator-upgraded", "namespaces", "gone"}},
+		}},
+		{"without-operator", 3, 420 * time.Second, [][][]string{
+			{{"pod", "store-chart"}, {"store-chart-move"}},
+			{{"members"}},
+		}},
+		{"maintenance", 1, 420 * time.Second, [][][]string{
+			{{"definitions", "install"}},
+			{
+				{"authentication", "growth", "scale", "leader-transfer", "compaction", "certificates"},
+				{"helm-test", "deleted-by-mistake", "behind-a-load-balancer"},
+			},
+		}},
+		{"applications", 1, 420 * time.Second, [][][]string{
+			{{"install"}},
+			{
+				{"connect-an-application", "collect-a-support-bundle", "inject", "discovery"},
+				{"restore-application-users"},
+			},
+			{{"inject-fail-open"}},
+		}},
+		{"backups", 1, 420 * time.Second, [][][]string{
+			{{"install", "backup"}},
+			{{"schedule"}, {"backup-damaged", "backup-s3"}},
+		}},
+		{"restores", 1, 420 * time.Second, [][][]string{
+			{{"install"}},
+			{
+				{"backup", "destroyed", "restore-in-place", "final-backup"},
+				{"backup-applied-again", "etcd-snapshot"},
+			},
+		}},
+		{"volumes", 1, 420 * time.Second, [][][]string{
+			{{"install"}},
+			{
+				{"hibernate", "damage-a-volume", "storage-class"},
+				{"delete-and-apply-again", "start-empty-on-request", "restore-a-namespace"},
+			},
+		}},
+		{"standby", 1, 420 * time.Second, [][][]string{
+			{{"install"}},
+			{{"standby"}, {"quotas", "connect-during-bootstrap"}},
+		}},
+		{"first-week", 1, 420 * time.Second, [][][]string{
+			{{"first-week"}},
+		}},
+		{"native", 1, 20 * time.Minute, [][][]string{
+			{{"install", "native", "certificates", "inject", "discovery"}},
+		}},
+	}
+}
