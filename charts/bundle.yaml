@@ -18,7 +18,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 ---
 # Source: kvorum/templates/aggregated-roles.yaml
@@ -29,7 +29,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
@@ -52,7 +52,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
@@ -70,7 +70,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [""]
@@ -95,7 +95,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [kvorum.io]
@@ -177,7 +177,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [admissionregistration.k8s.io]
@@ -193,7 +193,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -212,7 +212,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -231,7 +231,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -252,7 +252,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [coordination.k8s.io]
@@ -269,7 +269,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [""]
@@ -289,7 +289,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -309,7 +309,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -329,7 +329,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   selector:
@@ -352,7 +352,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   replicas: 1
@@ -365,7 +365,7 @@ spec:
       labels:
         app.kubernetes.io/name: kvorum-operator
         app.kubernetes.io/instance: "kvorum"
-        app.kubernetes.io/version: "0.1.0"
+        app.kubernetes.io/version: "0.4.0"
         app.kubernetes.io/managed-by: kubectl
       annotations:
         # The volume holds only temporary files, so the autoscaler may remove the node.
@@ -379,7 +379,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: operator
-        image: "kvorum/kvorum-operator:0.1.0"
+        image: "kvorum/kvorum-operator:0.4.0"
         imagePullPolicy: IfNotPresent
         env:
         - name: POD_NAME
@@ -464,7 +464,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 webhooks:
 - name: inject.kvorum.io
@@ -506,7 +506,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   # With Fail, no namespace could be deleted while the CRD is not installed.
@@ -580,7 +580,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   policyName: "kvorum-operator-kvorum-system-deletion-protection"

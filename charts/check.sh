@@ -97,7 +97,7 @@ END
 # As a part of another chart.
 mkdir -p "$t/umbrella/charts"
 cp -r kvorum "$t/umbrella/charts/"
-printf 'apiVersion: v2\nname: umbrella\nversion: 1.0.0\ndependencies: [{name: kvorum, version: 0.1.0, condition: kvorum.enabled}]\n' >"$t/umbrella/Chart.yaml"
+printf 'apiVersion: v2\nname: umbrella\nversion: 1.0.0\ndependencies: [{name: kvorum, version: "*", condition: kvorum.enabled}]\n' >"$t/umbrella/Chart.yaml"
 [ "$("$helm" template all "$t/umbrella" --set kvorum.enabled=true --set global.a=b | grep -c '^kind: Deployment')" = 1 ] || {
 	echo "check.sh: the chart cannot be a part of another" >&2
 	failed=1

@@ -1,12 +1,14 @@
 #!/bin/bash
 # Checks the shell and Python scripts that are not in older-scripts.txt (shellcheck, mypy), all Go files (gofmt), and the workflows (actionlint).
-# Any finding fails it.
+# It also checks the copies of the version. Any finding fails it.
 #   checks/scripts.sh       needs Go, shellcheck, and Python 3 with venv; installs mypy and actionlint into checks/target
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 command -v shellcheck >/dev/null || { echo "checks/scripts.sh: shellcheck is missing: apt-get install shellcheck" >&2; exit 2; }
 ACTIONLINT=1.7.12
 failed=0
+
+release/version --check || failed=1
 
 # An entry without a file would exempt the next file of that name.
 while read -r file; do

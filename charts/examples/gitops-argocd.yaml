@@ -9,7 +9,7 @@ spec:
   project: default
   source:
     repoURL: https://git.example/kvorum.git
-    targetRevision: v0.1.0
+    targetRevision: 0.4.0
     path: charts/kvorum
     helm:
       valuesObject:

@@ -8,9 +8,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 ---
 # Source: kvorum/templates/aggregated-roles.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -20,9 +20,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
 rules:
@@ -44,9 +44,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
 - apiGroups: [kvorum.io]
@@ -63,9 +63,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 rules:
 - apiGroups: [""]
   resources: [nodes]
@@ -89,9 +89,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters]
@@ -172,9 +172,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 rules:
 - apiGroups: [admissionregistration.k8s.io]
   resources: [mutatingwebhookconfigurations]
@@ -189,9 +189,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -209,9 +209,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -229,9 +229,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -251,9 +251,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 rules:
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
@@ -269,9 +269,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 rules:
 - apiGroups: [""]
   resources: [secrets]
@@ -290,9 +290,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -311,9 +311,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -332,9 +332,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 spec:
   selector:
     app.kubernetes.io/name: kvorum-operator
@@ -356,9 +356,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 spec:
   replicas: 1
   selector:
@@ -370,9 +370,9 @@ spec:
       labels:
         app.kubernetes.io/name: kvorum-operator
         app.kubernetes.io/instance: "kvorum"
-        app.kubernetes.io/version: "0.1.0"
+        app.kubernetes.io/version: "0.4.0"
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: "kvorum-0.1.0"
+        helm.sh/chart: "kvorum-0.4.0"
       annotations:
         # The volume holds only temporary files, so the autoscaler may remove the node.
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
@@ -385,7 +385,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: operator
-        image: "kvorum/kvorum-operator:0.1.0"
+        image: "kvorum/kvorum-operator:0.4.0"
         imagePullPolicy: IfNotPresent
         env:
         - name: POD_NAME
@@ -470,9 +470,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 webhooks:
 - name: inject.kvorum.io
   admissionReviewVersions: [v1]
@@ -513,9 +513,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 spec:
   # With Fail, no namespace could be deleted while the CRD is not installed.
   failurePolicy: Ignore
@@ -588,9 +588,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 spec:
   policyName: "kvorum-operator-kvorum-system-deletion-protection"
   validationActions: [Deny]
@@ -608,9 +608,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator-test
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -626,7 +626,7 @@ spec:
     kubernetes.io/arch: amd64
   containers:
   - name: check
-    image: "kvorum/kvorum-operator:0.1.0"
+    image: "kvorum/kvorum-operator:0.4.0"
     imagePullPolicy: IfNotPresent
     args: [check, "http://kvorum-operator.kvorum-system.svc:8080/q/health/ready"]
     securityContext:

@@ -1,4 +1,4 @@
-image: {repository: mirror/kvorum-operator, tag: 9.9.9, pullPolicy: Always, digest: "sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa", pullSecrets: [pull]}
+image: {repository: mirror/kvorum-operator, tag: pinned, pullPolicy: Always, digest: "sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa", pullSecrets: [pull]}
 store: {repository: mirror/kvorum, digests: {0.1.0: "sha256:bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"}, pullSecrets: [pull, other]}
 agent: {repository: mirror/kvorum-native, digests: {0.1.0: "sha256:cccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccc"}}
 assignedUsers: true

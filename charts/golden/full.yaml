@@ -10,9 +10,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
   annotations:
     a: b
 ---
@@ -27,9 +27,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 rules:
 - apiGroups: [authentication.k8s.io]
   resources: [tokenreviews]
@@ -49,9 +49,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters, kvorummembers, kvorumoperations, kvorumbackups, kvorumbackupschedules]
@@ -71,9 +71,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters/keys]
@@ -90,9 +90,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters/login]
@@ -109,9 +109,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters/keys]
@@ -132,9 +132,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 rules:
 - apiGroups: [""]
   resources: [nodes]
@@ -157,9 +157,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 rules:
 - apiGroups: [admissionregistration.k8s.io]
   resources: [mutatingwebhookconfigurations]
@@ -176,9 +176,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -198,9 +198,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -220,9 +220,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -243,9 +243,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters]
@@ -328,9 +328,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters]
@@ -414,9 +414,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 rules:
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
@@ -434,9 +434,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 rules:
 - apiGroups: [""]
   resources: [secrets]
@@ -457,9 +457,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -480,9 +480,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -503,9 +503,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -526,9 +526,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -549,9 +549,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 spec:
   selector:
     app.kubernetes.io/name: kvorum-operator
@@ -578,9 +578,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 spec:
   replicas: 2
   selector:
@@ -594,9 +594,9 @@ spec:
         team: platform
         app.kubernetes.io/name: kvorum-operator
         app.kubernetes.io/instance: "kvorum"
-        app.kubernetes.io/version: "0.1.0"
+        app.kubernetes.io/version: "0.4.0"
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: "kvorum-0.1.0"
+        helm.sh/chart: "kvorum-0.4.0"
       annotations:
         # The volume holds only temporary files, so the autoscaler may remove the node.
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
@@ -613,7 +613,7 @@ spec:
       priorityClassName: "high"
       containers:
       - name: operator
-        image: "mirror/kvorum-operator:9.9.9@sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
+        image: "mirror/kvorum-operator:pinned@sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
         imagePullPolicy: Always
         env:
         - name: POD_NAME
@@ -749,9 +749,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 webhooks:
 - name: inject.kvorum.io
   admissionReviewVersions: [v1]
@@ -799,9 +799,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 spec:
   groups:
   - name: "kvorum-operator"
@@ -867,9 +867,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 spec:
   selector:
     matchLabels:
@@ -893,9 +893,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 spec:
   # With Fail, no namespace could be deleted while the CRD is not installed.
   failurePolicy: Ignore
@@ -970,9 +970,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
 spec:
   policyName: "kvorum-operator-kvorum-system-deletion-protection"
   validationActions: [Deny]
@@ -1000,9 +1000,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator-test
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.1.0"
+    helm.sh/chart: "kvorum-0.4.0"
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -1024,7 +1024,7 @@ spec:
       operator: Exists
   containers:
   - name: check
-    image: "mirror/kvorum-operator:9.9.9@sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
+    image: "mirror/kvorum-operator:pinned@sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
     imagePullPolicy: Always
     args: [check, "http://kvorum-operator.kvorum-system.svc:8080/q/health/ready"]
     securityContext:

@@ -44,8 +44,8 @@ python-check)
 	;;
 python-suites) clients/python/suites.sh "$SERVER" "$PEERS_BIN/etcdctl34" ;;
 discovery)
-	jars=(../discovery/target/kvorum-discovery-*[0-9T].jar)
-	go run ./clients/discovery -server "$SERVER" -java "$(<"$JVM_BUILD/lib/kvorum.jdk")/bin/java" -classpath "$PWD/${jars[0]}:$PWD/../discovery/target/lib/*"
+	jar=../discovery/target/kvorum-discovery-$(../release/version).jar
+	go run ./clients/discovery -server "$SERVER" -java "$(<"$JVM_BUILD/lib/kvorum.jdk")/bin/java" -classpath "$PWD/$jar:$PWD/../discovery/target/lib/*"
 	;;
 gateway | observe | permissions) beside_etcd "$1-check" ;;
 gateway-check) python3 clients/gateway.py "$ETCD" "$ENDPOINTS" ;;

@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.kvorum.e2e</groupId>
   <artifactId>jetcd-check</artifactId>
-  <version>0.4.0</version>
+  <version>1</version>
   <name>jetcd against a running server</name>
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
