@@ -15,7 +15,7 @@ const (
 	urlExists     = "etcdserver: Peer URLs already exists"
 )
 
-// explained tells the differences that are meant (the table in docs/compatibility.md), each as narrow as it is.
+// explained tells the differences that are meant (docs/compatibility.md and docs/internals/etcd-semantics.md), each as narrow as it is.
 func explained(s *step, theirs, ours answer, compactions map[int64]bool) bool {
 	if (theirs.code == codes.OK) != (ours.code == codes.OK) {
 		return lapsed(s, theirs, ours) || nestedRead(s, theirs) || ours.text == compactedText && keptHash(theirs, compactions) ||
