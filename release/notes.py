@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Prints the release notes of a version: its section of a changelog, or else the section "Unreleased".
+"""Prints the release notes of a version: its section of a changelog, or else the first section.
 
 notes.py CHANGELOG VERSION
 """
@@ -15,9 +15,9 @@ def notes(changelog: str, version: str) -> str:
     """A section begins with "## VERSION"; a date may follow. Its headings move up one level."""
     parts = re.split(r"^## +(\S+).*\n", changelog, flags=re.MULTILINE)
     sections = {name: text.strip() for name, text in zip(parts[1::2], parts[2::2])}
-    text = sections.get(version) or sections.get("Unreleased")
+    text = sections.get(version) or next(iter(sections.values()), "")
     if not text:
-        raise SystemExit(f'notes.py: the changelog says nothing under "## {version}" or "## Unreleased"; write what changes for users')
+        raise SystemExit(f'notes.py: the changelog says nothing under "## {version}" or in its first section; write what changes for users')
     return f"# Kvorum {version}\n\n" + re.sub(r"^#(?=##+ )", "", text, flags=re.MULTILINE) + "\n"
 
 
