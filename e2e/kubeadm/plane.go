@@ -133,7 +133,7 @@ func (p *plane) up() error {
 	if err != nil {
 		return err
 	}
-	patch = strings.Replace(patch, "registry.example/kvorum:0.1.0", storeImage, 1)
+	patch = strings.Replace(patch, "registry.example/kvorum:0.4.0", storeImage, 1)
 	err = inOrder(
 		func() error { return p.command("k8s/build.sh", "kubeadm", "node", "runtime", "tools") },
 		func() error { return p.command("k8s/images.sh", "0.1.0=2") })

@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.FieldSource;
 class CrdsTest {
   private static final List<Path> FOLDERS = List.of(Path.of("../../crds"), Path.of("../../charts/kvorum/crds"));
   private static final Path REFERENCE = Path.of("../../docs/operator/reference.md");
+  private static final Path INTERNAL_FIELDS = Path.of("../../docs/internals/operator-fields.md");
   private static final List<Class<? extends CustomResource<?, ?>>> KINDS = CrdGeneration.KINDS;
 
   @TempDir Path folder;
@@ -72,7 +73,8 @@ class CrdsTest {
       definitions.add(CrdGeneration.of(kind, folder));
     }
 
-    written(REFERENCE, ReferencePage.of(definitions));
+    written(REFERENCE, ReferencePage.userFields(definitions));
+    written(INTERNAL_FIELDS, ReferencePage.internalFields(definitions));
   }
 
   private static void written(Path file, String made) throws IOException {

@@ -2,73 +2,123 @@ package io.kvorum.operator.api;
 
 import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceDefinition;
 import io.fabric8.kubernetes.api.model.apiextensions.v1.JSONSchemaProps;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Generates the reference page with every field of every CRD. */
+/** Generates the two reference pages, which together have every field of every CRD. */
 final class ReferencePage {
-  private static final String HEAD =
+  private static final String USER_HEAD =
       """
       # API reference
 
-      This page lists every field of the operator's custom resources. `kubectl explain` shows the same descriptions.
-
-      `[]` stands for each item of a list. The page is generated from the CRDs in `crds/`.
+      Look up a field of the operator's custom resources here, or with `kubectl explain`.
+      KvorumMember and the operator's own state are in [Internal fields](../internals/operator-fields.md).
       """;
+  private static final String INTERNAL_HEAD =
+      """
+      # Internal fields
 
-  private final StringBuilder text = new StringBuilder(HEAD);
+      The [operator](operator.md) keeps its own state in these fields.
+      The [API reference](../operator/reference.md) has all others.
+      """;
+  private static final String LEGEND =
+      "\n`[]` stands for each item of a list. The page is generated from the CRDs in `crds/`.\n";
+  private static final Set<String> INTERNAL_CLUSTER_STATUS = Set.of("currentAction", "memory");
 
-  private ReferencePage() {}
+  private final boolean internal;
+  private final StringBuilder text;
 
-  static String of(List<CustomResourceDefinition> definitions) {
-    ReferencePage page = new ReferencePage();
-    definitions.forEach(page::kind);
-    return page.text.toString();
+  /** A link to where each list of fields was printed, so that a repeated type appears once. */
+  private final Map<List<Field>, String> printed = new HashMap<>();
+
+  private record Field(
+      String name, String type, String description, boolean list, List<Field> children) {}
+
+  private ReferencePage(boolean internal, List<CustomResourceDefinition> definitions) {
+    this.internal = internal;
+    text = new StringBuilder(internal ? INTERNAL_HEAD : USER_HEAD).append(LEGEND);
+    definitions.forEach(this::kind);
+  }
+
+  static String userFields(List<CustomResourceDefinition> definitions) {
+    return new ReferencePage(false, definitions).text.toString();
+  }
+
+  static String internalFields(List<CustomResourceDefinition> definitions) {
+    return new ReferencePage(true, definitions).text.toString();
   }
 
   private void kind(CustomResourceDefinition definition) {
+    String kind = definition.getSpec().getNames().getKind();
     JSONSchemaProps schema =
         definition.getSpec().getVersions().getFirst().getSchema().getOpenAPIV3Schema();
-    text.append("\n## ")
-        .append(definition.getSpec().getNames().getKind())
-        .append("\n\n")
-        .append(schema.getDescription())
-        .append('\n');
-    for (String part : List.of("spec", "status")) {
-      text.append("\n| Field of `")
-          .append(part)
-          .append("` | Type | Description |\n|---|---|---|\n");
-      fields("", part, schema.getProperties().get(part));
+    String tables = table(kind, "spec", schema) + table(kind, "status", schema);
+    if (!tables.isEmpty()) {
+      text.append("\n## " + kind + "\n\n" + schema.getDescription() + "\n" + tables);
     }
   }
 
-  private void fields(String path, String explained, JSONSchemaProps schema) {
-    if (schema.getProperties() == null) {
-      return;
+  private String table(String kind, String part, JSONSchemaProps schema) {
+    List<Field> fields =
+        fields(part, schema.getProperties().get(part)).stream()
+            .filter(field -> isInternal(kind, part, field) == internal)
+            .toList();
+    String head = "\n| Field of `" + part + "` | Type | Description |\n|---|---|---|\n";
+    return fields.isEmpty() ? "" : head + rows(kind, part, "", fields);
+  }
+
+  private static boolean isInternal(String kind, String part, Field field) {
+    boolean clusterStatus = kind.equals("KvorumCluster") && part.equals("status");
+    return kind.equals("KvorumMember")
+        || (clusterStatus && INTERNAL_CLUSTER_STATUS.contains(field.name()));
+  }
+
+  private String rows(String kind, String part, String prefix, List<Field> fields) {
+    StringBuilder rows = new StringBuilder();
+    for (Field field : fields) {
+      String path = prefix + field.name();
+      String link = "[`%s.%s.%s`](#%s)".formatted(kind, part, path, kind.toLowerCase(Locale.ROOT));
+      // A link would be no shorter than a single field.
+      String earlier =
+          field.children().size() > 1 ? printed.putIfAbsent(field.children(), link) : null;
+      rows.append("| `%s` | %s | %s".formatted(path, field.type(), field.description()));
+      if (earlier == null) {
+        rows.append(" |\n")
+            .append(rows(kind, part, path + (field.list() ? "[]." : "."), field.children()));
+      } else {
+        rows.append(" It has the fields of ").append(earlier).append(". |\n");
+      }
     }
-    schema
-        .getProperties()
-        .forEach(
-            (name, field) -> {
-              // The fields of Kubernetes' own types are documented upstream.
-              if (CrdGeneration.explainedBy(explained + "." + name) == null) {
-                boolean required =
-                    schema.getRequired() != null && schema.getRequired().contains(name);
-                text.append("| `")
-                    .append(path)
-                    .append(name)
-                    .append("` | ")
-                    .append(type(field))
-                    .append(required ? ", required" : "")
-                    .append(" | ")
-                    .append(field.getDescription().replace("|", "\\|"))
-                    .append(" |\n");
-                fields(path + name + ".", explained + "." + name, field);
-                if (field.getItems() != null) {
-                  fields(path + name + "[].", explained + "." + name, field.getItems().getSchema());
-                }
-              }
-            });
+    return rows.toString();
+  }
+
+  private static List<Field> fields(String path, JSONSchemaProps schema) {
+    if (schema.getProperties() == null) {
+      return List.of();
+    }
+    List<Field> fields = new ArrayList<>();
+    for (Map.Entry<String, JSONSchemaProps> property : schema.getProperties().entrySet()) {
+      String name = property.getKey();
+      JSONSchemaProps field = property.getValue();
+      // The fields of Kubernetes' own types are documented upstream.
+      if (CrdGeneration.explainedBy(path + "." + name) == null) {
+        boolean required = schema.getRequired() != null && schema.getRequired().contains(name);
+        boolean list = field.getItems() != null;
+        fields.add(
+            new Field(
+                name,
+                type(field) + (required ? ", required" : ""),
+                field.getDescription().replace("|", "\\|"),
+                list,
+                fields(path + "." + name, list ? field.getItems().getSchema() : field)));
+      }
+    }
+    return fields;
   }
 
   private static String type(JSONSchemaProps field) {
