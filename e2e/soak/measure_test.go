@@ -27,6 +27,7 @@ const (
 	dbSize = iota
 	dbInUse
 	dataFiles
+	preallocated
 	walFiles
 	backupFiles
 	heap
@@ -41,16 +42,17 @@ const mib = 1 << 20
 // sample has the measures of one member after one round.
 type sample [measureCount]float64
 
-// measures describes the columns of a sample. The slack is the step in which a measure moves without a leak, such as one preallocated file.
+// measures describes the columns of a sample. The slack is the step in which a measure moves without a leak, such as one file.
 var measures = [measureCount]struct {
 	name  string
 	slack float64
 }{
 	dbSize:         {"dbSize, MiB", 0.5},
 	dbInUse:        {"in use, MiB", 0.5},
-	dataFiles:      {"data files, MiB", 80},
+	dataFiles:      {"data files, MiB", 8},
+	preallocated:   {"preallocated", 1},
 	walFiles:       {"WAL, MiB", 64},
-	backupFiles:    {"backups, MiB", 28}, // One full backup: the two that are kept share no segment if they come from different members.
+	backupFiles:    {"backups, MiB", 8},
 	heap:           {"live heap, MiB", 2},
 	descriptors:    {"descriptors", 4},
 	segments:       {"segments", 4},
@@ -92,6 +94,9 @@ func compactAndMeasure(t *testing.T, p product, m *local.Member, client *clientv
 	eachFile(t, m.Dir, func(path string, size float64) {
 		if slices.Contains([]string{"log", "wal"}, filepath.Base(filepath.Dir(path))) {
 			s[walFiles] += size
+		} else if unsealed, _ := filepath.Match("active-*.seg", filepath.Base(path)); unsealed {
+			// The active segment and the spares take their whole size in advance, so a leak shows in their number.
+			s[preallocated]++
 		} else {
 			s[dataFiles] += size
 		}
@@ -99,7 +104,7 @@ func compactAndMeasure(t *testing.T, p product, m *local.Member, client *clientv
 			s[segments]++
 		}
 	})
-	eachFile(t, p.backups(), func(_ string, size float64) { s[backupFiles] += size })
+	s[backupFiles] = p.backupSize()
 	return s
 }
 

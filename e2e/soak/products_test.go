@@ -22,7 +22,8 @@ type product interface {
 	backUp(c *local.Cluster, kind string)
 	// restore writes a data directory from the newest backup.
 	restore(memberFlags ...string)
-	backups() string
+	// backupSize returns the MiB at the destination, without the files that only the older of the two full backups needs.
+	backupSize() float64
 	// liveHeap returns the bytes of a member's heap after a full garbage collection.
 	liveHeap(m *local.Member) float64
 }
@@ -49,7 +50,23 @@ func newKvorum(t *testing.T, bin string) *kvorum {
 
 func (k *kvorum) program() string { return k.bin }
 func (k *kvorum) flags() []string { return nil }
-func (k *kvorum) backups() string { return k.destination }
+
+// Two full backups share most segments if they come from the same member, and none otherwise. Counting only the newer one hides that step,
+// but no garbage and no backup that should have been deleted.
+func (k *kvorum) backupSize() (total float64) {
+	var manifests [2]string
+	for i, id := range k.fulls {
+		manifest, err := os.ReadFile(filepath.Join(k.destination, "backups", id+".json"))
+		check(k.t, err)
+		manifests[i] = string(manifest)
+	}
+	eachFile(k.t, k.destination, func(path string, size float64) {
+		if hash := filepath.Base(path); !strings.Contains(manifests[0], hash) || strings.Contains(manifests[1], hash) {
+			total += size
+		}
+	})
+	return total
+}
 
 func (k *kvorum) backUp(c *local.Cluster, kind string) {
 	k.taken++
@@ -93,8 +110,12 @@ func newEtcd(t *testing.T, bin string) *etcdServer {
 
 func (e *etcdServer) program() string { return filepath.Join(e.bin, "etcd") }
 func (e *etcdServer) flags() []string { return []string{"--enable-pprof"} }
-func (e *etcdServer) backups() string { return e.destination }
 func (e *etcdServer) newest() string  { return filepath.Join(e.destination, strconv.Itoa(e.taken%2)) }
+
+func (e *etcdServer) backupSize() (total float64) {
+	eachFile(e.t, e.newest(), func(_ string, size float64) { total += size })
+	return total
+}
 
 func (e *etcdServer) backUp(c *local.Cluster, _ string) {
 	e.taken++
