@@ -10,18 +10,18 @@ permissions:
   contents: read
 
 concurrency:
-  group: ci-${{ github.ref }}
+  group: ci-${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
   lane:
     name: ${{ matrix.lane }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: ${{ matrix.lane == 'operator' && 120 || 60 }} # That lane runs its groups of scenarios one after the other.
     strategy:
       fail-fast: false
       matrix:
-        lane: [unit, integration, compatibility, reliability, tools, kubernetes, extended]
+        lane: [unit, integration, compatibility, reliability, tools, kubernetes, operator, extended]
     steps:
       - uses: actions/checkout@v5
         with:

@@ -284,7 +284,10 @@ func TestStandbyBackupRestoresARevisionInsideAnEntry(t *testing.T) {
 	etcdctl(t, r, "put", "no longer", "a standby")
 }
 
-func TestStandbyDataIsRefusedByAnEarlierRelease(t *testing.T) {
+func TestThePreviousReleaseRefusesTheDataOfAStandby(t *testing.T) {
+	if *previous == "" {
+		t.Skip("needs -previous")
+	}
 	o := running(t, etcd(), 1).Members[0]
 	standby := standbyOf(t, 1, o)
 	s := standby.Members[0]
@@ -295,7 +298,10 @@ func TestStandbyDataIsRefusedByAnEarlierRelease(t *testing.T) {
 	if !strings.Contains(string(marker), "format=2\n") {
 		t.Fatalf("the marker is %s", marker)
 	}
-	if *previous != "" {
+	// A release with standbys reads this format, and stops at the feature level instead.
+	if help, _ := exec.Command(*previous, "--help").CombinedOutput(); strings.Contains(string(help), "--standby-of") {
+		refused(t, standby, *previous, s, "feature level")
+	} else {
 		standby.Extra = nil
 		refused(t, standby, *previous, s, "has format 2")
 	}

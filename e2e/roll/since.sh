@@ -6,5 +6,5 @@ program=$(realpath "$2")
 cd "$(dirname "$0")"
 older=$(./build.sh "$1")
 go test . -count=1 -v -old "$older" -server "$program"
-[ -z "${PEERS_BIN:-}" ] || go test ../mixed -count=1 -run PreviousRelease -previous "$older" -server "$program" -peers "$PEERS_BIN"
+[ -z "${PEERS_BIN:-}" ] || go test ../mixed -count=1 -v -run PreviousRelease -previous "$older" -server "$program" -peers "$PEERS_BIN"
 python3 run.py "$older" "$program"

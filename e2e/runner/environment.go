@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 )
@@ -46,8 +47,9 @@ func newEnvironment(s settings, root string) (environment, error) {
 		"SERVER="+filepath.Join(bin, "kvorum"),
 		"JVM_BUILD="+jvm,
 		"PEERS_BIN="+cmp.Or(os.Getenv("PEERS_BIN"), filepath.Join(root, "e2e/peers/bin")),
-		"SEED="+cmp.Or(os.Getenv("SEED"), "1"),
+		"SEED="+fmt.Sprint(s.seed),
 		"LONG="+long,
+		"TEST_LOG="+s.testLog,
 	)}, nil
 }
 

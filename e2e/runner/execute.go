@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"os/exec"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -59,6 +61,13 @@ func execute(ctx context.Context, s step, env []string, logFile string) outcome 
 	o.took, o.cpu = time.Since(begin), command.ProcessState.UserTime()+command.ProcessState.SystemTime()
 	if o.output, err = endOf(log); err != nil {
 		o.err = "its log cannot be read: " + err.Error()
+	}
+	if o.err == "" {
+		if skips, err := unexpectedSkips(io.NewSectionReader(log, 0, math.MaxInt64), s.skips); err != nil {
+			o.err = "its log cannot be read: " + err.Error()
+		} else if skips != nil {
+			o.err = "it skipped tests that the plan expects to run: " + strings.Join(skips, "; ")
+		}
 	}
 	return o
 }

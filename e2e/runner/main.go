@@ -7,6 +7,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -23,8 +24,15 @@ Runs test suites, and builds what they need. NAME is a suite, a lane, or "all" f
 end-to-end suites. Without a name it runs the end-to-end suites of every lane.
 
   --list               print the suites and their lanes
+  --list-steps         print the steps of all suites
+  --steps STEP,...     run single steps, by the names that the report has
+  --long               run the long version of what is named
+  --dry-run            print the seed and the steps that would run
   --skip NAME,...      exclude suites or lanes; any other suite that cannot run here fails the run
-  --ci                 as .ci/run: always package the tree; run the Java lanes too, and "extended" only if it is named
+  --ci                 as .ci/run: always package the tree; without a name, run the fixed part and the slot
+  --slot TIME          the length of the slot (default: 10m; 24h has room for every step of the rotation)
+  --since COMMIT       fill the slot for the changes since COMMIT (default: origin/main, or else the last release)
+  --test-log FILE      check the output of a ./mvnw test that has passed, instead of running it
   --logs DIR           keep each step's log in DIR (default: a temporary folder, kept after a failure)
   --cores N            how many cores the steps may share (default: all; with "all", one step runs at a time)
   --missing-packages   print the Debian packages that the suites need and this machine lacks, and run nothing
@@ -32,7 +40,7 @@ end-to-end suites. Without a name it runs the end-to-end suites of every lane.
   KVORUM_BIN   the program under test, such as the native executable (default: the JVM build)
   PEERS_BIN    the folder for etcd and its tools (default: e2e/peers/bin)
   K8S_BIN      the folder for Kubernetes and the images (default: below e2e/k8s/bin)
-  SEED         the seed of the random suites (default: 1)
+  SEED         the seed of the random suites (default: taken from the hash of the commit)
   REQUESTS     the length of the differential
 `
 
@@ -42,6 +50,23 @@ type settings struct {
 	long, ci, list, packages bool
 	logs, program            string
 	cores                    float64
+	steps                    []string
+	listSteps, dryRun        bool
+	since, testLog           string
+	slot                     time.Duration
+	seed                     uint64
+}
+
+// choose selects what the caller has named, or else the fixed part and the slot.
+func (s settings) choose(read func() (change, error)) (selection, error) {
+	if len(s.names)+len(s.steps) > 0 {
+		return newPlan(s).choose(s.names, s.excluded, s.steps...)
+	}
+	c, err := read()
+	if err != nil {
+		return selection{}, err
+	}
+	return newPlan(s).chooseForChange(c, s.slot, s.excluded)
 }
 
 func parse(args []string) (settings, error) {
@@ -53,10 +78,18 @@ func parse(args []string) (settings, error) {
 	flags.BoolVar(&s.packages, "missing-packages", false, "")
 	flags.StringVar(&s.logs, "logs", "", "")
 	flags.Float64Var(&s.cores, "cores", 0, "")
-	flags.Func("skip", "", func(names string) error {
-		s.excluded = append(s.excluded, strings.Split(names, ",")...)
-		return nil
-	})
+	flags.BoolVar(&s.long, "long", false, "")
+	flags.BoolVar(&s.listSteps, "list-steps", false, "")
+	flags.BoolVar(&s.dryRun, "dry-run", false, "")
+	flags.StringVar(&s.since, "since", "", "")
+	flags.StringVar(&s.testLog, "test-log", "", "")
+	flags.DurationVar(&s.slot, "slot", 10*time.Minute, "")
+	for name, list := range map[string]*[]string{"skip": &s.excluded, "steps": &s.steps} {
+		flags.Func(name, "", func(names string) error {
+			*list = append(*list, strings.Split(names, ",")...)
+			return nil
+		})
+	}
 	// Options may follow names.
 	for ; ; args = flags.Args()[1:] {
 		if err := flags.Parse(args); err != nil {
@@ -67,14 +100,12 @@ func parse(args []string) (settings, error) {
 		}
 		s.names = append(s.names, flags.Arg(0))
 	}
-	s.long = slices.Contains(s.names, longRun)
-	if len(s.names) == 0 || s.long {
+	everything := slices.Contains(s.names, longRun)
+	s.long = s.long || everything
+	if everything || len(s.names)+len(s.steps) == 0 && (!s.ci || s.long) {
 		s.names = append(s.names, endToEndLanes...)
 		if s.ci {
 			s.names = append(s.names, javaLanes...)
-		}
-		if s.ci && !s.long {
-			s.names = slices.DeleteFunc(s.names, func(lane string) bool { return lane == extended })
 		}
 	}
 	if s.cores <= 0 && !s.long {
@@ -108,16 +139,29 @@ func run(s settings) (int, error) {
 	if err != nil {
 		return 2, err
 	}
-	p := newPlan(s)
-	if s.list {
-		if !s.packages {
-			list(os.Stdout, p)
-		}
+	switch {
+	case s.packages && (s.list || s.listSteps || s.dryRun):
+		return 0, nil
+	case s.list:
+		list(os.Stdout, newPlan(s))
+		return 0, nil
+	case s.listSteps:
+		fmt.Println(strings.Join(newPlan(s).stepsOf(allLanes...), "\n"))
 		return 0, nil
 	}
-	chosen, err := p.choose(s.names, s.excluded)
+	if s.seed, err = seedOf(root, os.Getenv("SEED")); err != nil {
+		return 2, err
+	}
+	chosen, err := s.choose(func() (change, error) { return readChange(root, s.since, lastRelease) })
 	if err != nil {
 		return 2, err
+	}
+	if !s.packages {
+		printChoice(os.Stdout, chosen, s.seed)
+	}
+	if s.dryRun {
+		fmt.Println("steps:", strings.Join(slices.Sorted(maps.Keys(chosen.suitesOf)), ", "))
+		return 0, nil
 	}
 	lacks := chosen.lacks(shellSucceeds)
 	for _, l := range lacks {
@@ -157,8 +201,11 @@ func run(s settings) (int, error) {
 
 // resolvePaths makes the caller's paths absolute, moves to the directory e2e, and returns the root of the repository.
 func resolvePaths(s *settings) (root string, err error) {
-	if s.logs != "" {
-		if s.logs, err = filepath.Abs(s.logs); err != nil {
+	for _, path := range []*string{&s.logs, &s.testLog} {
+		if *path == "" {
+			continue
+		}
+		if *path, err = filepath.Abs(*path); err != nil {
 			return "", err
 		}
 	}
@@ -196,5 +243,7 @@ func runSelection(chosen selection, env environment) bool {
 		}
 		return o
 	}, os.Stdout)
-	return report(os.Stdout, s, chosen.excluded, time.Since(begin))
+	green := report(os.Stdout, s, chosen.excluded, time.Since(begin))
+	printChoice(os.Stdout, chosen, env.seed)
+	return green
 }

@@ -2,7 +2,11 @@ package main
 
 import (
 	"fmt"
+	"os"
+	"slices"
 	"time"
+
+	"kvorum.io/e2e/operator/groups"
 )
 
 // Lanes are the parallel jobs of the workflows. docs/testing.md has the same table, and a test compares the two.
@@ -13,13 +17,16 @@ const (
 	reliability   = "reliability"
 	tools         = "tools"
 	kubernetes    = "kubernetes"
-	// extended has what rarely breaks. The workflow runs it, but .ci/run only when it is named.
-	extended = "extended"
+	operator      = "operator"
+	extended      = "extended"
+	// withGraalVM has what runs only when it is named, as the scheduled workflow does.
+	withGraalVM = "graalvm"
 )
 
 var (
 	javaLanes     = []string{unit, integration}
-	endToEndLanes = []string{compatibility, reliability, tools, kubernetes, extended}
+	endToEndLanes = []string{compatibility, reliability, tools, kubernetes, operator, extended}
+	allLanes      = slices.Concat(javaLanes, endToEndLanes, []string{longRun, withGraalVM})
 )
 
 const (
@@ -27,6 +34,9 @@ const (
 	secondRelease = "6336d31"
 	firstRelease  = "6848120"
 	maven         = "../mvnw -B --no-transfer-progress"
+	seededMaven   = maven + ` -Dkvorum.seed="$SEED" -Draft.sim.first="$SEED"`
+	// Without -v, Go does not report the tests that it skips.
+	goTest = "go test -count=1 -v -timeout 0 "
 	// With these options Maven writes no classes or jars, which other steps are using.
 	prebuilt = "-Dkvorum.prebuilt=true -Dkvorum.jar.phase=none"
 )
@@ -48,17 +58,24 @@ var (
 func newPlan(s settings) plan {
 	p := plan{preparations: preparations(s), suites: []suite{
 		{"test", unit, "the README's test command passes", []step{
-			{name: "mvnw-test", run: maven + " test", cores: 2},
+			{name: "mvnw-test", run: `if [ -n "$TEST_LOG" ]; then grep -a "Tests run:" "$TEST_LOG"; else ` + seededMaven + " test; fi", cores: 2, skips: skipsWithoutRoot()},
 		}},
-		{"k8s", kubernetes, "the chart, and the operator on a real node", []step{
-			{name: "real-node", run: "go run ./operator " + pick(s, "-nodes 1 -short", "-nodes 3"), needs: builtWithPlane, requires: nodePrograms, cores: 1.2},
+		{"k8s", kubernetes, "the chart renders, and the operator performs a rolling update on a real node", []step{
+			scenarios(s, "real-node", "essentials"),
 			{name: "chart", run: `HELM=${K8S_BIN:-$PWD/k8s/bin}/helm ../charts/check.sh`, needs: []string{"kubernetes-programs"}, cores: 0.2},
 		}},
+		{"scenarios", operator, "the operator passes all other scenarios on one or three real nodes", scenarioGroups(s)},
 		{"java-integration", integration, "the Java tests with real timeouts and processes pass", []step{
-			{name: "java-integration", run: maven + " -T2 --fail-at-end -Pintegration", needs: built, requires: []requirement{openssl}, cores: 0.8},
+			javaIntegration("java-integration", "-T2 -Dkvorum.its.skip=true"),
+			javaIntegration("java-store-processes", "-Dkvorum.integration.skip=true -Dkvorum.its.reports=store-failsafe-reports -pl store/server -am"),
+			javaIntegration("java-operator-processes", "-T2 -Dkvorum.integration.skip=true '-Dkvorum.its=**/*IT.java, !**/kubernetes/*, !io/kvorum/server/**'"),
+		}},
+		{"native-analysis", extended, "GraalVM's static analysis accepts the native executable, and rejects a planted fault", []step{
+			{name: "native-analysis", run: "../store/native/analyze", needs: built, requires: []requirement{gcc}},
+			{name: "native-planted", run: "../store/native/analyze --planted", needs: built, after: []string{"native-analysis"}, requires: []requirement{gcc}},
 		}},
 		{"soak", reliability, "a cluster does not grow under months of compressed load", []step{
-			{name: "soak", run: `go test ./soak -count=1 -v -timeout 0 -server "$SERVER" -seed "$SEED" -rounds ` + pick(s, "20", "200"), needs: builtWithGo, cores: 1, jvm: quick},
+			{name: "soak", run: goTest + `./soak -server "$SERVER" -seed "$SEED" -rounds ` + pick(s, "20", "200"), needs: builtWithGo, cores: 1, jvm: quick},
 		}},
 		{"histories", reliability, "clients see nothing impossible while several faults overlap", histories(s)},
 		{"disasters", reliability, "a primary, its standby and their backups come through sequences of disasters", []step{disasters(s)}},
@@ -82,14 +99,16 @@ func newPlan(s settings) plan {
 				requires: []requirement{curl, openssl, python}, cores: 1, jvm: recorded, retry: timeoutsOfChecks},
 			{name: "object-storage", run: "backup/check.sh " + prebuilt, needs: []string{"package", "s3-server"}, requires: []requirement{curl, python}, cores: 0.5},
 		}, step{name: "object-storage-tls", run: "TLS=1 backup/check.sh " + prebuilt, needs: []string{"package", "s3-server"}, cores: 0.5})},
-		{"upgrade", reliability, "data of earlier releases opens; members roll forward and back under load", onlyLong(s, []step{
-			upgrade(lastRelease),
-		}, upgrade(secondRelease), upgrade(firstRelease))},
+		{"upgrade", reliability, "data of earlier releases opens; members roll forward and back under load", []step{
+			upgrade(lastRelease), upgrade(secondRelease), upgrade(firstRelease),
+		}},
 		{"space", reliability, "full volumes lose nothing, and are freed as the manual says", []step{
-			{name: "space", run: `go test ./space -count=1 -timeout 0 -server "$SERVER"`, needs: builtWithGo, requires: []requirement{root}, cores: 1, jvm: quick},
+			{name: "space", run: goTest + `./space -server "$SERVER"`, needs: builtWithGo, requires: []requirement{root}, cores: 1, jvm: quick},
 		}},
 		{"mixed", extended, "Kvorum converts etcd's directories, and the two refuse to mix otherwise", []step{
-			{name: "mixed", run: `go test ./mixed -count=1 -timeout 30m -server "$SERVER" -peers "$PEERS_BIN" -apiserver "${K8S_BIN:-$PWD/k8s/bin}/kube-apiserver"`, needs: builtWithPlane, cores: 0.8, jvm: quick},
+			mixed("mixed-standbys", "-run '^TestStandby'"), mixed("mixed-conversions", "-run '^TestConversion'"),
+			// The suite upgrade runs the tests that need a release.
+			mixed("mixed", "-skip '^TestStandby|^TestConversion|PreviousRelease'"),
 		}},
 		{"migration", compatibility, "snapshots and data directories go from etcd to Kvorum and back, also under load", migration(s)},
 		{"console", tools, "the console works in a browser", []step{
@@ -111,7 +130,7 @@ func newPlan(s settings) plan {
 			{name: "etcd-tests", run: "peers/conformance/suite.sh 3.7", needs: []string{"package", "etcd"}, requires: []requirement{ip}, cores: 2, jvm: quick, retry: timeoutsOfEtcdTests},
 		}, step{name: "etcd-3.6-tests", run: "peers/conformance/suite.sh 3.6", needs: []string{"package", "older-etcd"}, cores: 2, retry: timeoutsOfEtcdTests})},
 		{"java-exhaustive", unit, "the simulator, model and crash-point tests pass at full length", []step{
-			{name: "java-exhaustive", run: maven + " -Pexhaustive", needs: built},
+			{name: "java-exhaustive", run: seededMaven + " -Pexhaustive", needs: built},
 		}},
 		{"lint", unit, "new sources and the manual pass the formatters, linters and type checkers", []step{
 			{name: "lint-java", run: "../checks/java.sh", needs: built},
@@ -120,8 +139,8 @@ func newPlan(s settings) plan {
 			{name: "lint-prose", run: "../checks/prose.sh && python3 -B ../checks/prose/lint_test.py", requires: []requirement{gcc, python}},
 		}},
 		{"harness", unit, "the test tools and mvnw pass their own tests", []step{
-			{name: "harness", run: "go test -count=1 ./runner ./histories/... ./disasters/ledger ./local ./mvnw\n" +
-				`go test -count=1 ./local/command -server "$PEERS_BIN/etcd"` + "\n" +
+			{name: "harness", run: goTest + "./runner ./operator/... ./histories/... ./disasters/ledger ./local ./mvnw\n" +
+				goTest + `./local/command -server "$PEERS_BIN/etcd"` + "\n" +
 				"for tool in docs bench; do python3 -B -m unittest discover -s $tool -p '*_test.py'; done",
 				needs: []string{"go-programs", "etcd"}, requires: []requirement{python, ip}, cores: 0.4},
 		}},
@@ -140,13 +159,16 @@ func newPlan(s settings) plan {
 				`-rounds 400 -points "$(grep -v '^#' faults/points | paste -sd,)"`), needs: builtWithGo, cores: 1.2, jvm: quick},
 		}},
 		{"release", extended, "a release serves, installs and resolves outside the checkout", []step{
-			{name: "release", run: "release/run.sh " + pick(s, "", "all"), needs: builtWithPlane, requires: clusterPrograms, cores: 2},
+			{name: "release", run: "release/run.sh " + pick(s, "", "all"), needs: builtWithPlane, requires: clusterPrograms, cores: 2,
+				// The release workflow checks the native archive, and the other architecture on a machine of its own.
+				skips: `^(native_archive|emulated): `},
 		}},
 		{"kubeadm", longRun, "a kubeadm control plane moves to Kvorum, survives faults, and moves back", []step{
-			{name: "kubeadm", run: "go run ./kubeadm", needs: builtWithPlane, after: []string{"real-node"}, requires: nodePrograms, cores: 2},
+			{name: "kubeadm", run: "go run ./kubeadm", needs: builtWithPlane, requires: nodePrograms, cores: 2, nodes: true},
 		}},
+		{"native-scenarios", withGraalVM, "the operator moves a cluster to the native image", []step{scenarios(settings{long: true}, "operator-native", "native", graalvm)}},
 	}}
-	p.wholes = map[string]string{"clientv3": "clients", "planted": "histories"}
+	p.wholes = map[string]string{"clientv3": "clients", "planted": "histories", "scenarios": "k8s"}
 	return p.withLimits(s)
 }
 
@@ -193,6 +215,39 @@ func onlyLong(s settings, always []step, more ...step) []step {
 	return always
 }
 
+// skipsWithoutRoot matches the Java tests that mount a file system, unless they can run.
+func skipsWithoutRoot() string {
+	if os.Geteuid() == 0 {
+		return ""
+	}
+	return `\.(FullDiskTest|BackupByHandTest)$`
+}
+
+func javaIntegration(name, options string) step {
+	return step{name: name, run: seededMaven + " --fail-at-end -Pintegration " + options, needs: []string{"package", "etcd"},
+		requires: []requirement{gcc, openssl}, cores: 0.8, skips: skipsWithoutRoot()}
+}
+
+func scenarios(s settings, name, group string, requires ...requirement) step {
+	return step{name: name, run: "go run ./operator -group " + group + pick(s, " -short", ""), needs: builtWithPlane,
+		requires: append(requires, nodePrograms...), cores: 1.2, nodes: true}
+}
+
+func scenarioGroups(s settings) []step {
+	var steps []step
+	for _, g := range groups.All() {
+		if takesTurns(g) {
+			steps = append(steps, scenarios(s, "operator-"+g.Name, g.Name))
+		}
+	}
+	return steps
+}
+
+func mixed(name, tests string) step {
+	return step{name: name, needs: builtWithPlane, cores: 0.8, jvm: quick,
+		run: goTest + "./mixed " + tests + ` -server "$SERVER" -peers "$PEERS_BIN" -apiserver "${K8S_BIN:-$PWD/k8s/bin}/kube-apiserver"`}
+}
+
 func histories(s settings) []step {
 	history := func(name, flags string) step {
 		return step{name: name, run: `go run ./histories -server "$SERVER" ` + flags, needs: builtWithGo, requires: faultPrograms, cores: 1.2}
@@ -215,7 +270,7 @@ const shortDisasters = "kvorum/1/1/auth,upgrade,roll-back:source,restore:time,fa
 
 func disasters(s settings) step {
 	return step{name: "disasters", needs: append([]string{"build-" + lastRelease}, builtWithEtcd...), cores: 1.2, jvm: quick,
-		run: `go test ./disasters -count=1 -v -timeout 0 -parallel 2 -server "$SERVER" -peers "$PEERS_BIN" -logs "$WORK" -seed "$SEED" ` +
+		run: goTest + `./disasters -parallel 2 -server "$SERVER" -peers "$PEERS_BIN" -logs "$WORK" -seed "$SEED" ` +
 			`-old "$(roll/build.sh ` + lastRelease + `)" ` + pick(s, "-steps '"+shortDisasters+"'", "-disasters 300")}
 }
 
@@ -237,11 +292,11 @@ func migration(s settings) []step {
 	}
 	// The suite mixed runs all tests of the conversion, with the newest etcd.
 	convert := func(name, peers, etcd string) step {
-		return step{name: name, run: `go test ./mixed -count=1 -run '^TestConversion(OfARestored|OfAKilled|Applies)' -server "$SERVER" -peers ` + peers,
+		return step{name: name, run: goTest + `./mixed -run '^TestConversion(OfARestored|OfAKilled|Applies)' -server "$SERVER" -peers ` + peers,
 			needs: append([]string{etcd}, builtWithGo...), cores: 0.8, jvm: quick}
 	}
 	standby := func(name, peers, etcd string) step {
-		return step{name: name, run: `go test ./mixed -count=1 -run '^TestStandbyReplacesEtcd' -server "$SERVER" -peers ` + peers,
+		return step{name: name, run: goTest + `./mixed -run '^TestStandbyReplacesEtcd' -server "$SERVER" -peers ` + peers,
 			needs: append([]string{etcd}, builtWithGo...), cores: 1.2, jvm: recorded}
 	}
 	steps := onlyLong(s,

@@ -14,7 +14,7 @@ func selected(t *testing.T, args ...string) selection {
 	if err != nil {
 		t.Fatal(err)
 	}
-	chosen, err := newPlan(s).choose(s.names, s.excluded)
+	chosen, err := s.choose(func() (change, error) { return change{}, nil })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -24,7 +24,7 @@ func selected(t *testing.T, args ...string) selection {
 func (s selection) has(name string) bool { return s.suitesOf[name] != nil }
 
 func TestCIRunsEveryStepToItsEndOnAnyMachine(t *testing.T) {
-	for _, args := range [][]string{{"--ci"}, {"--ci", "all"}} {
+	for _, args := range [][]string{{"--ci", "--slot", "24h"}, {"--ci", "all"}} {
 		chosen := selected(t, args...)
 		for _, name := range []string{"mvnw-test", "java-integration", "java-exhaustive", "real-node", "histories", "space", "hostile", "differential-3", "etcd-tests"} {
 			if !chosen.has(name) {
@@ -54,12 +54,12 @@ func TestASuiteBringsWhatItNeedsAndNothingElse(t *testing.T) {
 
 func TestASuiteThatCannotRunIsNamedUnlessItIsExcluded(t *testing.T) {
 	withoutRoot := func(probe string) bool { return probe != root.probe }
-	lacks := selected(t, "--ci").lacks(withoutRoot)
-	if len(lacks) != 1 || !strings.HasSuffix(lacks[0].String(), "--skip histories,k8s,space") {
+	lacks := selected(t, "--ci", "--slot", "24h").lacks(withoutRoot)
+	if len(lacks) != 1 || !strings.HasSuffix(lacks[0].String(), "--skip histories,k8s,planted,scenarios,space") {
 		t.Fatalf("without root the run lacks %s", lacks)
 	}
-	chosen := selected(t, "--ci", "--skip", "histories,k8s", "--skip=space")
-	if lacks := chosen.lacks(withoutRoot); lacks != nil || len(chosen.excluded) != 3 {
+	chosen := selected(t, "--ci", "--slot", "24h", "--skip", "histories,k8s", "--skip=space")
+	if lacks := chosen.lacks(withoutRoot); lacks != nil || len(chosen.excluded) != 5 {
 		t.Errorf("with %s excluded the run lacks %s", chosen.excluded, lacks)
 	}
 }

@@ -89,11 +89,19 @@ func report(out io.Writer, s *schedule, excluded []string, took time.Duration) b
 	return good == len(s.jobs)
 }
 
+// printChoice prints what is needed to repeat the run, and what it does not cover.
+func printChoice(out io.Writer, chosen selection, seed uint64) {
+	fmt.Fprintf(out, "seed: %d (SEED=%[1]d repeats the random suites)\n", seed)
+	if chosen.slot != nil {
+		chosen.slot.print(out)
+	}
+}
+
 func list(out io.Writer, p plan) {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "suite\tlane\twhat it proves")
 	byLane := func(s suite) int {
-		return slices.Index(slices.Concat(javaLanes, endToEndLanes, []string{longRun}), s.lane)
+		return slices.Index(allLanes, s.lane)
 	}
 	for _, s := range slices.SortedStableFunc(slices.Values(p.suites), func(a, b suite) int { return byLane(a) - byLane(b) }) {
 		fmt.Fprintf(table, "%s\t%s\t%s\n", s.name, s.lane, s.proves)

@@ -29,6 +29,7 @@ var (
 		probe: `[ -n "${CHROMIUM:-}" ] || command -v chromium || command -v chromium-browser || command -v google-chrome`}
 	jdk17 = requirement{what: "a JDK 17", packages: []string{"openjdk-17-jdk-headless"},
 		probe: `[ -x "${JAVA17_HOME:-}/bin/javac" ] || ls /usr/lib/jvm/*17*/bin/javac`}
+	graalvm = requirement{what: "GraalVM or Mandrel in GRAALVM_HOME", probe: `[ -x "${GRAALVM_HOME:-}/bin/native-image" ]`}
 	// Without micromamba the container runtime is compiled, and runc needs this library.
 	seccomp = requirement{what: "the headers of libseccomp", probe: "pkg-config --exists libseccomp", packages: []string{"libseccomp-dev", "pkg-config"}}
 

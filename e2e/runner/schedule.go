@@ -74,8 +74,10 @@ func (s *schedule) next() []*job {
 	s.dropBlocked()
 	var used float64
 	var background int
+	var nodes bool
 	count := func(j *job) {
 		used += j.cores
+		nodes = nodes || j.nodes
 		if j.background() {
 			background++
 		}
@@ -87,7 +89,7 @@ func (s *schedule) next() []*job {
 	}
 	var started []*job
 	for _, j := range s.jobs {
-		if j.state != waiting || s.in(slices.Concat(j.needs, j.after), waiting, running) != nil {
+		if j.state != waiting || j.nodes && nodes || s.in(slices.Concat(j.needs, j.after), waiting, running) != nil {
 			continue
 		}
 		const rounding = 1e-9

@@ -20,11 +20,15 @@ type step struct {
 	// cores is how many CPU cores the step must be able to count on to meet its deadlines.
 	// A step with none has no deadlines, and gets only the CPU time that the others leave.
 	cores float64
+	// nodes marks a step that starts Kubernetes nodes. Their bridge and addresses are fixed, so only one such step runs at a time.
+	nodes bool
 	// limit is when the step is stopped as hung.
 	limit time.Duration
 	jvm   jvmOptions
 	// retry is nil for a step that is never repeated.
 	retry retryRule
+	// skips is a regular expression for the reports of skipped tests that are expected. Any other skip fails the step.
+	skips string
 }
 
 func (s step) background() bool { return s.cores == 0 }
@@ -57,6 +61,8 @@ type selection struct {
 	// suitesOf gives, for each step, the selected suites that contain it or need it.
 	suitesOf map[string][]string
 	excluded []string
+	// slot is nil if the caller has named what to run.
+	slot *slot
 }
 
 const longRun = "all"
@@ -67,8 +73,36 @@ func (p plan) isAmong(s suite, names ...string) bool {
 	return slices.Contains(names, s.name) || slices.Contains(names, s.lane) || isPart && slices.Contains(names, whole)
 }
 
-// choose selects the named suites and lanes, without the excluded ones, and all steps that they need.
-func (p plan) choose(names, excluded []string) (selection, error) {
+// stepsOf returns the names of the steps in the named suites and lanes.
+func (p plan) stepsOf(names ...string) []string {
+	var found []string
+	for _, s := range p.suites {
+		for _, own := range s.steps {
+			if p.isAmong(s, names...) {
+				found = append(found, own.name)
+			}
+		}
+	}
+	return found
+}
+
+// chooseForChange selects the fixed part, and fills the slot with steps that are not excluded.
+func (p plan) chooseForChange(c change, length time.Duration, excluded []string) (selection, error) {
+	without := p.stepsOf(excluded...)
+	filled := fillSlot(slices.DeleteFunc(rotation(), func(t turn) bool { return slices.Contains(without, t.step) }), c, length)
+	// The excluded steps are passed too, so that the report names their suites.
+	chosen, err := p.choose(nil, excluded, slices.Concat(fixedPart(), filled.chosen, without)...)
+	chosen.slot = &filled
+	return chosen, err
+}
+
+// choose selects the named suites and lanes and the single steps, without the excluded suites, and all steps that they need.
+func (p plan) choose(names, excluded []string, steps ...string) (selection, error) {
+	for _, name := range steps {
+		if !slices.Contains(p.stepsOf(allLanes...), name) {
+			return selection{}, fmt.Errorf("there is no step %q; e2e/ci --list-steps prints them, and with --long those of the long run", name)
+		}
+	}
 	for _, name := range slices.Concat(names, excluded) {
 		if !slices.ContainsFunc(p.suites, func(s suite) bool { return p.isAmong(s, name) }) {
 			return selection{}, fmt.Errorf("there is no suite or lane %q; e2e/ci --list prints them", name)
@@ -89,14 +123,15 @@ func (p plan) choose(names, excluded []string) (selection, error) {
 			include(needed, suite)
 		}
 	}
+	wanted := append(p.stepsOf(names...), steps...)
 	for _, s := range p.suites {
-		switch {
-		case !p.isAmong(s, names...):
-		case p.isAmong(s, excluded...):
-			chosen.excluded = append(chosen.excluded, s.name)
-		default:
-			for _, own := range s.steps {
+		for _, own := range s.steps {
+			switch {
+			case !slices.Contains(wanted, own.name):
+			case !p.isAmong(s, excluded...):
 				include(own.name, s.name)
+			case !slices.Contains(chosen.excluded, s.name):
+				chosen.excluded = append(chosen.excluded, s.name)
 			}
 		}
 	}

@@ -44,10 +44,8 @@ class CompactionSpaceTest {
   private long appliedIndex;
 
   static LongStream seeds() {
-    Long seed = Long.getLong("kvorum.seed");
-    return seed != null
-        ? LongStream.of(seed)
-        : LongStream.rangeClosed(1, Long.getLong("kvorum.tries", 4));
+    long first = Long.getLong("kvorum.seed", 1);
+    return LongStream.range(first, first + Long.getLong("kvorum.tries", 4));
   }
 
   @BeforeEach

@@ -1,0 +1,87 @@
+package main
+
+import (
+	"strings"
+	"time"
+
+	"kvorum.io/e2e/operator/groups"
+)
+
+// fixedPart lists the steps that every run of CI has. Every other step of a lane is in the rotation, which a test checks.
+func fixedPart() []string {
+	return []string{"mvnw-test", "lint-java", "lint-scripts", "lint-prose", "harness", "chart", "real-node",
+		"histories", "differential-3", "clientv3", "etcdctl", "upgrade-from-" + lastRelease}
+}
+
+// Regular expressions for the files of the product's parts.
+const (
+	storageFiles  = `^store/(raft|mvcc)/src/main/`
+	coreFiles     = `^store/(protocol|core|member)/src/main/`
+	portFiles     = `^store/net/src/main/`
+	backupFiles   = `^store/repository/|^store/.*/main/.*/backup/`
+	standbyFiles  = `^store/.*/main/.*([sS]tandby|/mirror/)`
+	convertFiles  = `^store/bbolt/|^store/.*/main/.*(/migrate/|Conversion)`
+	libraryFiles  = `^(discovery|store/client)/`
+	operatorFiles = `^operator/((api|core|engine|kubernetes|plugin)/)?src/main/|^(crds|charts/kvorum|e2e/k8s)/`
+	nativeFiles   = `^pom\.xml$|^store/[^/]+/pom\.xml$|^store/native/|^store/.*/main/resources/(META-INF/|application\.)|^\.mvn/`
+)
+
+// rotation lists the steps that take turns in the slot.
+func rotation() []turn {
+	of := func(step string, seconds time.Duration, paths ...string) turn {
+		return turn{step: step, cost: seconds * time.Second, paths: strings.Join(paths, "|")}
+	}
+	turns := []turn{
+		{step: "native-analysis", cost: 240 * time.Second, paths: nativeFiles, mandatory: true},
+		of("java-integration", 240, `^(store|discovery)/`),
+		of("soak", 230, `^e2e/soak/`, storageFiles, backupFiles),
+		of("disasters", 120, `^e2e/disasters/`, standbyFiles, backupFiles),
+		of("manual", 90, `^docs/[^/]+$|^e2e/docs/|^kvorum$|^store/(tools|config)/src/main/`),
+		of("etcd-tests", 340, `^e2e/peers/`, coreFiles, `^store/config/src/main/`),
+		of("java-store-processes", 200, `^store/`),
+		of("hostile", 60, `^e2e/hostile/`, portFiles),
+		of("gateway", 15, `^e2e/clients/`, portFiles),
+		of("apiserver", 200, `^operator/(kubernetes|src)/`, operatorFiles),
+		of("agent", 60, `^(e2e|store)/agent/`),
+		of("java-exhaustive", 300, `^store/(raft|mvcc|core|migration|repository)/|^operator/(core|engine)/`),
+		of("space", 70, `^e2e/space/`, storageFiles, `/propose/`),
+		of("migration", 40, `^e2e/migration/`, convertFiles),
+		of("console", 125, `^(e2e|operator)/console/`),
+		of("java-operator-processes", 150, `^operator/(core|engine|local)/`, libraryFiles),
+		of("differential-1", 25, `^e2e/differential/`, coreFiles, storageFiles),
+		of("commands", 25, `^e2e/clients/|^store/tools/src/main/`),
+		of("standby", 70, `^e2e/mixed/`, standbyFiles),
+		of("backups", 200, `^e2e/backup/`, backupFiles),
+		of("object-storage", 100, `^e2e/backup/|^store/repository/`),
+		of("conversion", 20, `^e2e/mixed/`, convertFiles),
+		of("mixed", 150, `^e2e/mixed/|^store/.*/main/.*/(peer|cluster|runtime|mirror)/`),
+		of("jetcd", 50, `^e2e/clients/`),
+		of("upgrade-from-"+secondRelease, 150, `^e2e/roll/`, storageFiles, backupFiles),
+		of("python", 25, `^e2e/clients/`),
+		of("mixed-standbys", 300, `^e2e/mixed/`, standbyFiles),
+		of("discovery", 30, `^e2e/clients/`, libraryFiles),
+		of("planted-bugs", 90, `^e2e/histories/|^store/core/.*/main/.*/lease/`),
+		of("observe", 15, `^e2e/clients/|^store/.*/main/.*(Metrics|Health)`),
+		of("mixed-conversions", 150, `^e2e/mixed/`, convertFiles),
+		of("permissions", 20, `^e2e/clients/|^store/core/.*/auth/`),
+		of("release", 240, `^(e2e/)?release/|^charts/|/src/main/dist/`),
+		of("dashboard", 20, `^e2e/monitoring/|/dashboards/`),
+		of("java-examples", 300, `^(e2e/java|examples|integrations)/`, libraryFiles),
+		of("patroni", 60, `^e2e/apps/`),
+		of("faults", 60, `^e2e/faults/`, storageFiles),
+		of("coredns", 20, `^e2e/apps/`),
+		of("upgrade-from-"+firstRelease, 150, `^e2e/roll/`, storageFiles, backupFiles),
+		of("node", 20, `^e2e/apps/`),
+		of("flood", 60, `^e2e/k8s/flood|^store/.*/main/.*(Quota|/usage/|/load/)`),
+		of("native-planted", 120, `^store/native/analy`),
+	}
+	for _, g := range groups.All() {
+		if takesTurns(g) {
+			turns = append(turns, turn{step: "operator-" + g.Name, cost: g.Time, paths: operatorFiles + `|^(e2e/operator|images|charts/kvorum-store)/`})
+		}
+	}
+	return turns
+}
+
+// takesTurns is false for the group of the fixed part, and for the one that needs GraalVM.
+func takesTurns(g groups.Group) bool { return g.Name != "essentials" && g.Name != "native" }
