@@ -1,5 +1,6 @@
 package io.kvorum.server.runtime;
 
+import io.grpc.ServerInterceptor;
 import io.grpc.ServerServiceDefinition;
 import io.kvorum.client.HistoryId;
 import io.kvorum.raft.log.SegmentedLog;
@@ -69,7 +70,9 @@ import io.kvorum.server.watch.WatchService;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -205,12 +208,24 @@ final class Services {
     all.add(telemetry.metrics());
     all.add(load.admission());
     ServerMetrics metrics = new ServerMetrics(all, node::status);
+    return new ClientPorts.Content(
+        services, interceptors(node, callRules), meter, outbound, inbound, local, new Gateway(local::channel, threads.programs(), kernel.limits().maxMessageBytes()), health, metrics,
+        () -> replica.members().view().clusterVersion(), entrance);
+  }
+
+  private List<ServerInterceptor> interceptors(RaftNode node, CallRules callRules) {
     AccessInterceptor permissions =
         new AccessInterceptor(access, () -> node.status().applied(), kernel.reads(), threads.timer(), kernel.limits().requestMillis(), config.auth().clientCertificates());
-    HistoryHeader history = new HistoryHeader(() -> HistoryId.format(replica.members().history().id()));
-    return new ClientPorts.Content(
-        services, telemetry.around(List.of(history, permissions, callRules, new StandbyInterceptor(standby), new AnswerLimits(), new OpenCallLimiter(MemoryShares.ofProcess().openCalls()), load.interceptor()), permissions), meter, outbound, inbound, local, new Gateway(local::channel, threads.programs(), kernel.limits().maxMessageBytes()), health, metrics,
-        () -> replica.members().view().clusterVersion(), entrance);
+    Map<InterceptorOrder, ServerInterceptor> all = new EnumMap<>(InterceptorOrder.class);
+    telemetry.addInterceptors(all, permissions);
+    all.put(InterceptorOrder.LOAD, load.interceptor());
+    all.put(InterceptorOrder.OPEN_CALLS, new OpenCallLimiter(MemoryShares.ofProcess().openCalls()));
+    all.put(InterceptorOrder.RESPONSE_MEMORY, new AnswerLimits());
+    all.put(InterceptorOrder.STANDBY, new StandbyInterceptor(standby));
+    all.put(InterceptorOrder.CALL_RULES, callRules);
+    all.put(InterceptorOrder.ACCESS, permissions);
+    all.put(InterceptorOrder.HISTORY_HEADER, new HistoryHeader(() -> HistoryId.format(replica.members().history().id())));
+    return InterceptorOrder.forGrpc(all);
   }
 
   private ServerServiceDefinition admin(Own own) {

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.InvalidPathException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 
@@ -48,14 +49,12 @@ final class Telemetry implements AutoCloseable {
         config.tracing().isEmpty() ? Optional.empty() : Tracing.start(config.tracing().get()));
   }
 
-  /** Returns the member's interceptors with those of this class, which come last and run first. */
-  List<ServerInterceptor> around(List<ServerInterceptor> others, AccessInterceptor access) {
-    List<ServerInterceptor> all = new ArrayList<>(others);
-    audit.ifPresent(log -> all.add(log.interceptor(access, metrics)));
+  /** Adds the interceptors of the features that are on. */
+  void addInterceptors(Map<InterceptorOrder, ServerInterceptor> to, AccessInterceptor access) {
+    audit.ifPresent(log -> to.put(InterceptorOrder.AUDIT, log.interceptor(access, metrics)));
     if (tracing.isPresent()) {
-      all.add(tracing.get().interceptor(metrics));
+      to.put(InterceptorOrder.TRACING, tracing.get().interceptor(metrics));
     }
-    return List.copyOf(all);
   }
 
   MetricSource metrics() {
