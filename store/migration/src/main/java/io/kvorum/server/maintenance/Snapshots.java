@@ -66,9 +66,9 @@ public final class Snapshots implements SnapshotExporter {
       stream.fail(EtcdError.SERVER_STOPPED.exception());
     } catch (ExecutionException stopping) {
       stream.fail(EtcdError.SERVER_STOPPED.exception());
-    } catch (SnapshotStream.GivenUpException given) {
-      LOG.warn("failed to send database snapshot to client", "error", given.getMessage());
-      stream.fail(given.status());
+    } catch (StatusRuntimeException given) {
+      LOG.warn("failed to send database snapshot to client", "error", given.getStatus().getDescription());
+      stream.fail(given);
     } catch (IOException | RuntimeException broken) {
       LOG.error("failed to send database snapshot to client", broken);
       stream.fail(failure(broken));

@@ -202,8 +202,7 @@ final class KeyFollower {
             .map(row -> row.getPair().getLease())
             .filter(lease -> lease != 0 && !local.lessor().contains(lease))
             .collect(Collectors.toSet());
-    Map<Long, Long> ttls = source.grantedTtls(unknown);
-    unknown.forEach(lease -> ttls.putIfAbsent(lease, LocalCluster.UNKNOWN_TTL_SECONDS));
+    Map<Long, Long> ttls = source.ttlsForCopies(unknown);
     propose(
         StandbyRequest.newBuilder().setChanges(changes.addAllGrants(LocalCluster.grants(ttls))));
   }

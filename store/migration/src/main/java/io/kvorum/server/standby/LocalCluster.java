@@ -47,12 +47,6 @@ public record LocalCluster(
   /** Each entry stays below this size, apart from its last row. */
   static final int ENTRY_BYTES = 512 << 10;
 
-  /**
-   * For a lease that the source has lost before it could be asked. The deletion of its keys is on
-   * its way.
-   */
-  static final long UNKNOWN_TTL_SECONDS = 60;
-
   private static final int LEASES_PER_ENTRY = 10_000;
   private static final int BUSY_ATTEMPTS_MAX = 150;
   private static final Duration BUSY_PAUSE = Duration.ofMillis(100);

@@ -67,6 +67,7 @@ import java.util.stream.Gatherers;
  * StatusRuntimeException}, also if that member has no leader. Thread-safe.
  */
 public final class RemoteCluster implements KeyHistory, AutoCloseable {
+  private static final long ENDED_LEASE_TTL_SECONDS = 60;
   private static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[1]);
   private static final Duration CALL_TIME = Duration.ofSeconds(10);
   private static final Duration HASH_TIME = Duration.ofMinutes(10);
@@ -251,6 +252,16 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
   public Map<Long, Long> grantedTtls(Collection<Long> ids) {
     Map<Long, Long> ttls = new HashMap<>();
     timesToLive(ids).forEach(lease -> ttls.put(lease.getID(), lease.getGrantedTTL()));
+    return ttls;
+  }
+
+  /**
+   * Returns a TTL for each lease. One that has ended gets a default, until the deletion of its keys
+   * arrives.
+   */
+  public Map<Long, Long> ttlsForCopies(Collection<Long> ids) {
+    Map<Long, Long> ttls = grantedTtls(ids);
+    ids.forEach(id -> ttls.putIfAbsent(id, ENDED_LEASE_TTL_SECONDS));
     return ttls;
   }
 

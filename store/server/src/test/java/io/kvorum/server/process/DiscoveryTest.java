@@ -156,7 +156,9 @@ class DiscoveryTest {
   @Test
   @Tag("integration")
   void or_through_etcd() throws Exception {
-    Path program = Path.of(System.getenv().getOrDefault("PEERS_BIN", "../../e2e/peers/bin"), "etcd").toAbsolutePath();
+    Path program =
+        Path.of(System.getenv().getOrDefault("PEERS_BIN", "../../e2e/peers/bin"), "etcd")
+            .toAbsolutePath();
     assumeThat(program).isExecutable();
     List<Integer> ports = FreePorts.some(2);
     String client = "http://127.0.0.1:" + ports.getFirst();

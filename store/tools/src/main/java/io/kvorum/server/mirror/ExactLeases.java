@@ -12,7 +12,6 @@ import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.server.standby.RemoteCluster;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -21,9 +20,6 @@ import java.util.stream.Collectors;
  * between two revisions, on the thread that writes them.
  */
 final class ExactLeases {
-  /** For a lease that the source has lost already. The deletion of its keys follows. */
-  private static final long UNKNOWN_TTL_SECONDS = 60;
-
   private final RemoteCluster source;
   private final RemoteCluster destination;
   private final LeaseRenewer renewer;
@@ -42,8 +38,7 @@ final class ExactLeases {
             .map(event -> event.getKv().getLease())
             .filter(id -> id != 0 && !granted.contains(id))
             .collect(Collectors.toSet());
-    Map<Long, Long> ttls = source.grantedTtls(missing);
-    missing.forEach(id -> grant(id, ttls.getOrDefault(id, UNKNOWN_TTL_SECONDS)));
+    source.ttlsForCopies(missing).forEach(this::grant);
   }
 
   void revoked(long id) {

@@ -30,6 +30,7 @@ import io.kvorum.protocol.v1.BackupSegmentChunk;
 import io.kvorum.protocol.v1.BackupSegmentRequest;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.LogView;
+import io.kvorum.server.base.BlockingResponseStream;
 import io.kvorum.server.base.Kernel;
 import io.kvorum.server.base.Version;
 import io.kvorum.server.cluster.History;
@@ -141,11 +142,11 @@ public final class BackupService extends BackupGrpc.BackupImplBase implements Au
 
   @Override
   public void segment(BackupSegmentRequest request, StreamObserver<BackupSegmentChunk> observer) {
-    Flow<BackupSegmentChunk> flow = new Flow<>((ServerCallStreamObserver<BackupSegmentChunk>) observer);
+    BlockingResponseStream<BackupSegmentChunk> flow = new BlockingResponseStream<>((ServerCallStreamObserver<BackupSegmentChunk>) observer, "backup");
     stream(flow, () -> sendFile(handles.use(request.getHandle()), request.getName(), request.getOffset(), flow));
   }
 
-  private static void sendFile(Handle handle, String name, long from, Flow<BackupSegmentChunk> flow) throws IOException {
+  private static void sendFile(Handle handle, String name, long from, BlockingResponseStream<BackupSegmentChunk> flow) throws IOException {
     long length = handle.length(name);
     if (from < 0 || from > length) {
       throw Status.OUT_OF_RANGE.withDescription("file " + name + " has " + length + " bytes").asRuntimeException();
@@ -203,11 +204,11 @@ public final class BackupService extends BackupGrpc.BackupImplBase implements Au
 
   @Override
   public void log(BackupLogRequest request, StreamObserver<BackupLogChunk> observer) {
-    Flow<BackupLogChunk> flow = new Flow<>((ServerCallStreamObserver<BackupLogChunk>) observer);
+    BlockingResponseStream<BackupLogChunk> flow = new BlockingResponseStream<>((ServerCallStreamObserver<BackupLogChunk>) observer, "backup");
     stream(flow, () -> sendLog(handles.use(request.getHandle()), request.getFromIndex(), flow));
   }
 
-  private void sendLog(Handle handle, long from, Flow<BackupLogChunk> flow) {
+  private void sendLog(Handle handle, long from, BlockingResponseStream<BackupLogChunk> flow) {
     long last = handle.frozen.index();
     for (long next = from; next <= last; ) {
       BackupLogChunk.Builder chunk = BackupLogChunk.newBuilder();
@@ -306,7 +307,7 @@ public final class BackupService extends BackupGrpc.BackupImplBase implements Au
     }
   }
 
-  private void stream(Flow<?> flow, Work work) {
+  private void stream(BlockingResponseStream<?> flow, Work work) {
     try {
       workers.senders.execute(
           () -> {

@@ -1,4 +1,4 @@
-package io.kvorum.server.backup.service;
+package io.kvorum.server.base;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -6,15 +6,21 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.kvorum.client.EtcdError;
 import java.util.concurrent.TimeUnit;
 
-/** One stream to a caller, no faster than the caller takes it: the thread that sends waits, a message or two at a time are on the way. */
-final class Flow<T> {
+/** Sends responses no faster than the client reads them, by blocking the thread that sends. */
+public final class BlockingResponseStream<T> {
   private static final int READY_BYTES = 512 << 10;
 
   private final ServerCallStreamObserver<T> observer;
+  private final String content;
   private boolean cancelled;
 
-  /** To be made while the call is being taken: later no handler can be set. */
-  Flow(ServerCallStreamObserver<T> observer) {
+  /**
+   * The service must create the stream at once, while gRPC still accepts handlers.
+   *
+   * @param content what errors call the responses, such as "backup"
+   */
+  public BlockingResponseStream(ServerCallStreamObserver<T> observer, String content) {
+    this.content = content;
     this.observer = observer;
     observer.setOnReadyThreshold(READY_BYTES);
     observer.setOnReadyHandler(this::wake);
@@ -31,12 +37,11 @@ final class Flow<T> {
   }
 
   /**
-   * Waits until the caller takes more, then sends.
+   * Waits until the client can take the message, and sends it.
    *
-   * @param stallSeconds how long
-   * @throws StatusRuntimeException when the caller went away or took nothing
+   * @throws StatusRuntimeException if the client has gone, or has read nothing for stallSeconds
    */
-  void send(T message, int stallSeconds) {
+  public void send(T message, int stallSeconds) {
     awaitReady(stallSeconds);
     observer.onNext(message);
   }
@@ -46,7 +51,10 @@ final class Flow<T> {
     while (!cancelled && !observer.isReady()) {
       long left = end - System.nanoTime();
       if (left <= 0) {
-        throw Status.ABORTED.withDescription("the client has read nothing of the backup for " + stallSeconds + " s").asRuntimeException();
+        throw Status.ABORTED
+            .withDescription(
+                "the client has read nothing of the " + content + " for " + stallSeconds + " s")
+            .asRuntimeException();
       }
       try {
         wait(TimeUnit.NANOSECONDS.toMillis(left) + 1);
@@ -56,15 +64,17 @@ final class Flow<T> {
       }
     }
     if (cancelled) {
-      throw Status.CANCELLED.withDescription("the client cancelled the backup or disconnected").asRuntimeException();
+      throw Status.CANCELLED
+          .withDescription("the client cancelled the " + content + " or disconnected")
+          .asRuntimeException();
     }
   }
 
-  void end() {
+  public void end() {
     observer.onCompleted();
   }
 
-  void fail(StatusRuntimeException reason) {
+  public void fail(StatusRuntimeException reason) {
     if (!observer.isCancelled()) {
       observer.onError(reason);
     }
