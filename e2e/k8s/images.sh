@@ -1,79 +1,78 @@
 #!/usr/bin/env bash
-# images.sh [native] [VERSION=FEATURE_LEVEL ...]   (default: 0.1.0=2 0.2.0=3)
-# Kvorum's images for the tests: $BIN/images/store-VERSION.tar and operator-VERSION.tar, one per version stamp, on this machine's C library; the discovery
-# library beside them; a client and an application. With "native" also native-VERSION.tar, which needs GraalVM.
-# images.sh built   compiles no Java: it packs what `./mvnw -DskipTests package` has built, with the tag 0.1.0, into $BIN/images/built. It writes only there and in
-# images/target. To save CPU time, every JVM of these images uses the C1 compiler alone, and the operator, which starts once or twice, has no startup cache.
-# The distribution in store/server/target/kvorum stays what it is; an archive that is newer than it is not made again.
+# images.sh [quick] [native]
+# Packs what `./mvnw -DskipTests package` has built as images/pom.xml describes, on this machine's C library. It compiles no Java,
+# and writes only to images/target and $BIN/images. It keeps archives that are newer than the distributions.
+#   store.tar, operator.tar   each with two tags: the version of pom.xml, and the next minor version (see next_version.py)
+#   etcdctl.tar, app.tar      a client and an application for pods
+# quick    saves CPU time: every JVM uses only the C1 compiler, and the operator has no AOT cache. It writes to $BIN/images/quick.
+# native   adds native.tar, of what `./mvnw -Pnative -DskipTests package` has built.
 set -euo pipefail
+# shellcheck source=/dev/null
 . "$(dirname "$0")/env.sh"
 root=$(cd "$HERE/../.." && pwd)
-out=$BIN/images
-pack_built() {
-	local store=$root/store/server/target/kvorum operator=$root/operator/target/kvorum-operator quick=-XX:TieredStopAtLevel=1 start=$SECONDS file
-	local discovery=("$root"/discovery/target/kvorum-discovery-*[0-9T].jar)
-	for file in "$store/lib/kvorum.jar" "$operator/lib/kvorum-operator.jar" "${discovery[0]}"; do
-		[ -e "$file" ] || { echo "images.sh: $file is missing; build it with ./mvnw -DskipTests package" >&2; exit 1; }
-	done
-	cp "${discovery[0]}" "$out/discovery.jar"
-	if [ -e "$out/store-0.1.0.tar" ] && [ -z "$(find "$store" "$operator" "$root/images/pom.xml" "$HERE/images.sh" -cnewer "$out/store-0.1.0.tar" -print -quit)" ]; then
-		return
-	fi
-	IMAGE_ENV=JAVA_TOOL_OPTIONS=$quick "$HERE/base.sh" "$out/base.tar"
-	JAVA_TOOL_OPTIONS="$quick -Dkvorum.training.calls=100" "$root/mvnw" -B --no-transfer-progress -f "$root/images/pom.xml" package -Dmaven.test.skip -Dkvorum.image.operator.trained \
-		-Dkvorum.image.base="tar://$out/base.tar" -Dkvorum.image.store=localhost/kvorum:0.1.0 -Dkvorum.image.operator=localhost/kvorum-operator:0.1.0 \
+out=$BIN/images target=$root/images/target
+inputs=("$root/store/server/target/kvorum/lib" "$root/operator/target/kvorum-operator/lib")
+image_env='' java_options='' native='' options=()
+for argument in "$@"; do
+	case $argument in
+	quick)
+		out=$out/quick image_env=JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1
+		java_options="-XX:TieredStopAtLevel=1 -Dkvorum.training.calls=100"
+		options+=(-Dkvorum.image.operator.trained)
+		;;
+	native)
+		native=native
+		inputs+=("$root/store/server/target/kvorum-native")
+		options+=(-Pnative)
+		;;
+	*) echo "images.sh: the argument $argument is unknown; usage: images.sh [quick] [native]" >&2 && exit 2 ;;
+	esac
+done
+for input in "${inputs[@]}"; do
+	[ -e "$input" ] || { echo "images.sh: $input is missing; build it with ./mvnw ${native:+-Pnative }-DskipTests package" >&2 && exit 1; }
+done
+mkdir -p "$out" "$target"
+exec 9>"$target/.lock"
+flock -w 1800 9
+temporary=$(mktemp -d)
+trap 'rm -rf "$temporary"' EXIT
+
+outdated() { # ARCHIVE INPUT...
+	[ ! -e "$1" ] || [ -n "$(find "${@:2}" -cnewer "$1" -print -quit)" ]
+}
+
+pack_distributions() {
+	# shellcheck disable=SC2016 # Maven expands it.
+	local start=$SECONDS tag='${project.version}'
+	IMAGE_ENV=$image_env "$HERE/base.sh" "$temporary/base.tar"
+	JAVA_TOOL_OPTIONS=$java_options "$root/mvnw" -B --no-transfer-progress -f "$root/images/pom.xml" package -Dmaven.test.skip "${options[@]}" \
+		-Dkvorum.image.{base,native.base}="tar://$temporary/base.tar" -Dkvorum.image.store="localhost/kvorum:$tag" \
+		-Dkvorum.image.operator="localhost/kvorum-operator:$tag" -Dkvorum.image.native="localhost/kvorum-native:$tag" \
 		-Djib.useOnlyProjectCache -Djib.disableUpdateChecks >"$out/maven.log" 2>&1 || {
 		tail -n 30 "$out/maven.log" >&2
 		exit 1
 	}
-	mv "$root/images/target/kvorum-operator.tar" "$out/operator-0.1.0.tar"
-	mv "$root/images/target/kvorum-store.tar" "$out/store-0.1.0.tar"
+	"$HERE/next_version.py" "$target/kvorum-operator.tar" "$out/operator.tar"
+	"$HERE/next_version.py" "$target/kvorum-store.tar" "$out/store.tar" --stamp "$target/store"
+	rm "$target"/kvorum-{operator,store}.tar
+	[ -z "$native" ] || mv "$target/kvorum-native.tar" "$out/native.tar"
 	echo "images of the built distributions: $((SECONDS - start)) s"
 }
-native=
-[ "${1:-}" != native ] || { native=native && shift; }
-[ $# -gt 0 ] || set -- 0.1.0=2 0.2.0=3
-if [ "$1" = built ]; then
-	shift
-	out=$out/built
-	mkdir -p "$out"
-	pack_built
+
+pack_program() { # NAME FILE
+	install -D "$2" "$temporary/$1/bin/$1"
+	mkdir "$temporary/$1/etc"
+	echo 'hosts: files dns' >"$temporary/$1/etc/nsswitch.conf"
+	"$HERE/image.sh" "localhost/$1:1" "$temporary/$1" "$out/$1.tar" "/bin/$1"
+}
+
+if outdated "$out/${native:-store}.tar" "${inputs[@]}" "$root/images/pom.xml" "$HERE"/{images.sh,base.sh,next_version.py}; then
+	pack_distributions
 fi
-mkdir -p "$out"
-[ -e "$out/base.tar" ] || "$HERE/base.sh" "$out/base.tar"
-for stamp in "$@"; do
-	version=${stamp%=*} level=${stamp#*=}
-	[ "$out/${native:-store}-$version.tar" -nt "$root/store/server/target/kvorum/lib/kvorum.jar" ] && [ -e "$out/discovery.jar" ] && continue
-	s=$SECONDS
-	t=$(mktemp -d)
-	trap 'rm -rf "$t"' EXIT
-	nice -n "${BUILD_NICE:-10}" "$root/mvnw" -B --no-transfer-progress "-Pimage${native:+,native}" -pl "store/server,operator,images,discovery${native:+,store/native}" -am package -Dmaven.test.skip -Dkvorum.aot.skip -Dkvorum.dist="$t/kvorum" \
-		-Dkvorum.version="$version" -Dkvorum.featureLevel="$level" -Dkvorum.native.dist="$t/native" -Dkvorum.image.native="localhost/kvorum-native:$version" \
-		-Dkvorum.image.base="tar://$out/base.tar" -Dkvorum.image.native.base="tar://$out/base.tar" -Dkvorum.image.store="localhost/kvorum:$version" \
-		-Dkvorum.image.operator="localhost/kvorum-operator:$version" >"$out/$version.log" 2>&1 || {
-		tail -n 30 "$out/$version.log" >&2
-		exit 1
-	}
-	mv "$root/images/target/kvorum-operator.tar" "$out/operator-$version.tar"
-	mv "$root/images/target/kvorum-store.tar" "$out/store-$version.tar"
-	[ -z "$native" ] || mv "$root/images/target/kvorum-native.tar" "$out/native-$version.tar"
-	cp "$root"/discovery/target/kvorum-discovery-*[0-9T].jar "$out/discovery.jar"
-	rm -rf "$t"
-	echo "store-$version.tar $((SECONDS - s))s $(du -h "$out/store-$version.tar" | cut -f1)"
-done
-if [ ! -e "$out/client-etcdctl.tar" ]; then # a client in a pod
-	t=$(mktemp -d)
-	trap 'rm -rf "$t"' EXIT
-	mkdir -p "$t/bin" "$t/etc"
-	cp "$BIN/etcdctl" "$t/bin/"
-	echo 'hosts: files dns' >"$t/etc/nsswitch.conf"
-	"$HERE/image.sh" localhost/etcdctl:1 "$t" "$out/client-etcdctl.tar" /bin/etcdctl
+if outdated "$out/etcdctl.tar" "$BIN/etcdctl"; then
+	pack_program etcdctl "$BIN/etcdctl"
 fi
-if [ ! "$out/client-app.tar" -nt "$HERE/../app/main.go" ]; then # an application and its callers
-	t=$(mktemp -d)
-	trap 'rm -rf "$t"' EXIT
-	mkdir -p "$t/bin" "$t/etc"
-	CGO_ENABLED=0 nice -n "${BUILD_NICE:-10}" go build -C "$HERE/.." -trimpath -o "$t/bin/app" ./app
-	echo 'hosts: files dns' >"$t/etc/nsswitch.conf"
-	"$HERE/image.sh" localhost/app:1 "$t" "$out/client-app.tar" /bin/app
+if outdated "$out/app.tar" "$HERE/../app"; then
+	CGO_ENABLED=0 go build -C "$HERE/.." -trimpath -o "$temporary/program" ./app
+	pack_program app "$temporary/program"
 fi

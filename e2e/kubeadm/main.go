@@ -69,7 +69,7 @@ func run(keep bool) (failure error) {
 	}{
 		{"a control plane on etcd", p.up},
 		{"etcd's leader is killed", p.undisturbed(p.killLeader)},
-		{"to Kvorum", p.undisturbed(func() error { return inOrder(p.prepare, p.move("5. Start Kvorum", storeImage)) })},
+		{"to Kvorum", p.undisturbed(func() error { return inOrder(p.prepare, p.move("5. Start Kvorum", storeImage())) })},
 		{"smoke.sh", func() error { return p.command("k8s/smoke.sh") }},
 		{"operator and a KvorumCluster", func() error { return p.command("go", "run", "./operator", "-keep", "-scenarios", "install") }},
 		{"what the API server uses", p.features},

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
@@ -15,14 +16,20 @@ import (
 	"go.uber.org/zap"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/clientcmd"
+
+	"kvorum.io/e2e/project"
 )
 
 const (
-	storeImage = "localhost/kvorum:0.1.0"
-	etcdImage  = "localhost/etcd:1"
-	manifest   = "etc/kubernetes/manifests/etcd.yaml"
-	callLimit  = 15 * time.Second
+	etcdImage = "localhost/etcd:1"
+	manifest  = "etc/kubernetes/manifests/etcd.yaml"
+	callLimit = 15 * time.Second
 )
+
+func storeImage() string {
+	version, _ := project.Versions()
+	return "localhost/kvorum:" + version
+}
 
 // node is one machine of the control plane, counted from 1.
 type node int
@@ -71,7 +78,7 @@ func newPlane() (*plane, error) {
 	bin, pki := cmp.Or(os.Getenv("K8S_BIN"), here+"/k8s/bin"), p.file(1, "etc/kubernetes/pki")
 	path := []string{bin, cmp.Or(os.Getenv("PEERS_BIN"), here+"/peers/bin"), filepath.Dir(here) + "/store/server/target/kvorum/bin", os.Getenv("PATH")}
 	p.env = append(os.Environ(), "K8S_RUN="+run, "K8S_NODES=3", "K8S_ETCD="+joined(nodes, node.client), "PATH="+strings.Join(path, ":"),
-		"K8S_IMAGES="+bin+"/etcd.tar "+bin+"/images/store-0.1.0.tar",
+		"K8S_IMAGES="+bin+"/etcd.tar "+bin+"/images/store.tar",
 		fmt.Sprintf("K8S_APISERVER_ARGS=--etcd-cafile=%[1]s/etcd/ca.crt --etcd-certfile=%[1]s/apiserver-etcd-client.crt --etcd-keyfile=%[1]s/apiserver-etcd-client.key "+
 			"--etcd-compaction-interval=20s --shutdown-watch-termination-grace-period=2s", pki))
 	return p, nil
@@ -133,10 +140,10 @@ func (p *plane) up() error {
 	if err != nil {
 		return err
 	}
-	patch = strings.Replace(patch, "registry.example/kvorum:0.4.0", storeImage, 1)
+	patch = regexp.MustCompile(`registry\.example/kvorum:[^"]+`).ReplaceAllLiteralString(patch, storeImage())
 	err = inOrder(
 		func() error { return p.command("k8s/build.sh", "kubeadm", "node", "runtime", "tools") },
-		func() error { return p.command("k8s/images.sh", "0.1.0=2") })
+		func() error { return p.command("k8s/images.sh") })
 	if err != nil {
 		return err
 	}

@@ -35,7 +35,7 @@ metadata: {name: backups, namespace: NAMESPACE}
 spec: {accessModes: [ReadWriteOnce], storageClassName: local, VOLUME resources: {requests: {storage: 1Gi}}}
 `
 
-const shopYaml = `
+var shopYaml = `
 apiVersion: kvorum.io/v1alpha1
 kind: KvorumCluster
 metadata: {name: NAME, namespace: NAMESPACE}

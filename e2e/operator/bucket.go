@@ -19,7 +19,7 @@ type bucket struct {
 // s3 runs e2e/backup/s3.sh.
 func (w *world) s3(args ...string) error {
 	cmd := exec.Command(filepath.Join(filepath.Dir(w.scripts), "backup", "s3.sh"), args...)
-	cmd.Env = append(os.Environ(), "PEERS_BIN="+w.bin, "S3_HOST="+hostAddress(), "TLS=1")
+	cmd.Env = append(os.Environ(), "S3_HOST="+hostAddress(), "TLS=1")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("s3.sh %s: %w: %s", strings.Join(args, " "), err, out)
 	}
@@ -28,7 +28,7 @@ func (w *world) s3(args ...string) error {
 
 func (w *world) startBucket() (bucket, error) {
 	b := bucket{dir: filepath.Join(w.run, "s3"), values: map[string]string{}}
-	if err := w.s3("build", w.bin); err != nil {
+	if err := w.s3("build"); err != nil {
 		return b, err
 	}
 	if err := w.s3("start", b.dir); err != nil {

@@ -49,8 +49,9 @@ func install(w *world) error {
 	if out, err := d.client("get", "--discovery-srv", fmt.Sprintf("%s-client.%s.svc.cluster.local", d.name, d.namespace), "get", "kept"); err != nil || !strings.Contains(out, "value") {
 		return fmt.Errorf("found by SRV records, the cluster answered %q, %v", out, err)
 	}
-	if out, err := d.client("stranger", "--endpoints", service, "--user", "root:wrong", "get", "kept"); err == nil {
-		return fmt.Errorf("a wrong password was let in: %q", out)
+	_, err := d.client("stranger", "--endpoints", service, "--user", "root:wrong", "get", "kept")
+	if err := wantError("a login with a wrong password", err, "authentication failed"); err != nil {
+		return err
 	}
 	if value, err := d.read("kept"); err != nil || value != "value" {
 		return fmt.Errorf("read %q, %v", value, err)
@@ -150,6 +151,10 @@ func version(w *world) error {
 	if err != nil {
 		return err
 	}
+	old, err := d.featureLevels()
+	if err != nil {
+		return err
+	}
 	return d.underWrites("version", 1, func(*ledger) error {
 		begin := time.Now()
 		if err := d.patch(`{"version": "` + newVersion + `"}`); err != nil {
@@ -168,7 +173,14 @@ func version(w *world) error {
 				return fmt.Errorf("%s reports version %q", m.text("name"), m.text("version"))
 			}
 		}
-		return nil
+		want := featureLevels{supported: old.supported + 1, active: old.supported + 1}
+		return await("the cluster has the next feature level", 30*time.Second, func() error {
+			now, err := d.featureLevels()
+			if err == nil && now != want {
+				err = fmt.Errorf("the levels are %+v instead of %+v", now, want)
+			}
+			return err
+		})
 	})
 }
 

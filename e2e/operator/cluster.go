@@ -28,7 +28,7 @@ func (w *world) the() deployed { return deployed{w, "demo", "demo"} }
 
 // demoYaml has short delays where a user would wait minutes: the scenarios show what happens, not how patient the operator can be.
 // The lowest bcrypt cost saves the CPU time of the many logins.
-const demoYaml = `
+var demoYaml = `
 apiVersion: v1
 kind: Namespace
 metadata: {name: demo, labels: {pod-security.kubernetes.io/enforce: restricted}}
@@ -306,10 +306,9 @@ spec:
   containers:
   - name: etcdctl
     image: localhost/etcdctl:1
-    args: ["%s"]
+    args: ["--user=root:$(PASSWORD)", "%s"]
     env:
     - {name: PASSWORD, valueFrom: {secretKeyRef: {name: %s-root, key: password}}}
-    - {name: ETCDCTL_USER, value: "root:$(PASSWORD)"}
     - {name: ETCDCTL_CACERT, value: /trust/ca.crt}
     securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
     volumeMounts: [{name: trust, mountPath: /trust}]

@@ -25,7 +25,7 @@ const (
 )
 
 // callersYaml are two clients that find the service through the agents beside them: clientv3's own resolver, and Kvorum's for gRPC-Java.
-const callersYaml = `
+var callersYaml = `
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: caller-go, namespace: market}
@@ -127,7 +127,7 @@ func (w *world) startCallers() error {
 	if err != nil {
 		return err
 	}
-	library, err := os.ReadFile(filepath.Join(w.images, "discovery.jar"))
+	library, err := os.ReadFile(filepath.Join(w.root, "discovery", "target", "kvorum-discovery-"+oldVersion+".jar"))
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // weekYaml is a cluster as somebody keeps it in Git, in a namespace with a quota on everything and a LimitRange.
-const weekYaml = `
+var weekYaml = `
 apiVersion: v1
 kind: Namespace
 metadata: {name: week, labels: {pod-security.kubernetes.io/enforce: restricted}}

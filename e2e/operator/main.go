@@ -1,6 +1,6 @@
 // Command operator runs Kvorum on a real Kubernetes (e2e/k8s) and does to it what users and machines do.
 //
-//	operator [-nodes N] [-short] [-scenarios NAME,…] [-keep] [-as-is]
+//	operator [-short] [-group NAME | -scenarios NAME,…] [-nodes N] [-keep] [-as-is]
 //
 // It builds what is missing (binaries, images), starts a cluster of its own, runs the scenarios, and takes the cluster down, also after a signal. The last line is
 // "N passed, N failed". A failure prints statuses and the ends of the logs; everything else is in K8S_BIN/failed/SCENARIO. Needs root, except for -nodes 0.
@@ -8,12 +8,10 @@ package main
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"os"
 	"os/signal"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -28,24 +26,19 @@ type world struct {
 	short  bool
 }
 
-// scenario is one promise, shown.
-type scenario struct {
-	name  string
-	nodes int // how many it needs at least
-	run   func(*world) error
-}
-
 // note prints a figure or a fact of the running scenario.
 func note(format string, args ...any) { fmt.Printf("    "+format+"\n", args...) }
 
 func main() {
-	nodes := flag.Int("nodes", 3, "nodes of the cluster; scenarios that need more are left out")
-	short := flag.Bool("short", false, "run the scenarios of CI, with released Kubernetes programs and images of the distributions that are already built")
-	only := flag.String("scenarios", "", "comma-separated names; default: all that the nodes allow, or those of -short")
+	var c choice
+	flag.IntVar(&c.nodes, "nodes", defaultNodes, "nodes of the cluster; -1 means those of the group, or else 3")
+	flag.StringVar(&c.group, "group", "", "run this group of scenarios: "+strings.Join(groupNames(), ", "))
+	flag.StringVar(&c.names, "scenarios", "", "comma-separated names; default: all that the nodes allow, or with -short the group essentials")
+	flag.BoolVar(&c.short, "short", false, "save CPU time as CI does, with released Kubernetes programs and without the C2 compiler, and stop at the first failure")
 	keep := flag.Bool("keep", false, "leave the cluster up at the end; a cluster that is up is used")
 	asIs := flag.Bool("as-is", false, "use the cluster that is up as it is: build and load nothing, and leave it up")
 	flag.Parse()
-	if err := run(untilStopped(), *nodes, *short, *only, *keep || *asIs, *asIs); err != nil {
+	if err := run(untilStopped(), c, *keep || *asIs, *asIs); err != nil {
 		fmt.Println(err)
 		os.Exit(1)
 	}
@@ -66,19 +59,19 @@ func untilStopped() context.Context {
 	return ctx
 }
 
-func run(ctx context.Context, nodes int, short bool, only string, keep, asIs bool) error {
-	w, err := newWorld(nodes, short)
+func run(ctx context.Context, c choice, keep, asIs bool) error {
+	stages, nodes, err := c.plan()
 	if err != nil {
 		return err
 	}
-	stages, err := plan(nodes, short, only)
+	w, err := newWorld(nodes, c.short)
 	if err != nil {
 		return err
 	}
 	if err := w.checkMachine(); err != nil {
 		return err
 	}
-	chosen := slices.Concat(slices.Concat(stages...)...)
+	chosen := scenariosOf(stages)
 	if !keep {
 		os.Setenv("K8S_OWNER", strconv.Itoa(os.Getpid()))
 	}
@@ -100,28 +93,4 @@ func run(ctx context.Context, nodes int, short bool, only string, keep, asIs boo
 	r.runAll(ctx, stages)
 	down()
 	return r.summary(chosen)
-}
-
-// plan returns the stages of the run: those of the short run, or else one lane of the chosen scenarios.
-func plan(nodes int, short bool, only string) ([]stage, error) {
-	if short && nodes == 0 {
-		return nil, errors.New("-short needs a node: use -nodes 1")
-	}
-	if short && only == "" {
-		return shortRun(), nil
-	}
-	var chosen lane
-	names := strings.Split(only, ",")
-	for _, s := range scenarios {
-		if only != "" && slices.Contains(names, s.name) || only == "" && s.nodes <= nodes && !isNative(s) {
-			chosen = append(chosen, s)
-		}
-	}
-	if only != "" && len(chosen) != len(names) {
-		return nil, fmt.Errorf("no such scenario among %s", only)
-	}
-	if i := slices.IndexFunc(chosen, func(s scenario) bool { return isRolling(s) || isNative(s) }); short && i >= 0 {
-		return nil, fmt.Errorf("the scenario %s needs images that -short does not build: run it without -short", chosen[i].name)
-	}
-	return []stage{{chosen}}, nil
 }

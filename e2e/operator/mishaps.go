@@ -9,7 +9,7 @@ import (
 
 // trialYaml is a cluster with a typo in its image name. It goes into the namespace of firstWeek, where two of the names that it needs are
 // taken.
-const trialYaml = `
+var trialYaml = `
 apiVersion: v1
 kind: Service
 metadata: {name: trial-client, namespace: week}

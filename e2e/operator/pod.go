@@ -8,13 +8,14 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"kvorum.io/e2e/project"
 )
 
-const (
-	oldVersion = "0.1.0" // the stamps of e2e/k8s/images.sh
-	newVersion = "0.2.0"
-	storeImage = "localhost/kvorum"
-)
+const storeImage = "localhost/kvorum"
+
+// oldVersion is the tag of the images as they were built. The store's image of newVersion reports that version and the next feature level.
+var oldVersion, newVersion = project.Versions()
 
 // podYaml is a member alone, as restricted as Kubernetes' "restricted" level asks for.
 const podYaml = `
@@ -96,6 +97,12 @@ func pod(w *world) error {
 	}
 	if p, err = w.readyPod("pod", "store"); err != nil {
 		return err
+	}
+	if process, err = w.process(p); err != nil {
+		return err
+	}
+	if err := checkProcess(process); err != nil {
+		return fmt.Errorf("with the newer image: %w", err)
 	}
 	out, err := w.command(context.Background(), "", "etcdctl", "--endpoints", p.text("status", "podIP")+":2379", "get", "a")
 	if err != nil || out != "a\n1\n" {

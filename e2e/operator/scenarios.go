@@ -1,86 +1,68 @@
 package main
 
-import "slices"
+// scenario tests one promise.
+type scenario struct {
+	name    string
+	nodes   int // how many it needs at least
+	run     func(*world) error
+	needs   string // the scenario whose objects it uses
+	removes string // the scenario whose objects it deletes
+	alone   bool   // It disturbs the operator, the CRDs or a node, so no other scenario may run beside it.
+}
 
-// scenarios run in this order: those from install on share one cluster, each leaves it Ready. Those from backup to
-// final-backup share another, and each needs the one before; inject-fail-open and discovery need inject.
+// scenarios run in this order unless a group gives another. Each one must also be in a group of the package groups.
 var scenarios = []scenario{
-	{"definitions", 0, definitions},
-	{"pod", 1, pod},
-	{"members", 3, members},
-	{"store-chart", 1, storeChart},
-	{"store-chart-move", 1, storeChartMove},
-	{"install", 1, install},
-	{"helm-test", 1, helmTest},
-	{"authentication", 1, authentication},
-	{"scale", 1, scale},
-	{"leader-transfer", 1, leaderTransfer},
-	{"compaction", 1, compaction},
-	{"configuration", 3, configuration},
-	{"version", 1, version},
-	{"growth", 1, growth},
-	{"hibernate", 1, hibernate},
-	{"native", 1, native},
-	{"certificates", 1, certificates},
-	{"connect-an-application", 1, connectAnApplication},
-	{"collect-a-support-bundle", 1, collectASupportBundle},
-	{"restore-application-users", 1, restoreApplicationUsers},
-	{"inject", 1, inject},
-	{"inject-fail-open", 1, failOpen},
-	{"discovery", 1, discovery},
-	{"backup", 1, backupTaken},
-	{"backup-damaged", 1, backupDamaged},
-	{"backup-s3", 1, backupS3},
-	{"schedule", 1, scheduled},
-	{"destroyed", 1, destroyed},
-	{"restore-in-place", 1, restoreInPlace},
-	{"final-backup", 1, finalBackup},
-	{"backup-applied-again", 1, backupAppliedAgain},
-	{"connect-during-bootstrap", 1, connectDuringBootstrap},
-	{"delete-and-apply-again", 1, deleteAndApplyAgain},
-	{"start-empty-on-request", 1, startEmptyOnRequest},
-	{"restore-a-namespace", 1, restoreANamespace},
-	{"damage-a-volume", 1, damageAVolume},
-	{"deleted-by-mistake", 1, deletedByMistake},
-	{"behind-a-load-balancer", 1, behindALoadBalancer},
-	{"storage-class", 1, storageClass},
-	{"standby", 1, standby},
-	{"etcd-snapshot", 1, etcdSnapshot},
-	{"quotas", 1, quotas},
-	{"drain", 3, drain},
-	{"plug", 3, plug},
-	{"claim", 3, claim},
-	{"delete-a-node", 3, deleteANode},
-	{"abandon-a-node", 3, abandonANode},
-	{"operator-killed", 3, operatorKilled},
-	{"operator-upgraded", 1, operatorUpgraded},
-	{"namespaces", 1, namespaces},
-	{"quorum", 3, quorum},
-	{"gone", 1, gone},
-	{"first-week", 1, firstWeek},
-}
-
-// rolling are those that take a second version of the images, which costs minutes to make.
-var rolling = []string{"pod", "members", "version", "operator-upgraded", "namespaces"}
-
-func isRolling(s scenario) bool { return slices.Contains(rolling, s.name) }
-
-// shortRun is what CI runs. The scenarios of the cluster "demo" and those of backups mostly wait, so they run side by side. None of them stops the operator.
-func shortRun() []stage {
-	return []stage{
-		{laneOf("definitions", "install")},
-		{
-			laneOf("authentication", "growth", "scale", "leader-transfer", "compaction", "certificates", "connect-an-application", "inject", "discovery"),
-			laneOf("helm-test", "backup", "schedule", "destroyed", "delete-and-apply-again"),
-		},
-		{laneOf("damage-a-volume"), laneOf("connect-during-bootstrap")},
-	}
-}
-
-func laneOf(names ...string) lane {
-	var found lane
-	for _, name := range names {
-		found = append(found, scenarios[slices.IndexFunc(scenarios, func(s scenario) bool { return s.name == name })])
-	}
-	return found
+	{name: "definitions", nodes: 0, run: definitions, alone: true},
+	{name: "pod", nodes: 1, run: pod},
+	{name: "members", nodes: 3, run: members, alone: true},
+	{name: "store-chart", nodes: 1, run: storeChart},
+	{name: "store-chart-move", nodes: 1, run: storeChartMove},
+	{name: "install", nodes: 1, run: install},
+	{name: "helm-test", nodes: 1, run: helmTest, needs: "install"},
+	{name: "authentication", nodes: 1, run: authentication, needs: "install"},
+	{name: "scale", nodes: 1, run: scale, needs: "install"},
+	{name: "leader-transfer", nodes: 1, run: leaderTransfer, needs: "install"},
+	{name: "compaction", nodes: 1, run: compaction, needs: "install"},
+	{name: "configuration", nodes: 3, run: configuration, needs: "install"},
+	{name: "version", nodes: 1, run: version, needs: "install"},
+	{name: "growth", nodes: 1, run: growth, needs: "install"},
+	{name: "hibernate", nodes: 1, run: hibernate, needs: "install"},
+	{name: "native", nodes: 1, run: native, needs: "install"},
+	{name: "certificates", nodes: 1, run: certificates, needs: "install"},
+	{name: "connect-an-application", nodes: 1, run: connectAnApplication, needs: "install"},
+	{name: "collect-a-support-bundle", nodes: 1, run: collectASupportBundle, needs: "install"},
+	{name: "restore-application-users", nodes: 1, run: restoreApplicationUsers, needs: "install"},
+	{name: "inject", nodes: 1, run: inject, needs: "install"},
+	{name: "inject-fail-open", nodes: 1, run: failOpen, needs: "inject", alone: true},
+	{name: "discovery", nodes: 1, run: discovery, needs: "inject", removes: "inject"},
+	{name: "backup", nodes: 1, run: backupTaken, needs: "install"},
+	{name: "backup-damaged", nodes: 1, run: backupDamaged, needs: "backup"},
+	{name: "backup-s3", nodes: 1, run: backupS3, needs: "backup"},
+	{name: "schedule", nodes: 1, run: scheduled, needs: "backup"},
+	{name: "destroyed", nodes: 1, run: destroyed, needs: "backup", removes: "backup"},
+	{name: "restore-in-place", nodes: 1, run: restoreInPlace, needs: "destroyed"},
+	{name: "final-backup", nodes: 1, run: finalBackup, needs: "destroyed", removes: "destroyed"},
+	{name: "backup-applied-again", nodes: 1, run: backupAppliedAgain, needs: "install"},
+	{name: "connect-during-bootstrap", nodes: 1, run: connectDuringBootstrap, needs: "install"},
+	{name: "delete-and-apply-again", nodes: 1, run: deleteAndApplyAgain, needs: "install"},
+	{name: "start-empty-on-request", nodes: 1, run: startEmptyOnRequest, needs: "install"},
+	{name: "restore-a-namespace", nodes: 1, run: restoreANamespace, needs: "install"},
+	{name: "damage-a-volume", nodes: 1, run: damageAVolume, needs: "install"},
+	{name: "deleted-by-mistake", nodes: 1, run: deletedByMistake, needs: "install"},
+	{name: "behind-a-load-balancer", nodes: 1, run: behindALoadBalancer, needs: "install"},
+	{name: "storage-class", nodes: 1, run: storageClass, needs: "install"},
+	{name: "standby", nodes: 1, run: standby, needs: "install"},
+	{name: "etcd-snapshot", nodes: 1, run: etcdSnapshot, needs: "install"},
+	{name: "quotas", nodes: 1, run: quotas, needs: "install"},
+	{name: "drain", nodes: 3, run: drain, needs: "install", alone: true},
+	{name: "plug", nodes: 3, run: plug, needs: "install", alone: true},
+	{name: "claim", nodes: 3, run: claim, needs: "install"},
+	{name: "delete-a-node", nodes: 3, run: deleteANode, needs: "install", alone: true},
+	{name: "abandon-a-node", nodes: 3, run: abandonANode, needs: "install", alone: true},
+	{name: "operator-killed", nodes: 3, run: operatorKilled, needs: "install", alone: true},
+	{name: "operator-upgraded", nodes: 1, run: operatorUpgraded, needs: "install", alone: true},
+	{name: "namespaces", nodes: 1, run: namespaces, needs: "install", alone: true},
+	{name: "quorum", nodes: 3, run: quorum, needs: "install"},
+	{name: "gone", nodes: 1, run: gone, needs: "install", removes: "install", alone: true},
+	{name: "first-week", nodes: 1, run: firstWeek, alone: true},
 }

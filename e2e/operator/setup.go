@@ -15,6 +15,7 @@ import (
 // nodePrograms are the programs of this machine that a node and its images need, with their Debian packages.
 var nodePrograms = [][2]string{
 	{"ip", "iproute2"}, {"nft", "nftables"}, {"unshare", "util-linux"}, {"nsenter", "util-linux"}, {"jq", "jq"}, {"gcc", "gcc libc6-dev"}, {"curl", "curl"}, {"openssl", "openssl"},
+	{"python3", "python3"},
 }
 
 // runtimePrograms must be in K8S_BIN for the short run, which does not compile them.
@@ -36,7 +37,7 @@ func newWorld(nodes int, short bool) (*world, error) {
 	k := &kube{scripts: scripts, bin: cmp.Or(os.Getenv("K8S_BIN"), bin), run: cmp.Or(os.Getenv("K8S_RUN"), filepath.Join(scripts, "run")), nodes: nodes}
 	w := &world{kube: k, root: filepath.Dir(here), images: filepath.Join(k.bin, "images"), short: short}
 	if short {
-		w.images = filepath.Join(w.images, "built")
+		w.images = filepath.Join(w.images, "quick")
 	}
 	return w, nil
 }
@@ -80,17 +81,14 @@ func (w *world) buildImages(ctx context.Context, chosen []scenario) error {
 	if w.nodes == 0 {
 		return nil
 	}
+	var args []string
 	if w.short {
-		return w.scriptUntil(ctx, "images.sh", "built")
-	}
-	stamps := []string{oldVersion + "=2"}
-	if slices.ContainsFunc(chosen, isRolling) {
-		stamps = append(stamps, newVersion+"=3")
+		args = append(args, "quick")
 	}
 	if slices.ContainsFunc(chosen, isNative) {
-		stamps = append([]string{"native"}, stamps...)
+		args = append(args, "native")
 	}
-	return w.scriptUntil(ctx, "images.sh", stamps...)
+	return w.scriptUntil(ctx, "images.sh", args...)
 }
 
 // up builds what is missing and starts the cluster, unless it is up. The images are built while the cluster starts.
@@ -103,11 +101,13 @@ func (w *world) up(ctx context.Context, chosen []scenario) error {
 	if err := errors.Join(w.start(ctx), <-built); err != nil || w.nodes == 0 {
 		return err
 	}
-	images, err := filepath.Glob(filepath.Join(w.images, "*-*.tar"))
-	if err != nil {
-		return err
+	load := []string{"load"}
+	for _, name := range []string{"store", "operator", "etcdctl", "app", "native"} {
+		if name != "native" || slices.ContainsFunc(chosen, isNative) {
+			load = append(load, filepath.Join(w.images, name+".tar"))
+		}
 	}
-	if err := w.scriptUntil(ctx, "image.sh", append([]string{"load"}, images...)...); err != nil {
+	if err := w.scriptUntil(ctx, "image.sh", load...); err != nil {
 		return err
 	}
 	return w.volumes()

@@ -8,7 +8,7 @@ import (
 )
 
 // movingYaml is a cluster of one member whose memory limit is too low to start with.
-const movingYaml = `
+var movingYaml = `
 apiVersion: v1
 kind: Namespace
 metadata: {name: moving}

@@ -59,7 +59,7 @@ func (w *world) withParentRelease(namespace string, run func(*parentRelease) err
 // dependOn writes the parent chart with this chart as its dependency.
 func (b *parentRelease) dependOn(name, path string) error {
 	parent := filepath.Join(b.dir, "shop")
-	chart := fmt.Sprintf("apiVersion: v2\nname: shop\nversion: 1.0.0\ndependencies: [{name: %s, version: 0.1.0, alias: etcd}]\n", name)
+	chart := fmt.Sprintf("apiVersion: v2\nname: shop\nversion: 1.0.0\ndependencies: [{name: %s, version: '>=0.0.0-0', alias: etcd}]\n", name)
 	return errors.Join(os.RemoveAll(parent),
 		os.CopyFS(filepath.Join(parent, "charts", name), os.DirFS(filepath.Join(b.root, path))),
 		os.WriteFile(filepath.Join(parent, "Chart.yaml"), []byte(chart), 0o644),

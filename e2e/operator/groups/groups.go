@@ -44,14 +44,14 @@ func All() []Group {
 		{"applications", 1, 420 * time.Second, [][][]string{
 			{{"install"}},
 			{
-				{"connect-an-application", "collect-a-support-bundle", "inject", "discovery"},
-				{"restore-application-users"},
+				{"connect-an-application", "collect-a-support-bundle", "inject"},
+				{"quotas"},
 			},
-			{{"inject-fail-open"}},
+			{{"inject-fail-open", "discovery"}},
 		}},
 		{"backups", 1, 420 * time.Second, [][][]string{
 			{{"install", "backup"}},
-			{{"schedule"}, {"backup-damaged", "backup-s3"}},
+			{{"schedule"}, {"backup-damaged", "backup-s3", "connect-during-bootstrap"}},
 		}},
 		{"restores", 1, 420 * time.Second, [][][]string{
 			{{"install"}},
@@ -69,7 +69,7 @@ func All() []Group {
 		}},
 		{"standby", 1, 420 * time.Second, [][][]string{
 			{{"install"}},
-			{{"standby"}, {"quotas", "connect-during-bootstrap"}},
+			{{"standby"}, {"restore-application-users"}},
 		}},
 		{"first-week", 1, 420 * time.Second, [][][]string{
 			{{"first-week"}},
