@@ -5,7 +5,8 @@ set -uo pipefail
 . "$(dirname "$0")/env.sh"
 if [ -e "$RUN/pids" ]; then
   tac "$RUN/pids" | while read -r pid name; do
-    case $name in node*) kill -KILL "$pid" 2>/dev/null ;; *) kill "$pid" 2>/dev/null ;; esac
+    # A graceful shutdown takes ten seconds or more, and matters only for data that is kept.
+    if [[ $name != node* && ${1:-} == --keep-data ]]; then kill "$pid"; else kill -KILL "$pid"; fi 2>/dev/null
   done
   while read -r pid name; do
     for _ in $(seq 100); do kill -0 "$pid" 2>/dev/null || break; sleep 0.1; done

@@ -23,15 +23,23 @@ func (w *world) helm(settings ...string) error {
 	return w.tool("helm", args...)
 }
 
-// install is what a user does first: chart, then a cluster with TLS and users, then a client that knows nothing but the Service's name.
-func install(w *world) error {
+// installOperator is the first step of install, and all that scenarios with clusters of their own need.
+func installOperator(w *world) error {
 	begin := time.Now()
 	if err := w.helm(); err != nil {
 		return err
 	}
 	note("helm install → operator available: %v", time.Since(begin).Round(100*time.Millisecond))
+	return nil
+}
+
+// install is what a user does first: chart, then a cluster with TLS and users, then a client that knows nothing but the Service's name.
+func install(w *world) error {
+	if err := installOperator(w); err != nil {
+		return err
+	}
 	d := w.the()
-	begin = time.Now()
+	begin := time.Now()
 	if err := w.apply(demoYaml); err != nil {
 		return err
 	}

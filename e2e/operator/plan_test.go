@@ -23,17 +23,19 @@ func checkGroup(g groups.Group) error {
 	return err
 }
 
+func includes(name, part string) bool {
+	return name == part || name == "install" && part == "install-operator"
+}
+
 func checkPlace(s scenario, before, beside []scenario) error {
 	if s.alone && len(beside) > 0 {
 		return fmt.Errorf("%s must run alone", s.name)
 	}
-	for need := s.needs; need != ""; need = scenarios[position(need)].needs {
-		if !slices.ContainsFunc(before, func(o scenario) bool { return o.name == need }) {
-			return fmt.Errorf("%s needs %s before it", s.name, need)
-		}
+	if s.needs != "" && !slices.ContainsFunc(before, func(o scenario) bool { return includes(o.name, s.needs) }) {
+		return fmt.Errorf("%s needs %s before it", s.name, s.needs)
 	}
 	for _, other := range slices.Concat(before, beside) {
-		if s.needs != "" && other.removes == s.needs {
+		if s.needs != "" && includes(other.removes, s.needs) {
 			return fmt.Errorf("%s removes what %s needs", other.name, s.name)
 		}
 	}

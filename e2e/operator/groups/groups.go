@@ -50,11 +50,11 @@ func All() []Group {
 			{{"inject-fail-open", "discovery"}},
 		}},
 		{"backups", 1, 420 * time.Second, [][][]string{
-			{{"install", "backup"}},
+			{{"install-operator", "backup"}},
 			{{"schedule"}, {"backup-damaged", "backup-s3", "connect-during-bootstrap"}},
 		}},
 		{"restores", 1, 420 * time.Second, [][][]string{
-			{{"install"}},
+			{{"install-operator"}},
 			{
 				{"backup", "destroyed", "restore-in-place", "final-backup"},
 				{"backup-applied-again", "etcd-snapshot"},
@@ -68,7 +68,7 @@ func All() []Group {
 			},
 		}},
 		{"standby", 1, 420 * time.Second, [][][]string{
-			{{"install"}},
+			{{"install-operator"}},
 			{{"standby"}, {"restore-application-users"}},
 		}},
 		{"first-week", 1, 420 * time.Second, [][][]string{
