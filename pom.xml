@@ -41,6 +41,8 @@
     <module>operator</module>
   </modules>
   <properties>
+    <!-- What the programs report, and the tag of the images. release/version sets the project's version and its copies. -->
+    <kvorum.version>${project.version}</kvorum.version>
     <maven.compiler.release>25</maven.compiler.release>
     <!-- The oldest Java version of the modules that applications depend on. -->
     <kvorum.library.release>17</kvorum.library.release>

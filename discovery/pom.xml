@@ -66,6 +66,27 @@
   <build>
     <plugins>
       <plugin>
+        <!-- After a change of version, the jars of the old one would stay on the class path beside the new ones. -->
+        <artifactId>maven-antrun-plugin</artifactId>
+        <version>3.1.0</version>
+        <executions>
+          <execution>
+            <id>stale-jars</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <delete>
+                  <fileset dir="${project.build.directory}" includes="kvorum-*.jar,lib/kvorum-*.jar" excludes="**/*-${project.version}.jar,*-${project.version}-*.jar"/>
+                </delete>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <!-- target/lib: what a program that uses this needs beside it. -->
         <artifactId>maven-dependency-plugin</artifactId>
         <version>3.8.1</version>

@@ -19,7 +19,6 @@
     <kvorum.image.other.base>${kvorum.image.base}</kvorum.image.other.base>
     <kvorum.image.store>kvorum/kvorum:${kvorum.version}</kvorum.image.store>
     <kvorum.image.operator>kvorum/kvorum-operator:${kvorum.version}</kvorum.image.operator>
-    <kvorum.version>${project.version}</kvorum.version>
     <!-- A folder with kvorum.aot and kvorum-operator.aot of the very same files and runtime, and whether to leave out making them. -->
     <kvorum.image.caches>${project.build.directory}/none</kvorum.image.caches>
     <kvorum.image.trained>false</kvorum.image.trained>

@@ -1,6 +1,6 @@
 name: Release
 
-# A tag is the bare version, such as 0.1.0 or 0.1.0-rc.1, because krew's manifest expects the files at KVORUM_URL/VERSION/.
+# A tag is the bare version, such as 1.2.3 or 1.2.3-rc.1, because krew's manifest expects the files at KVORUM_URL/VERSION/.
 on:
   push:
     tags: ["[0-9]+.[0-9]+.[0-9]+", "[0-9]+.[0-9]+.[0-9]+-*"]

@@ -96,6 +96,13 @@ renders "empty-volume: bootstrap" "${own[@]}" --set "$before=bootstrap,$live.sta
 renders "empty-volume: refuse" "${own[@]}" --set "$before=join,$live.status.readyReplicas=2"
 renders "ETCD_INITIAL_CLUSTER_STATE: existing" "${own[@]}" --set etcd.emptyVolume=join
 
+# A new version of the chart changes only the image and each object's own labels. Selectors and claim templates are immutable.
+render -f full.yaml >"$t/new"
+sed -i -E 's/^(version|appVersion): .*/\1: 0.1.0/' "$t/parent/charts/kvorum-store/Chart.yaml"
+render -f full.yaml >"$t/old"
+changed=$(diff "$t/old" "$t/new" | sed -n 's/^> \([^:]*\):.*/\1/p' | LC_ALL=C sort -u || true)
+[ "$changed" = $'          image\n    helm.sh/chart' ] || wrong "an upgrade from version 0.1.0 changes these fields: $changed"
+
 # Without a parent, the names are still those of a chart that is called etcd.
 [[ $("$helm" template shop ../kvorum-store --set auth.token.type=simple) == *"serviceName: shop-etcd-headless"* ]] || wrong "the chart alone has other names"
 exit $failed

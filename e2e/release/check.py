@@ -238,6 +238,7 @@ def first_minute(place: Place) -> str:
     folder = place.folder("first-minute")
     environment = place.environment()
     environment["PATH"] = f"{place.work}/archive/kvorum-{place.version}/bin:{environment['PATH']}"
+    expect(call("kvorum", "--version", env=environment), f"Kvorum Version: {place.version}\n", "its version")
     begin = time.monotonic()
     with printing(["kvorum", "up", "--members=1", f"--base-port={low_port()}"], environment, folder / "up.log", "kvorum watch hello") as printed:
         environment["ETCDCTL_ENDPOINTS"] = printed.split("ETCDCTL_ENDPOINTS=")[1].split()[0]

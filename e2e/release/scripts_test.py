@@ -41,6 +41,47 @@ class Scripts(unittest.TestCase):
         with self.assertRaisesRegex(Wrong, "write what changes for users"):
             call(SCRIPTS / "notes.py", changelog, "1.2.3")
 
+    def test_this_version_is_the_first_of_the_changelog_and_lends_its_notes_to_a_candidate(self) -> None:
+        version = call(SCRIPTS / "version").strip()
+        changelog = ROOT / "CHANGELOG.md"
+        self.assertEqual(re.findall(r"^## (\S+)", changelog.read_text(), re.MULTILINE)[0], version)
+        final, candidate = (call(SCRIPTS / "notes.py", changelog, name) for name in (version, f"{version}-rc.1"))
+        self.assertEqual(candidate.replace("-rc.1", "", 1), final)
+
+    def test_the_version_is_set_in_every_copy_and_becomes_that_of_a_release(self) -> None:
+        tree = self.folder / "tree"
+        parent = "  <artifactId>kvorum-parent</artifactId>\n  <version>@</version>\n"
+        files = {
+            "pom.xml": parent,
+            "store/pom.xml": parent + "<artifactId>other</artifactId>\n<version>1.0.0</version>\n",
+            "examples/pom.xml": "<kvorum.version>@</kvorum.version>\n",
+            "charts/kvorum/Chart.yaml": "version: @\nappVersion: @\n",
+            "docs/install.md": "kvorum_@_amd64.deb kvorum-@-linux kvorum/kvorum:@\nKvorum 1.0.0 added this.\n",
+        }
+        for name, text in files.items():
+            (tree / name).parent.mkdir(parents=True, exist_ok=True)
+            (tree / name).write_text(text.replace("@", "1.0.0"))
+        (tree / "release").mkdir()
+        for script in ("version", "build", "native.py"):
+            shutil.copy(SCRIPTS / script, tree / "release")
+        call("git", "init", "-q", tree)
+        call("git", "add", ".", cwd=tree)
+        version = tree / "release/version"
+        with self.assertRaisesRegex(Wrong, "is not a version"):
+            call(version, "v1.1")
+        call(version, "1.1.0")
+        call(version, "--check")
+        self.assertEqual(call(version), "1.1.0\n")
+        for name, text in files.items():
+            self.assertEqual((tree / name).read_text(), text.replace("@", "1.1.0"))
+            (tree / name).write_text(text.replace("@", "1.0.0"))
+            with self.assertRaisesRegex(Wrong, "differ from the version"):
+                call(version, "--check")
+            call(version, "1.1.0")
+        call("git", "-c", "user.name=test", "-c", "user.email=test@kvorum.invalid", "commit", "-qam", "Set", cwd=tree)
+        with self.assertRaisesRegex(Wrong, "does not say 'commit .*, version 1.1.0'"):
+            call(tree / "release/build", "--native", f"arm64={self.native('arm64', 183)}", "-Dany=option")
+
     def test_an_upgrade_restarts_the_service_if_it_ran_or_is_enabled(self) -> None:
         """The maintainer scripts run with stand-ins for every program that could change this machine."""
         tools, log = self.folder / "bin", self.folder / "log"

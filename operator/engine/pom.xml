@@ -49,6 +49,13 @@
     </dependency>
   </dependencies>
   <build>
+    <resources>
+      <resource>
+        <!-- Writes kvorum.version into version.txt. -->
+        <directory>src/main/resources</directory>
+        <filtering>true</filtering>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>

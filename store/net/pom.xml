@@ -10,8 +10,7 @@
   <artifactId>kvorum-net</artifactId>
   <name>Kvorum net</name>
   <properties>
-    <!-- Stamped into the software; a roll between versions is tested with two builds that differ in these alone. -->
-    <kvorum.version>${project.version}</kvorum.version>
+    <!-- Stamped into the software; a roll between versions is tested with two builds that differ in this and kvorum.version alone. -->
     <kvorum.featureLevel>5</kvorum.featureLevel>
     <!-- Only optimized code makes RSA keys quickly. -->
     <test.compiler/>

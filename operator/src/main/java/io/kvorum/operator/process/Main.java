@@ -1,5 +1,6 @@
 package io.kvorum.operator.process;
 
+import io.kvorum.operator.runtime.OperatorVersion;
 import io.quarkus.runtime.Quarkus;
 import io.quarkus.runtime.annotations.QuarkusMain;
 import java.security.Security;
@@ -17,6 +18,10 @@ public final class Main {
   public static void main(String... args) {
     if (args.length == 2 && args[0].equals("check")) {
       System.exit(Check.run(args[1], System.out) ? 0 : 1);
+    }
+    if (args.length == 1 && args[0].equals("--version")) {
+      System.out.println("kvorum-operator " + OperatorVersion.read());
+      System.exit(0);
     }
     // A pod that was made anew has another address, and one that is being made has none yet: neither may be remembered for Java's half minute.
     Security.setProperty(POSITIVE, SECOND);

@@ -28,6 +28,7 @@ import io.kvorum.operator.engine.ClusterEngine;
 import io.kvorum.operator.metrics.ClusterMetrics;
 import io.kvorum.operator.metrics.CoreGroup;
 import io.kvorum.operator.plan.rung.Planner;
+import io.kvorum.operator.runtime.OperatorVersion;
 import io.kvorum.operator.runtime.kubernetes.BackupRuntime;
 import io.kvorum.operator.runtime.kubernetes.CrdInstaller;
 import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime;
@@ -53,7 +54,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import org.eclipse.microprofile.config.ConfigProvider;
 
 /** Puts the operator together and runs it from the container's start to its end. */
 @Singleton
@@ -141,11 +141,7 @@ public final class OperatorProcess {
     made.start();
     operator = made;
     // Behind the caches that it shows.
-    console = KubernetesConsole.Settings.of(System.getenv()).flatMap(wanted -> KubernetesConsole.open(vertx, wanted, version(), installation));
-  }
-
-  private static String version() {
-    return ConfigProvider.getConfig().getOptionalValue("quarkus.application.version", String.class).orElse("");
+    console = KubernetesConsole.Settings.of(System.getenv()).flatMap(wanted -> KubernetesConsole.open(vertx, wanted, OperatorVersion.read(), installation));
   }
 
   private static LeaseMonitor leadership(Settings settings, KubernetesClient client, Clock clock, String identity) {

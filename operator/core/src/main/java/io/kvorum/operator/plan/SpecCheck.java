@@ -36,6 +36,10 @@ public final class SpecCheck {
     KvorumClusterSpec spec = situation.spec();
     String agreed = situation.status().version() == null ? "" : situation.status().version().cluster();
     Optional<String> path = VersionPath.refusal(agreed == null ? "" : agreed, spec.version());
+    boolean changed = !spec.version().equals(situation.cluster().acceptedVersion());
+    if (path.isEmpty() && changed && agreed != null && situation.status().standby() != null) {
+      path = VersionPath.standbyRefusal(agreed, spec.version());
+    }
     if (path.isPresent()) {
       return Optional.of(new Refusal(Reason.UNSUPPORTED_VERSION_PATH, path.get()));
     }

@@ -4,7 +4,11 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Which version may follow which: any patch of the same minor, and the next minor; never back across a minor, never across a major. */
+/**
+ * Which version may follow which: any patch of the same minor, and the next minor; never back across a minor, never across a major.
+ *
+ * <p>0.4 is an exception in both directions. Releases 0.1.0 to 0.3.0 all report 0.1.0, so that number may stand for the release just before it.
+ */
 public final class VersionPath {
   private static final Pattern NUMBERS = Pattern.compile("^(\\d{1,4})\\.(\\d{1,4})\\.(\\d{1,4}).*$");
 
@@ -29,9 +33,32 @@ public final class VersionPath {
     if (major != 0) {
       return Optional.of("cannot change from version " + agreed + " to " + wanted + ", which is another major version");
     }
+    if (isBefore04(agreed) && is04(wanted) || isRollbackFrom04(agreed, wanted)) {
+      return Optional.empty();
+    }
     if (minor > 1) {
       return Optional.of("cannot change from version " + agreed + " to " + wanted + ", which skips a minor version; raise it by one minor version at a time");
     }
     return minor < 0 ? Optional.of("cannot change from version " + agreed + " to " + wanted + ", which is an earlier minor version") : Optional.empty();
+  }
+
+  /** Why a cluster that is or was a standby cannot take a version that other clusters can take; empty when it can. */
+  static Optional<String> standbyRefusal(String agreed, String wanted) {
+    return isRollbackFrom04(agreed, wanted)
+        ? Optional.of("cannot change from version " + agreed + " to " + wanted + ", which does not support feature level 5 of a current or former standby;"
+            + " set spec.version back to " + agreed)
+        : Optional.empty();
+  }
+
+  private static boolean isRollbackFrom04(String agreed, String wanted) {
+    return is04(agreed) && isBefore04(wanted);
+  }
+
+  private static boolean is04(String version) {
+    return version.startsWith("0.4.");
+  }
+
+  private static boolean isBefore04(String version) {
+    return version.matches("0[.][123][.].*");
   }
 }

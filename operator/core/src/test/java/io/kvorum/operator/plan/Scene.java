@@ -86,6 +86,7 @@ final class Scene {
   final KvorumCluster cluster = new KvorumCluster();
   Map<String, Object> status = new HashMap<>();
   String template = "t1";
+  KvorumClusterStatus.Version version = new KvorumClusterStatus.Version("0.1.0", "0.1.0");
   String config = "c1";
   boolean templateByUser = true;
   boolean lease = true;
@@ -219,7 +220,7 @@ final class Scene {
 
   Observation observe() {
     cluster.setStatus(KvorumClusterStatusBuilder.builder()
-        .observedGeneration(1L).clusterID(clusterId()).version(new KvorumClusterStatus.Version("0.1.0", "0.1.0")).currentAction(current).nextMemberOrdinal(10)
+        .observedGeneration(1L).clusterID(clusterId()).version(version).currentAction(current).nextMemberOrdinal(10)
         .conditions(conditions).standby(storedStandby).memory(memory).build());
     List<KvorumMember> objects = members.values().stream().map(Scene::object).toList();
     List<ListedMember> list = members.values().stream().filter(one -> one.listed != null).map(one -> one.listed).toList();

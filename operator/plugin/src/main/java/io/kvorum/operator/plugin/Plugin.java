@@ -10,6 +10,7 @@ import io.kvorum.operator.api.KvorumOperationSpec;
 import io.kvorum.operator.api.KvorumOperationSpecBuilder;
 import io.kvorum.operator.api.KvorumOperationStatus;
 import io.kvorum.operator.api.StandbyStatus;
+import io.kvorum.operator.runtime.OperatorVersion;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.PrintWriter;
@@ -75,14 +76,9 @@ public final class Plugin {
     System.exit(commandLine(new Plugin()).setOut(out).execute(arguments));
   }
 
-  /** From the manifest of the jar; classes that are not packaged have none. */
-  static String version() {
-    return Optional.ofNullable(Plugin.class.getPackage().getImplementationVersion()).orElse("(not packaged)");
-  }
-
   static CommandLine commandLine(Plugin plugin) {
     CommandLine root = new CommandLine(plugin);
-    root.getCommandSpec().version("kubectl kvorum " + version());
+    root.getCommandSpec().version("kubectl kvorum " + OperatorVersion.read());
     root.getSubcommands().values().forEach(command -> command.getCommandSpec().version(root.getCommandSpec().version()));
     return root
         .setCaseInsensitiveEnumValuesAllowed(true)

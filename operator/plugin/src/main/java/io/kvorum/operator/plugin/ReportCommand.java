@@ -1,5 +1,6 @@
 package io.kvorum.operator.plugin;
 
+import io.kvorum.operator.runtime.OperatorVersion;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;
@@ -49,7 +50,7 @@ final class ReportCommand {
       ReportArchive archive = new ReportArchive(create(file), name, ReportArchive.BYTES_MAX);
       try (archive) {
         new ReportCollector(api, cluster, archive)
-            .collect(Plugin.version(), operatorNamespace, since);
+            .collect(OperatorVersion.read(), operatorNamespace, since);
       }
       archive.notes().forEach(note -> err.println("incomplete: " + note));
       err.flush();

@@ -16,6 +16,7 @@ import io.kvorum.operator.api.KvorumMemberStatus;
 import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.api.KvorumOperationStatus;
 import io.kvorum.operator.api.KvorumOperationStatus.Phase;
+import io.kvorum.operator.runtime.OperatorVersion;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.security.KeyPairGenerator;
@@ -76,7 +77,7 @@ class PluginTest {
   void the_version_is_shown_by_every_command() {
     assertThat(run("--version")).isZero();
     assertThat(run("status", "--version")).isZero();
-    assertThat(out.toString().lines()).containsExactly("kubectl kvorum " + Plugin.version(), "kubectl kvorum " + Plugin.version());
+    assertThat(out.toString().lines()).containsExactly("kubectl kvorum " + OperatorVersion.read(), "kubectl kvorum " + OperatorVersion.read());
   }
 
   @Test

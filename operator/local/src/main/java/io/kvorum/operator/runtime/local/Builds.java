@@ -9,27 +9,47 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
  * The store's builds on this machine, by version: what images are elsewhere.
  *
- * @param launchers program of each version
+ * @param launchers program of each version; the first is the one that came with {@code kvorum up}
  */
 record Builds(Map<String, Path> launchers) {
   private static final String VERSION_LINE = "Kvorum Version:";
   private static final Duration INSPECT_LIMIT = Duration.ofSeconds(30);
 
+  /** The versions that releases 0.1.0 to 0.3.0 report. */
+  private static final Set<String> UNNUMBERED = Set.of("0.1.0", "0.1.0-SNAPSHOT");
+
   Builds {
-    launchers = Map.copyOf(launchers);
+    launchers = Collections.unmodifiableMap(new LinkedHashMap<>(launchers));
   }
 
+  String defaultVersion() {
+    return launchers.keySet().iterator().next();
+  }
+
+  /** Whether this version means the default build, as it did while every release had that version. */
+  boolean isAlias(String version) {
+    return UNNUMBERED.contains(version) && !launchers.containsKey(version);
+  }
+
+  /** Whether a manifest may ask for this version. */
+  boolean offers(String version) {
+    return (launchers.containsKey(version) || isAlias(version)) && launcher(version).isPresent();
+  }
+
+  /** An upgrade replaces the program, so a member whose version is gone starts with the default build. */
   Optional<Path> launcher(String version) {
-    return Optional.ofNullable(launchers.get(version)).filter(Files::isExecutable);
+    return Optional.of(launchers.getOrDefault(version, launchers.get(defaultVersion()))).filter(Files::isExecutable);
   }
 
   /** What `kvorum inspect` of this version finds in a data directory; takes at most {@link #INSPECT_LIMIT}. */
@@ -64,7 +84,7 @@ record Builds(Map<String, Path> launchers) {
    * @throws IOException when one does not tell
    */
   static Builds of(List<Path> programs) throws IOException, InterruptedException {
-    Map<String, Path> launchers = new TreeMap<>();
+    Map<String, Path> launchers = new LinkedHashMap<>();
     for (Path program : programs) {
       Process process = new ProcessBuilder(program.toString(), "--version").redirectError(ProcessBuilder.Redirect.DISCARD).start();
       String text = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -122,7 +122,7 @@ final class ClusterFile {
     }
     if (spec.version() == null || spec.version().isEmpty()) {
       faults.add("spec.version is missing; available: " + String.join(", ", builds.launchers().keySet()));
-    } else if (builds.launcher(spec.version()).isEmpty()) {
+    } else if (!builds.offers(spec.version())) {
       faults.add("spec.version " + spec.version() + " is not available; available: " + String.join(", ", builds.launchers().keySet()));
     }
     if (volumeBytes(spec) < MIN_VOLUME) {

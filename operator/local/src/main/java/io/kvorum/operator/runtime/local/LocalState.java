@@ -18,6 +18,7 @@ import java.time.InstantSource;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -73,7 +74,13 @@ final class LocalState {
 
   /** Whether a folder holds a cluster already. */
   static boolean isBegun(Path root) throws IOException {
-    return Files.isDirectory(root.resolve(CLUSTER)) && !new ObjectFiles<>(root.resolve(CLUSTER), KvorumCluster.class).all().isEmpty();
+    return stored(root).isPresent();
+  }
+
+  /** Returns the cluster in a directory, and creates nothing. */
+  static Optional<KvorumCluster> stored(Path root) throws IOException {
+    Path directory = root.resolve(CLUSTER);
+    return Files.isDirectory(directory) ? new ObjectFiles<>(directory, KvorumCluster.class).all().stream().findFirst() : Optional.empty();
   }
 
   KvorumCluster cluster() {

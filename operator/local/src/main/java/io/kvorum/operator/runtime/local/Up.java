@@ -78,13 +78,18 @@ public final class Up {
       }
       KvorumCluster wanted;
       try {
-        wanted = options.file().isPresent() ? read(null) : ClusterFile.defaults(options.members(), builds.launchers().keySet().iterator().next());
+        wanted = options.file().isPresent() ? read(null) : ClusterFile.defaults(options.members(), versionWithoutFile());
       } catch (ClusterFile.RefusedException refused) {
         out.println("kvorum up: " + refused.getMessage());
         return 1;
       }
       return serve(wanted);
     }
+  }
+
+  /** A directory of 0.3.0 keeps its alias, because 0.3.0 could not start members of another version after a rollback. */
+  private String versionWithoutFile() throws IOException {
+    return LocalState.stored(options.data()).map(cluster -> cluster.getSpec().version()).filter(builds::isAlias).orElse(builds.defaultVersion());
   }
 
   private int serve(KvorumCluster wanted) throws IOException, InterruptedException {
@@ -111,7 +116,7 @@ public final class Up {
     Thread hook = new Thread(this::stop, "up-stop");
     Runtime.getRuntime().addShutdownHook(hook);
     out.println("Cluster " + state.cluster().getMetadata().getName() + " in " + options.data());
-    Optional<LocalConsole> console = LocalConsole.open(options.console(), "local", builds.launchers().keySet().iterator().next(), consoleSource, clock, out);
+    Optional<LocalConsole> console = LocalConsole.open(options.console(), "local", builds.defaultVersion(), consoleSource, clock, out);
     try (GrpcStoreAdmin store = new GrpcStoreAdmin(runtime::access, clock)) {
       ClusterEngine engine = new ClusterEngine(runtime, store, new Planner()::plan, StatusWriter::status, progress);
       Duration pause;
