@@ -18,10 +18,7 @@ import (
 
 const (
 	connections = 300
-	// How long to wait for what must happen. The member may still be working off the previous attack.
-	ioLimit = 30 * time.Second
-	// How long to wait for what need not happen.
-	briefly = time.Second
+	ioLimit     = 3 * time.Second
 )
 
 func dial(address string) (net.Conn, error) {

@@ -232,11 +232,11 @@ func idle(_ context.Context, t *target) error {
 }
 
 func greet(address string) (net.Conn, error) {
-	c, err := net.DialTimeout("tcp", address, ioLimit)
+	c, err := net.DialTimeout("tcp", address, 10*ioLimit)
 	if err != nil {
 		return nil, err
 	}
-	_ = c.SetDeadline(time.Now().Add(ioLimit))
+	_ = c.SetDeadline(time.Now().Add(10 * ioLimit))
 	_, _ = io.WriteString(c, http2.ClientPreface)
 	f := http2.NewFramer(c, c)
 	_ = f.WriteSettings()

@@ -155,7 +155,7 @@ func strangers(address string, ca, other *authority) error {
 	if code, text, err := raw(address, call("/etcdserverpb.KV/Range"), message([]byte{10, 1, 'a'})); err != nil || code != "closed" {
 		return fmt.Errorf("without TLS: %s %s %v", code, text, err)
 	}
-	if status, err := first(address, []byte("GET /health HTTP/1.1\r\nHost: x\r\n\r\n"), ioLimit); err != nil || status == "200" {
+	if status, err := first(address, []byte("GET /health HTTP/1.1\r\nHost: x\r\n\r\n")); err != nil || status == "200" {
 		return fmt.Errorf("HTTP without TLS: %s %v", status, err)
 	}
 	return nil

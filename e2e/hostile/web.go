@@ -112,8 +112,9 @@ func many(address, path string, payloads [][]byte, all bool) ([]string, error) {
 		return nil, err
 	}
 	defer c.Close()
+	_ = c.SetDeadline(time.Now().Add(10 * ioLimit))
 	if !all {
-		_ = c.SetDeadline(time.Now().Add(3 * briefly))
+		_ = c.SetDeadline(time.Now().Add(ioLimit))
 	}
 	_, _ = io.WriteString(c, http2.ClientPreface)
 	f := http2.NewFramer(c, c)
@@ -176,7 +177,7 @@ func http1(_ context.Context, t *target) error {
 		{"another path upwards", "GET /v3/../health HTTP/1.1\r\nHost: x\r\n\r\n", ""},
 	}
 	for _, c := range cases {
-		status, err := first(t.address(), []byte(c.text), ioLimit)
+		status, err := first(t.address(), []byte(c.text))
 		if err != nil {
 			return fmt.Errorf("%s: %w", c.what, err)
 		}
@@ -196,7 +197,7 @@ func http1(_ context.Context, t *target) error {
 		wait := `{"create_request":{"key":"YQ=="}}`
 		fmt.Fprintf(c, "POST /v3/watch HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%s", len(wait), wait)
 		large := strings.Repeat(" ", 1_500_000)
-		_ = c.SetDeadline(time.Now().Add(3 * briefly))
+		_ = c.SetDeadline(time.Now().Add(ioLimit))
 		for range 60 {
 			if _, err := fmt.Fprintf(c, "POST /v3/kv/range HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%s", len(large), large); err != nil {
 				break
@@ -206,7 +207,7 @@ func http1(_ context.Context, t *target) error {
 	now, _ := memory(t)
 	t.note("30 connections with up to 90 MB of requests ahead: %d MiB", now>>20)
 	for range connections {
-		if _, err := first(t.address(), append([]byte("GET "), t.bytes(t.Intn(3000))...), briefly); err != nil && !strings.Contains(err.Error(), "timeout") {
+		if _, err := first(t.address(), append([]byte("GET "), t.bytes(t.Intn(3000))...)); err != nil && !strings.Contains(err.Error(), "timeout") {
 			return err
 		}
 	}
@@ -214,13 +215,16 @@ func http1(_ context.Context, t *target) error {
 }
 
 // first is the status of the first answer, empty when the connection was closed without one.
-func first(address string, request []byte, limit time.Duration) (string, error) {
+func first(address string, request []byte) (string, error) {
 	c, err := dial(address)
 	if err != nil {
 		return "", err
 	}
 	defer c.Close()
-	_ = c.SetDeadline(time.Now().Add(limit))
+	_ = c.SetDeadline(time.Now().Add(ioLimit / 3))
+	if len(request) > 1000 || bytes.Contains(request, []byte("HTTP/1")) {
+		_ = c.SetDeadline(time.Now().Add(ioLimit))
+	}
 	_, _ = c.Write(request)
 	line, err := bufio.NewReader(c).ReadString('\n')
 	if err != nil && strings.Contains(err.Error(), "timeout") {

@@ -16,12 +16,15 @@ import java.util.function.BooleanSupplier;
  * One gRPC connection of a client port, which can give up its event loop for the other connections.
  *
  * <p>Netty reads a busy connection again through the task queue, and runs dozens of such tasks
- * before it polls other sockets. While connections take turns, one that has used {@link
- * #TURN_NANOS} therefore stops reading until the loop has polled. It must be the first handler of
- * the pipeline, because the TLS and HTTP/2 handlers ask for more whenever autoRead is off.
+ * before it polls other sockets. With fair shares, a connection that has used {@link #TURN_NANOS}
+ * therefore stops reading until the loop has polled. It must be the first handler of the pipeline,
+ * because the TLS and HTTP/2 handlers ask for more whenever autoRead is off.
  *
- * <p>Writes take turns too. After {@link #TURN_BYTES}, the channel counts as not writable until the
- * loop has polled, which makes HTTP/2 hold back the rest of a large response.
+ * <p>Without fair shares a turn is {@link #LONG_TURN_NANOS}, and reads are sliced only after one
+ * has taken that long. This keeps a flood of small frames from stalling the loop for seconds.
+ *
+ * <p>With fair shares, writes take turns too. After {@link #TURN_BYTES}, the channel counts as not
+ * writable until the loop has polled, which makes HTTP/2 hold back the rest of a large response.
  *
  * <p>All methods except {@link #eventLoop} run on the event loop.
  */
@@ -30,10 +33,14 @@ public final class ClientConnection extends ChannelDuplexHandler {
       Attributes.Key.create("kvorum-connection");
 
   static final long TURN_NANOS = TimeUnit.MICROSECONDS.toNanos(250);
+  static final long LONG_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
   static final int TURN_BYTES = 128 << 10;
 
   /** A whole read can hold thousands of calls, so it is passed on in slices. */
   static final int SLICE_BYTES = 4 << 10;
+
+  /** The size of the largest read of Netty. */
+  private static final int WHOLE_READ_BYTES = 64 << 10;
 
   /** The bit of Netty's user-defined writability that this class owns. */
   private static final int WRITABILITY = 1;
@@ -44,6 +51,7 @@ public final class ClientConnection extends ChannelDuplexHandler {
   private final Deque<ByteBuf> unread = new ArrayDeque<>(1);
 
   private ChannelHandlerContext context;
+  private int sliceBytes = WHOLE_READ_BYTES;
   private long usedNanos;
   private boolean paused;
   private long writtenBytes;
@@ -90,15 +98,18 @@ public final class ClientConnection extends ChannelDuplexHandler {
   }
 
   private void deliver() {
+    boolean fair = takesTurns.getAsBoolean();
     while (!paused && !unread.isEmpty()) {
       ByteBuf first = unread.getFirst();
+      int most = fair ? SLICE_BYTES : sliceBytes;
       long began = System.nanoTime();
       context.fireChannelRead(
-          first.readableBytes() > SLICE_BYTES
-              ? first.readRetainedSlice(SLICE_BYTES)
-              : unread.removeFirst());
-      usedNanos += System.nanoTime() - began;
-      if (usedNanos > TURN_NANOS) {
+          first.readableBytes() > most ? first.readRetainedSlice(most) : unread.removeFirst());
+      long tookNanos = System.nanoTime() - began;
+      sliceBytes =
+          tookNanos > LONG_TURN_NANOS ? SLICE_BYTES : Math.min(2 * sliceBytes, WHOLE_READ_BYTES);
+      usedNanos += tookNanos;
+      if (usedNanos > (fair ? TURN_NANOS : LONG_TURN_NANOS)) {
         // Any delay will do: scheduled tasks run only after the next poll.
         pause(1);
       }
@@ -112,7 +123,7 @@ public final class ClientConnection extends ChannelDuplexHandler {
 
   @Override
   public void channelRead(ChannelHandlerContext from, Object message) {
-    if ((takesTurns.getAsBoolean() || !unread.isEmpty()) && message instanceof ByteBuf bytes) {
+    if (message instanceof ByteBuf bytes) {
       unread.add(bytes);
       deliver();
     } else {

@@ -32,7 +32,9 @@ class ClientConnectionTest {
                 deliveredBytes += ((ByteBuf) message).readableBytes();
                 ((ByteBuf) message).release();
                 long began = System.nanoTime();
-                while (System.nanoTime() - began <= ClientConnection.TURN_NANOS) {
+                long turn =
+                    takesTurns ? ClientConnection.TURN_NANOS : ClientConnection.LONG_TURN_NANOS;
+                while (System.nanoTime() - began <= turn) {
                   Thread.onSpinWait();
                 }
               }
@@ -88,8 +90,14 @@ class ClientConnectionTest {
   }
 
   @Test
-  void withoutTurnsAConnectionNeverPauses() {
-    assertThat(readSlowly(false, slices(3)).config().isAutoRead()).isTrue();
-    assertThat(reads).isEqualTo(1);
+  void withoutFairSharesAReadIsWholeUntilOneHasTakenALongTurn() {
+    EmbeddedChannel channel = readSlowly(false, slices(3));
+    assertThat(deliveredBytes).isEqualTo(3 * ClientConnection.SLICE_BYTES);
+    assertThat(channel.config().isAutoRead()).isFalse();
+
+    channel.advanceTimeBy(1, TimeUnit.MICROSECONDS);
+    channel.runScheduledPendingTasks();
+    channel.pipeline().fireChannelRead(slices(3));
+    assertThat(deliveredBytes).isEqualTo(4 * ClientConnection.SLICE_BYTES);
   }
 }
