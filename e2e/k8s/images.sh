@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # images.sh [quick] [native]
-# Packs what `./mvnw -DskipTests package` has built as images/pom.xml describes, on this machine's C library. It compiles no Java,
-# and writes only to images/target and $BIN/images. It keeps archives that are newer than the distributions.
+# Packs what `./mvnw -DskipTests package` has built as images/pom.xml describes, on this machine's C library. Except with native, it
+# compiles no Java and writes only to images/target and $BIN/images. It keeps archives that are newer than the distributions.
 #   store.tar, operator.tar   each with two tags: the version of pom.xml, and the next minor version (see next_version.py)
 #   etcdctl.tar, app.tar      a client and an application for pods
 # quick    saves CPU time: every JVM uses only the C1 compiler, and the operator has no AOT cache. It writes to $BIN/images/quick.
-# native   adds native.tar, of what `./mvnw -Pnative -DskipTests package` has built.
+# native   adds native.tar. It first compiles the native executable if that is missing or outdated, which needs GraalVM.
 set -euo pipefail
 # shellcheck source=/dev/null
 . "$(dirname "$0")/env.sh"
@@ -22,14 +22,13 @@ for argument in "$@"; do
 		;;
 	native)
 		native=native
-		inputs+=("$root/store/server/target/kvorum-native")
 		options+=(-Pnative)
 		;;
 	*) echo "images.sh: the argument $argument is unknown; usage: images.sh [quick] [native]" >&2 && exit 2 ;;
 	esac
 done
 for input in "${inputs[@]}"; do
-	[ -e "$input" ] || { echo "images.sh: $input is missing; build it with ./mvnw ${native:+-Pnative }-DskipTests package" >&2 && exit 1; }
+	[ -e "$input" ] || { echo "images.sh: $input is missing; build it with ./mvnw -DskipTests package" >&2 && exit 1; }
 done
 mkdir -p "$out" "$target"
 exec 9>"$target/.lock"
@@ -37,7 +36,7 @@ flock -w 1800 9
 temporary=$(mktemp -d)
 trap 'rm -rf "$temporary"' EXIT
 
-outdated() { # ARCHIVE INPUT...
+outdated() { # OUTPUT INPUT...
 	[ ! -e "$1" ] || [ -n "$(find "${@:2}" -cnewer "$1" -print -quit)" ]
 }
 
@@ -66,6 +65,15 @@ pack_program() { # NAME FILE
 	"$HERE/image.sh" "localhost/$1:1" "$temporary/$1" "$out/$1.tar" "/bin/$1"
 }
 
+if [ -n "$native" ]; then
+	executable=$root/store/server/target/kvorum-native/bin/kvorum
+	if outdated "$executable" "${inputs[0]}"; then
+		# Other suites may be running the JVM distribution, so this build puts its copy elsewhere.
+		"$root/mvnw" -B --no-transfer-progress -f "$root/pom.xml" -Pnative -pl store/native -am package -DskipTests \
+			-Dkvorum.aot.skip -Dkvorum.dist="$temporary/kvorum"
+	fi
+	inputs+=("$executable")
+fi
 if outdated "$out/${native:-store}.tar" "${inputs[@]}" "$root/images/pom.xml" "$HERE"/{images.sh,base.sh,next_version.py}; then
 	pack_distributions
 fi
