@@ -699,7 +699,7 @@ spec:
                       pattern: "^sha256:[0-9a-f]{64}$"
                       type: "string"
                     description: "The image digest of each version, for policies that\
-                      \ require one, for example {0.1.0: \"sha256:...\"}. A version\
+                      \ require one, for example {0.4.0: \"sha256:...\"}. A version\
                       \ that is not listed is pulled by its tag."
                     maxProperties: 64
                     type: "object"
@@ -2395,9 +2395,11 @@ spec:
                 type: "object"
               version:
                 description: "The Kvorum version that the members run, which is also\
-                  \ the tag of their image, for example 0.1.0. A change causes a rolling\
+                  \ the tag of their image, for example 0.4.0. A change causes a rolling\
                   \ update. Raise it by one minor version at a time. You can roll\
-                  \ back until every member has run a new minor version."
+                  \ back until every member has run a new minor version. As an exception,\
+                  \ 0.4 can follow 0.1 to 0.3, and can return to them if they support\
+                  \ the cluster's feature level."
                 maxLength: 64
                 pattern: "^[0-9]{1,4}\\.[0-9]{1,4}\\.[0-9]{1,4}(-[0-9A-Za-z.-]+)?$"
                 type: "string"

@@ -15,7 +15,7 @@ public record ImageSpec(
         "The image without its tag, for example registry.example/mirror/kvorum. The tag is spec.version. Default: the operator's default image.")
         @Size(max = 512) String repository,
     @JsonPropertyDescription(
-        "The image digest of each version, for policies that require one, for example {0.1.0: \"sha256:...\"}. A version that is not listed "
+        "The image digest of each version, for policies that require one, for example {0.4.0: \"sha256:...\"}. A version that is not listed "
             + "is pulled by its tag.")
         @Size(max = 64) Map<String, @Pattern("^sha256:[0-9a-f]{64}$") @Size(max = 71) String> digests,
     @JsonPropertyDescription("The image pull policy.")

@@ -34,8 +34,9 @@ public record KvorumClusterSpec(
         "The number of voting members: 1, 3, 5 or 7. Three members tolerate one failure, and five tolerate two. It can be changed at any time.")
         @Default("3") @SpecReplicas @ValidationRule(value = "self in [1, 3, 5, 7]", message = "replicas must be 1, 3, 5 or 7") Integer replicas,
     @JsonPropertyDescription(
-        "The Kvorum version that the members run, which is also the tag of their image, for example 0.1.0. A change causes a rolling update. "
-            + "Raise it by one minor version at a time. You can roll back until every member has run a new minor version.")
+        "The Kvorum version that the members run, which is also the tag of their image, for example 0.4.0. A change causes a rolling update. "
+            + "Raise it by one minor version at a time. You can roll back until every member has run a new minor version. "
+            + "As an exception, 0.4 can follow 0.1 to 0.3, and can return to them if they support the cluster's feature level.")
         @Required @Size(max = 64) @Pattern("^[0-9]{1,4}\\.[0-9]{1,4}\\.[0-9]{1,4}(-[0-9A-Za-z.-]+)?$") String version,
     @JsonPropertyDescription("The members' image. Default: the image and the pull Secrets that the operator was installed with.")
         ImageSpec image,
