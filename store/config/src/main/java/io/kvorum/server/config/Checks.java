@@ -54,10 +54,7 @@ final class Checks {
 
   /** How to log; needed before anything else can be refused in the right form. */
   static LogSettings log(FlagValues values) throws ConfigException {
-    if (values.text("logger").equals("capnslog")) {
-      throw new ConfigException("--logger=capnslog is removed in v3.5");
-    }
-    if (!values.text("logger").equals("zap")) {
+    if (!Set.of("zap", "capnslog").contains(values.text("logger"))) {
       throw new ConfigException("unknown logger option " + GoSyntax.quote(values.text("logger")));
     }
     String format = values.text("log-format").isEmpty() ? "json" : values.text("log-format");
@@ -142,9 +139,6 @@ final class Checks {
       if (flag.effect() == Effect.REMOVED && !values.text(name).equals(flag.defaultValue())) {
         throw new ConfigException("--" + name + " is not supported: it belongs to etcd's v2 discovery, which etcd 3.7 has removed; use --discovery-token and --discovery-endpoints");
       }
-    }
-    if (values.text("discovery-fallback").equals("proxy")) {
-      throw new ConfigException("v2 proxy is deprecated, and --discovery-fallback can't be configured as \"proxy\"");
     }
   }
 
@@ -255,10 +249,11 @@ final class Checks {
 
   private ServerConfig.Maintenance maintenance() throws ConfigException {
     String mode = values.text("auto-compaction-mode");
-    if (mode.isEmpty()) {
+    // etcd 3.4 and 3.5 need no mode while compaction is off.
+    if (mode.isEmpty() && retention(mode) != 0) {
       throw new ConfigException("undefined auto-compaction-mode");
     }
-    if (!mode.equals("periodic") && !mode.equals("revision")) {
+    if (!mode.isEmpty() && !mode.equals("periodic") && !mode.equals("revision")) {
       throw new ConfigException("unknown auto-compaction-mode " + GoSyntax.quote(mode));
     }
     if (values.duration("compact-hash-check-time").compareTo(Duration.ZERO) <= 0) {
@@ -278,7 +273,7 @@ final class Checks {
   private long retention(String mode) throws ConfigException {
     String text = values.text("auto-compaction-retention");
     try {
-      long number = Long.parseLong(text);
+      long number = text.isEmpty() ? 0 : Long.parseLong(text);
       return mode.equals("revision") ? number : Duration.ofHours(number).toNanos();
     } catch (NumberFormatException notANumber) {
       try {
@@ -332,6 +327,9 @@ final class Checks {
   }
 
   private void deprecations() {
+    if (values.text("logger").equals("capnslog")) {
+      notices.add(Notice.warn("--logger=capnslog is ignored, and the log has zap's format. Use '--log-format=console' for plain text."));
+    }
     for (String name : values.names()) {
       Flag flag = table.get(name);
       if (flag.replacement() != null) {
@@ -364,7 +362,8 @@ final class Checks {
     try {
       initial = Urls.cluster(text);
     } catch (IllegalArgumentException e) {
-      throw new ConfigException("error setting up initial cluster: " + e.getMessage());
+      String hint = name.contains(",") || name.contains("=") ? " (--name " + GoSyntax.quote(name) + " must not contain ',' or '=')" : Urls.clusterHint(text);
+      throw new ConfigException("error setting up initial cluster: " + e.getMessage() + hint);
     }
     Set<String> seen = new HashSet<>();
     for (List<String> urls : initial.values()) {

@@ -5,6 +5,7 @@ import io.kvorum.server.config.Parsed.Notice;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -57,17 +58,20 @@ final class ConfigFile {
 
   /** Reads the text of a file into {@code values}. */
   void read(String yaml, FlagValues values) throws ConfigException {
+    Optional<String> space = UnusualSpaces.inYaml(yaml);
+    space.ifPresent(found -> notices.add(Notice.warn("in the configuration file, " + found)));
+    String hint = space.map(found -> " (" + found + ")").orElse("");
     Object root;
     try {
       root = new Yaml(new SafeConstructor(new LoaderOptions())).load(TAB_BEFORE_VALUE.matcher(yaml).replaceAll("$1 "));
     } catch (YAMLException e) {
-      throw new ConfigException("error converting YAML to JSON: yaml: " + reason(e));
+      throw new ConfigException("error converting YAML to JSON: yaml: " + reason(e) + hint);
     }
     if (root == null) {
       return;
     }
     if (!(root instanceof Map<?, ?> map)) {
-      throw new ConfigException("error unmarshaling JSON: the file is not a mapping");
+      throw new ConfigException("error unmarshaling JSON: the file is not a mapping" + hint);
     }
     for (Entry entry : FileSection.entries("", map)) {
       switch (entry.key()) {
@@ -81,7 +85,9 @@ final class ConfigFile {
         case "discovery-config" -> discovery(entry, "", values);
         case "experimental-snapshot-catch-up-entries" -> set(values, "experimental-snapshot-catchup-entries", entry);
         default -> {
-          if (!FLAGS_ALONE.contains(entry.key())) {
+          if (LegacyFlags.has(entry.key())) {
+            values.legacy().set(entry.key(), entry.content() instanceof List<?> list ? list.stream().map(ConfigFile::text).collect(Collectors.joining(",")) : text(entry.content()));
+          } else if (!FLAGS_ALONE.contains(entry.key())) {
             set(values, entry.key(), entry);
           }
         }

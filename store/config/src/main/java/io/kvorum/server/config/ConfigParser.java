@@ -53,10 +53,12 @@ public final class ConfigParser {
       Environment environment = new Environment(table, variables);
       String file = values.text("config-file").isEmpty() ? environment.get("ETCD_CONFIG_FILE") : values.text("config-file");
       if (file.isEmpty()) {
+        values.legacy().refuseMissingFeatures();
         environment.apply(values, notices);
       } else {
         values = fromFile(file, notices);
       }
+      values.legacy().apply(table, values, notices);
       log = Checks.log(values);
       ServerConfig config = new Checks(table, values, notices).config(log);
       notices.add(Notice.info("Running: ", "args", arguments));

@@ -3,6 +3,7 @@ package io.kvorum.server.config;
 import io.kvorum.server.config.Parsed.Notice;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -64,7 +65,13 @@ final class Environment {
                 "environment-variable",
                 variable.getKey()));
       }
-      if (variable.getKey().startsWith(PREFIX)) {
+      if (!variable.getKey().startsWith(PREFIX)) {
+        continue;
+      }
+      String name = variable.getKey().substring(PREFIX.length()).toLowerCase(Locale.ROOT).replace('_', '-');
+      if (LegacyFlags.has(name)) {
+        values.legacy().setIfAbsent(name, variable.getValue());
+      } else {
         notices.add(Notice.warn("unrecognized environment variable", "environment-variable", variable.getKey() + "=" + variable.getValue()));
       }
     }

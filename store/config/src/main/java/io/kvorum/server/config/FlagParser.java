@@ -48,14 +48,14 @@ final class FlagParser {
       String value = equals < 0 ? null : name.substring(equals + 1);
       name = equals < 0 ? name : name.substring(0, equals);
       Flag flag = table.get(name);
-      if (flag == null) {
+      if (flag == null && !LegacyFlags.has(name)) {
         if (name.equals("help") || name.equals("h")) {
           throw new HelpException();
         }
-        throw new UsageException("flag provided but not defined: -" + name);
+        throw new UsageException("flag provided but not defined: -" + name + UnusualSpaces.inFlagName(name).map(hint -> " (" + hint + ")").orElse(""));
       }
       if (value == null) {
-        if (flag.mayBeBare()) {
+        if (flag == null ? LegacyFlags.isBoolean(name) : flag.mayBeBare()) {
           value = "true";
         } else if (i < arguments.size()) {
           value = arguments.get(i++);
@@ -63,7 +63,11 @@ final class FlagParser {
           throw new UsageException("flag needs an argument: -" + name);
         }
       }
-      set(values, flag, value);
+      if (flag == null) {
+        values.legacy().set(name, value);
+      } else {
+        set(values, flag, value);
+      }
     }
     return arguments.subList(i, arguments.size());
   }

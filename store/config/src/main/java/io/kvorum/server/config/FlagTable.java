@@ -128,7 +128,7 @@ public final class FlagTable {
     add(CLUSTERING, "discovery-cacert", STRING, "", ACTIVE, "V3 discovery: CA file.");
     add(CLUSTERING, "discovery-user", STRING, "", ACTIVE, "V3 discovery: username[:password].");
     add(CLUSTERING, "discovery-password", STRING, "", ACTIVE, "V3 discovery: password.");
-    add(CLUSTERING, "discovery-fallback", Kind.FALLBACK, "exit", NO_EFFECT, "Behavior when discovery fails; only 'exit' is accepted.");
+    add(CLUSTERING, "discovery-fallback", Kind.FALLBACK, "exit", NO_EFFECT, "Behavior when v2 discovery fails.");
     add(HIDDEN, "discovery-proxy", STRING, "", REMOVED, "Flag of etcd's v2 discovery, which is not supported.");
     add(CLUSTERING, "discovery-srv", STRING, "", ACTIVE, "DNS domain whose SRV records name the members of the new cluster.");
     add(CLUSTERING, "discovery-srv-name", STRING, "", ACTIVE, "Suffix of the SRV service name, as in _etcd-server-SUFFIX._tcp.");
@@ -184,7 +184,7 @@ public final class FlagTable {
     add(MONITORING, "metrics", STRING, "basic", ACTIVE, "Level of detail of metrics: basic or extensive.");
     add(MONITORING, "usage-metrics-prefixes", STRINGS, "", ACTIVE, "Comma-separated key prefixes whose keys and bytes are exported as metrics (at most 1000).");
     add(MONITORING, "listen-metrics-urls", URLS, "", ACTIVE, "List of URLs to listen on for the /metrics and /health endpoints.");
-    add(LOGGING, "logger", STRING, "zap", ACTIVE, "Logger of etcd; only 'zap' is accepted.");
+    add(LOGGING, "logger", STRING, "zap", ACTIVE, "Logger of etcd; 'capnslog' is treated as 'zap'.");
     add(LOGGING, "log-outputs", STRINGS, "default", ACTIVE, "Where to log, comma-separated: 'default', 'stderr', 'stdout', 'systemd/journal' or file paths.");
     add(LOGGING, "log-level", STRING, "info", ACTIVE, "Lowest level that is logged: debug, info, warn, error, panic or fatal.");
     add(LOGGING, "log-format", STRING, "json", ACTIVE, "Format of log lines: json or console.");

@@ -15,7 +15,6 @@ final class FlagValues {
   private static final BigInteger UINT_MAX = BigInteger.TWO.pow(64).subtract(BigInteger.ONE);
   private static final BigInteger UINT32_MAX = BigInteger.TWO.pow(32).subtract(BigInteger.ONE);
 
-
   /** Of etcd 3.5 to 3.7. */
   private static final List<String> PHASES = List.of("not-yet", "write-only", "write-only-skip-check", "write-only-drop-data", "gone");
 
@@ -23,6 +22,7 @@ final class FlagValues {
   private final Map<String, String> given = new LinkedHashMap<>();
   private final Map<String, String> keys = new HashMap<>();
 
+  private final LegacyFlags legacy = new LegacyFlags();
   private final boolean ofFile;
 
   FlagValues(FlagTable table) {
@@ -39,6 +39,10 @@ final class FlagValues {
 
   boolean isOfFile() {
     return ofFile;
+  }
+
+  LegacyFlags legacy() {
+    return legacy;
   }
 
   Set<String> names() {

@@ -144,6 +144,16 @@ public final class Urls {
     return true;
   }
 
+  /** Returns the text to append to an error about an initial cluster if an entry lacks its name or its URL, or else the empty string. */
+  public static String clusterHint(String text) {
+    for (String entry : text.split(",")) {
+      if (!entry.matches("[^=]*=[^=]+")) {
+        return " (each entry of --initial-cluster must have the form NAME=URL, with no ',' or '=' in NAME, but one is " + GoSyntax.quote(entry) + ")";
+      }
+    }
+    return "";
+  }
+
   /** {@code name=url,name=url2,other=url3} as names in order with their URLs. */
   static java.util.SortedMap<String, List<String>> cluster(String text) {
     java.util.SortedMap<String, List<String>> members = new java.util.TreeMap<>();

@@ -1,5 +1,6 @@
 package io.kvorum.server.cluster;
 
+import io.kvorum.server.config.Urls;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -40,7 +41,7 @@ public record ClusterFlags(String name, List<String> advertisePeerUrls, Map<Stri
       try {
         entry.setValue(PeerUrls.parse(entry.getValue()));
       } catch (IllegalArgumentException e) {
-        throw new BootstrapException("error setting up initial cluster: " + e.getMessage());
+        throw new BootstrapException("error setting up initial cluster: " + e.getMessage() + Urls.clusterHint(text));
       }
       for (String url : entry.getValue()) {
         if (!seen.add(url)) {
