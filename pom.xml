@@ -97,6 +97,8 @@
     <chronicle-map.version>2026.1</chronicle-map.version>
     <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.5.0</archunit.version>
+    <!-- Whether a failed training of an AOT cache fails the build. A release sets it. -->
+    <kvorum.aot.required>false</kvorum.aot.required>
     <!-- What Chronicle Map and the off-heap reads need from the JVM; the launcher passes the same flags. -->
     <kvorum.jvm.flags>--add-opens=java.base/java.lang=ALL-UNNAMED --add-opens=java.base/java.lang.reflect=ALL-UNNAMED --add-exports=java.base/sun.nio.ch=ALL-UNNAMED --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dchronicle.analytics.disable=true</kvorum.jvm.flags>
   </properties>

@@ -259,13 +259,15 @@
             <configuration>
               <skip>${kvorum.image.trained}</skip>
               <target>
-                <exec executable="${runtime}/bin/java" failonerror="true">
+                <exec executable="${runtime}/bin/java" failonerror="${kvorum.aot.required}">
+                  <arg value="-Dkvorum.aot.required=${kvorum.aot.required}"/>
                   <env key="JAVA_HOME" value="${runtime}"/>
                   <arg value="@${store}/lib/jvm.options"/>
                   <arg value="-cp"/>
                   <arg value="${store}/lib/kvorum.jar"/>
                   <arg value="io.kvorum.server.process.training.TrainingRun"/>
                   <arg value="${store}"/>
+                  <arg value="${project.build.directory}/aot-training.log"/>
                 </exec>
               </target>
             </configuration>
@@ -280,7 +282,8 @@
               <skip>${kvorum.image.operator.trained}</skip>
               <target>
                 <!-- The operator without a cluster: it starts, finds no API server and is ended. -->
-                <exec executable="timeout" failonerror="false">
+                <property name="operator.log" value="${project.build.directory}/operator-aot-training.log"/>
+                <exec executable="timeout" failonerror="false" failifexecutionfails="false" output="${operator.log}">
                   <env key="KUBECONFIG" value="/none"/>
                   <env key="KUBERNETES_MASTER" value="http://127.0.0.1:9"/>
                   <arg line="-s TERM -k 300 20 '${runtime}/bin/java' '@${operator}/lib/jvm.options' -Dquarkus.http.port=0"/>
@@ -296,7 +299,12 @@
                     <length file="${operator}/lib/kvorum-operator.aot" when="greater" length="0"/>
                   </and>
                 </condition>
-                <fail unless="operator.trained" message="the operator's start-up cache was not written"/>
+                <delete file="${operator}/lib/kvorum-operator.aot.config"/>
+                <sequential xmlns:unless="ant:unless" unless:set="operator.trained">
+                  <delete file="${operator}/lib/kvorum-operator.aot"/>
+                  <fail if="${kvorum.aot.required}" message="This build requires the operator's AOT cache, but its training failed; see ${operator.log}"/>
+                  <echo level="warning" message="The training of the operator's AOT cache failed, so the operator starts more slowly; see ${operator.log}"/>
+                </sequential>
               </target>
             </configuration>
           </execution>

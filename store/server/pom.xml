@@ -110,12 +110,14 @@
             <configuration>
               <skip>${kvorum.aot.skip}</skip>
               <target>
-                <exec executable="${java.home}/bin/java" failonerror="true">
+                <exec executable="${java.home}/bin/java" failonerror="${kvorum.aot.required}">
+                  <arg value="-Dkvorum.aot.required=${kvorum.aot.required}"/>
                   <arg line="${kvorum.jvm.flags}"/>
                   <arg value="-cp"/>
                   <arg value="${kvorum.dist}/lib/kvorum.jar"/>
                   <arg value="io.kvorum.server.process.training.TrainingRun"/>
                   <arg value="${kvorum.dist}"/>
+                  <arg value="${project.build.directory}/aot-training.log"/>
                 </exec>
               </target>
             </configuration>

@@ -10,6 +10,7 @@ import io.kvorum.server.runtime.TrainingLoad;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -28,13 +29,15 @@ import javax.net.ssl.SSLContext;
  * begin with what matters. Two members, because one alone never uses what carries messages between members. Compiled code stays out of it: that is for the processor of
  * the machine that records, and another one of the same architecture may lack some of its instructions.
  *
- * <p>Argument: the directory with {@code bin} and {@code lib}.
+ * <p>Arguments: the directory with {@code bin} and {@code lib}, and the log file of a failed training. The cache is only an optimization, so a failure is a warning unless
+ * the property {@code kvorum.aot.required} is true.
  */
 public final class TrainingRun {
   private static final long EXIT_SECONDS = 600;
   private static final int MEMBERS = 2;
   private static final int HANDSHAKES = 50;
   private static final long CALL_SECONDS = 10;
+  private static final long HANDSHAKE_SECONDS = 60;
 
   /** The JVM's own values in place of those of jvm.options, with which so short a run would leave few profiles. */
   private static final String EARLY_PROFILES = "-XX:Tier2InvokeNotifyFreqLog=11 -XX:Tier2BackedgeNotifyFreqLog=14 -XX:Tier3DelayOn=5 -XX:Tier3DelayOff=2";
@@ -60,11 +63,39 @@ public final class TrainingRun {
     // Without a level Netty logs each frame, and the load is too slow to make anything hot.
     System.setProperty("logging.initial-configurator.min-level", "INFO");
     Path dist = Path.of(args[0]).toAbsolutePath();
+    Path log = args.length > 1 ? Path.of(args[1]) : dist.resolveSibling("aot-training.log");
+    System.exit(train(dist, log, Boolean.getBoolean("kvorum.aot.required"), System.err));
+  }
+
+  /** Returns the exit code. */
+  static int train(Path dist, Path log, boolean required, PrintStream err) throws IOException, InterruptedException {
+    Files.deleteIfExists(log);
     Path data = Files.createTempDirectory("kvorum-training");
     try {
       new TrainingRun(dist, data).run();
+      return 0;
+    } catch (IOException | RuntimeException failed) {
+      // The JVM may have been killed while it wrote these.
+      Files.deleteIfExists(dist.resolve("lib/kvorum.aot"));
+      Files.deleteIfExists(dist.resolve("lib/kvorum.aot.config"));
+      keepLogs(failed, data, log);
+      err.println((required ? "ERROR" : "WARNING") + ": the training of the AOT cache failed (" + failed + "); see " + log);
+      err.println((required ? "This build requires the cache." : "Kvorum works without the cache, but starts more slowly.") + " If the machine was busy, build again later.");
+      return required ? 1 : 0;
     } finally {
       FileTrees.delete(data);
+    }
+  }
+
+  private static void keepLogs(Exception failure, Path data, Path log) throws IOException {
+    try (PrintStream out = new PrintStream(log.toFile(), StandardCharsets.UTF_8)) {
+      failure.printStackTrace(out);
+      for (int member = 0; member < MEMBERS; member++) {
+        if (Files.exists(data.resolve(member + ".log"))) {
+          out.println("The log of member m" + member + ":");
+          Files.copy(data.resolve(member + ".log"), out);
+        }
+      }
     }
   }
 
@@ -85,10 +116,12 @@ public final class TrainingRun {
         handshakes();
         recorded.destroy();
         if (!recorded.waitFor(EXIT_SECONDS, TimeUnit.SECONDS) || !Files.exists(cache)) {
-          throw new IllegalStateException("no " + cache + " was written; the server's log:\n" + Files.readString(data.resolve("0.log")));
+          throw new IllegalStateException("no " + cache + " was written");
         }
       } finally {
-        recorded.destroyForcibly();
+        // A child JVM assembles the cache.
+        recorded.descendants().forEach(ProcessHandle::destroyForcibly);
+        recorded.destroyForcibly().waitFor();
       }
     } finally {
       helper.destroyForcibly().waitFor();
@@ -101,6 +134,7 @@ public final class TrainingRun {
       context.init(null, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), null);
       for (int i = 0; i < HANDSHAKES; i++) {
         try (Socket socket = context.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), ports.get(2 * MEMBERS))) {
+          socket.setSoTimeout((int) TimeUnit.SECONDS.toMillis(HANDSHAKE_SECONDS));
           socket.getOutputStream().write("GET /health HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
           socket.getInputStream().readAllBytes();
         }
