@@ -4,6 +4,7 @@ import io.grpc.ChannelCredentials;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannelBuilder;
+import io.kvorum.client.x509.HostNames;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -109,6 +110,16 @@ public record Address(String text, String authority, boolean secure) {
     ManagedChannelBuilder<?> builder =
         Grpc.newChannelBuilder(target(), secure ? tls : InsecureChannelCredentials.create());
     serverName().ifPresent(builder::overrideAuthority);
+    return withResolver(builder);
+  }
+
+  /** Lets a builder for {@link #target()} resolve every host name that etcd accepts. */
+  // The replacement of nameResolverFactory is a registry for the whole process.
+  @SuppressWarnings("deprecation")
+  public <B extends ManagedChannelBuilder<?>> B withResolver(B builder) {
+    if (!isSocket() && HostNames.isRejectedByJava(HostNames.withoutPort(authority))) {
+      builder.nameResolverFactory(HostResolver.factory(authority));
+    }
     return builder;
   }
 

@@ -57,15 +57,17 @@ public record Tls(Optional<Pem> authorities, Optional<Identity> identity, boolea
    */
   public record Identity(Pem certificate, Pem key) {}
 
+  /** Returns the verifier of servers, for a client that sets up its own TLS context. */
+  public TrustManager trustManager() throws IOException {
+    if (anyServer) {
+      return new InsecureTrustManager();
+    }
+    return (authorities.isPresent() ? trust(authorities.get().read()) : trustOfRuntime())[0];
+  }
+
   ChannelCredentials credentials() throws IOException {
     TlsChannelCredentials.Builder builder = TlsChannelCredentials.newBuilder();
-    if (anyServer) {
-      builder.trustManager(new InsecureTrustManager());
-    } else if (authorities.isPresent()) {
-      builder.trustManager(trust(authorities.get().read()));
-    } else {
-      builder.trustManager(trustOfRuntime());
-    }
+    builder.trustManager(trustManager());
     if (identity.isPresent()) {
       builder.keyManager(
           new ByteArrayInputStream(identity.get().certificate().read()),

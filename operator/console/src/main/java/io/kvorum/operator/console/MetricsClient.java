@@ -1,6 +1,7 @@
 package io.kvorum.operator.console;
 
 import io.kvorum.client.Address;
+import io.kvorum.client.Tls;
 import io.kvorum.operator.store.StoreAccess;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -12,7 +13,8 @@ import io.vertx.core.http.HttpClientRequest;
 import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.RequestOptions;
 import io.vertx.core.net.PemKeyCertOptions;
-import io.vertx.core.net.PemTrustOptions;
+import io.vertx.core.net.TrustOptions;
+import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.util.Optional;
@@ -25,6 +27,7 @@ final class MetricsClient implements AutoCloseable {
 
   private final Optional<StoreAccess.Tls> tls;
   private final HttpClient client;
+private Optional<IOException> trustFailure = Optional.empty();
 
   MetricsClient(Vertx vertx, Optional<StoreAccess.Tls> tls) {
     this.tls = tls;
@@ -32,8 +35,6 @@ final class MetricsClient implements AutoCloseable {
         new HttpClientOptions().setMaxPoolSize(1).setConnectTimeout((int) TIMEOUT.toMillis());
     tls.ifPresent(
         files -> {
-          options.setTrustOptions(
-              new PemTrustOptions().addCertValue(Buffer.buffer(files.trusted())));
           if (!files.certificate().isEmpty()) {
             options.setKeyCertOptions(
                 new PemKeyCertOptions()
@@ -41,7 +42,10 @@ final class MetricsClient implements AutoCloseable {
                     .setKeyValue(Buffer.buffer(files.key())));
           }
         });
-    this.client = vertx.createHttpClient(options);
+    try {
+options.setTrustOptions(TrustOptions.wrap(tls.map(StoreAccess.Tls::forClient).orElse(Tls.DEFAULT).trustManager()));
+} catch (IOException unusable) { trustFailure = Optional.of(unusable); }
+this.client = vertx.createHttpClient(options);
   }
 
   /** Whether this client was made with these certificates. */
@@ -55,7 +59,8 @@ final class MetricsClient implements AutoCloseable {
     if (address.isSocket()) {
       return Future.failedFuture("the console reads no metrics from a Unix socket");
     }
-    String url = (address.secure() ? "https://" : "http://") + address.authority() + "/metrics";
+    if (address.secure() && trustFailure.isPresent()) { return Future.failedFuture(trustFailure.get()); }
+String url = (address.secure() ? "https://" : "http://") + address.authority() + "/metrics";
     return client
         .request(
             new RequestOptions()

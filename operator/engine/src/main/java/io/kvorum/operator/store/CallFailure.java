@@ -2,12 +2,13 @@ package io.kvorum.operator.store;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.kvorum.client.Address;
 import io.kvorum.client.Login;
+import io.kvorum.client.x509.HostNames;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
-import java.net.URI;
 import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Locale;
@@ -34,17 +35,18 @@ final class CallFailure {
           + detail(status.getDescription())
           + "); check the Secret with root's password";
     }
-    URI url = URI.create(member.clientUrl());
-    return "does not respond to the operator at port " + url.getPort() + ": " + cause(status, url);
+    String authority = Address.parse(member.clientUrl(), false).authority();
+String port = authority.substring(authority.lastIndexOf(':') + 1);
+return "does not respond to the operator at port " + port + ": " + cause(status, HostNames.withoutPort(authority));
   }
 
-  private static String cause(Status status, URI url) {
+  private static String cause(Status status, String host) {
     List<Throwable> causes =
         Stream.iterate(status.getCause(), Objects::nonNull, Throwable::getCause)
             .limit(CAUSES_MAX)
             .toList();
     if (has(causes, UnknownHostException.class)) {
-      return "DNS does not resolve " + url.getHost();
+      return "DNS does not resolve " + host;
     }
     if (has(causes, SSLException.class)) {
       return "the TLS handshake failed (" + detail(causes.getLast().getMessage()) + ")";

@@ -69,17 +69,11 @@ final class Channels implements AutoCloseable {
 
   /** @throws StatusRuntimeException when the certificates cannot be used, as with a member that cannot be reached */
   private static ManagedChannel connect(StoreAdmin.Endpoint endpoint, StoreAccess access) {
-    Tls tls = access.tls().map(Channels::tls).orElse(Tls.DEFAULT);
+    Tls tls = access.tls().map(StoreAccess.Tls::forClient).orElse(Tls.DEFAULT);
     try {
       return Address.parse(endpoint.clientUrl(), access.tls().isPresent()).connect(tls).maxInboundMessageSize(MAX_ANSWER_BYTES).build();
     } catch (IOException unusable) {
       throw Status.UNAVAILABLE.withDescription(unusable.getMessage()).withCause(unusable).asRuntimeException();
     }
-  }
-
-  private static Tls tls(StoreAccess.Tls files) {
-    Optional<Tls.Identity> own =
-        files.certificate().isEmpty() ? Optional.empty() : Optional.of(new Tls.Identity(Tls.Pem.of(files.certificate()), Tls.Pem.of(files.key())));
-    return new Tls(Optional.of(Tls.Pem.of(files.trusted())), own, false);
   }
 }

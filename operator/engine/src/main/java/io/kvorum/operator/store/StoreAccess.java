@@ -1,5 +1,7 @@
 package io.kvorum.operator.store;
 
+import io.kvorum.client.Tls.Identity;
+import io.kvorum.client.Tls.Pem;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -42,6 +44,12 @@ public record StoreAccess(Optional<Tls> tls, Optional<Login> login, List<Login> 
    * @param key PKCS#8 key of the own certificate, empty without one
    */
   public record Tls(String trusted, String certificate, String key) {
+    /** Returns these files in the client library's form. */
+    public io.kvorum.client.Tls forClient() {
+      Optional<Identity> own = certificate.isEmpty() ? Optional.empty() : Optional.of(new Identity(Pem.of(certificate), Pem.of(key)));
+      return new io.kvorum.client.Tls(Optional.of(Pem.of(trusted)), own, false);
+    }
+
     @Override
     public String toString() {
       return "Tls[certificate=" + !certificate.isEmpty() + "]";

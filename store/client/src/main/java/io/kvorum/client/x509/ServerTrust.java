@@ -7,9 +7,11 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
@@ -28,7 +30,9 @@ public final class ServerTrust extends X509ExtendedTrustManager {
   /** Covers a timer that fires late. */
   private static final Duration EXPIRY_MARGIN = Duration.ofSeconds(2);
 
-  private final X509ExtendedTrustManager jdk;
+  private static final Integer DNS_NAME = 2;
+
+private final X509ExtendedTrustManager jdk;
 
   private ServerTrust(X509ExtendedTrustManager jdk) {
     this.jdk = jdk;
@@ -45,6 +49,23 @@ public final class ServerTrust extends X509ExtendedTrustManager {
     return new TrustManager[] {
       new ServerTrust((X509ExtendedTrustManager) factory.getTrustManagers()[0])
     };
+  }
+
+  /**
+   * Lets the JDK verify only the chain, and matches the name as Go does. Returns false, without any
+   * check, if the JDK can match the name itself.
+   */
+  private boolean verifyIfNameIsRejectedByJava(X509Certificate[] chain, String type, String peer) throws CertificateException {
+    String host = peer == null ? "" : HostNames.withoutPort(peer);
+    if (!HostNames.isRejectedByJava(host)) {
+      return false;
+    }
+    jdk.checkServerTrusted(chain, type);
+    List<String> names = Stream.ofNullable(chain[0].getSubjectAlternativeNames()).flatMap(Collection::stream).filter(name -> DNS_NAME.equals(name.get(0))).map(name -> String.valueOf(name.get(1))).toList();
+    if (!HostNames.matches(names, host)) {
+      throw new CertificateException("No subject alternative DNS name matching " + host + " found.");
+    }
+    return true;
   }
 
   private List<X509Certificate> verify(X509Certificate[] chain) throws CertificateException {
@@ -77,16 +98,16 @@ public final class ServerTrust extends X509ExtendedTrustManager {
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
       throws CertificateException {
-    jdk.checkServerTrusted(chain, type, engine);
+    if (!verifyIfNameIsRejectedByJava(chain, type, engine.getPeerHost())) {jdk.checkServerTrusted(chain, type, engine);}
     limitResumption(engine.getHandshakeSession(), verify(chain));
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
       throws CertificateException {
-    jdk.checkServerTrusted(chain, type, socket);
-    limitResumption(
-        socket instanceof SSLSocket tls ? tls.getHandshakeSession() : null, verify(chain));
+    SSLSession session = socket instanceof SSLSocket tls ? tls.getHandshakeSession() : null;
+if (session == null || !verifyIfNameIsRejectedByJava(chain, type, session.getPeerHost())) {jdk.checkServerTrusted(chain, type, socket);}
+limitResumption(session, verify(chain));
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.grpc.Attributes;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.InternalNettyChannelBuilder;
 import io.grpc.netty.NettyChannelBuilder;
+import io.kvorum.client.Address;
 import io.kvorum.server.cluster.PeerUrls;
 import io.kvorum.server.config.Urls;
 import io.kvorum.server.front.EventLoops;
@@ -55,7 +56,7 @@ public final class NettyPeerChannels implements PeerChannels {
       throw new IllegalArgumentException("cannot dial " + endpoint);
     }
     NettyChannelBuilder builder =
-        (endpoint.isUnix() ? socket(endpoint) : NettyChannelBuilder.forAddress(endpoint.plainHost(), endpoint.port()).channelType(channelType))
+        (endpoint.isUnix() ? socket(endpoint) : tcp(endpoint))
             .eventLoopGroup(loop)
             .directExecutor()
             .disableRetry()
@@ -77,6 +78,11 @@ public final class NettyPeerChannels implements PeerChannels {
     }
     InternalNettyChannelBuilder.setProtocolNegotiatorFactory(builder, () -> new HandshakeTimeouts(endpoint.isTls() ? tls : null, failed, patienceMillis));
     return builder.build();
+  }
+
+  private NettyChannelBuilder tcp(PeerUrls.Endpoint endpoint) {
+    Address address = new Address(endpoint.toString(), endpoint.host() + ":" + endpoint.port(), endpoint.isTls());
+    return address.withResolver(NettyChannelBuilder.forTarget(address.target())).channelType(channelType);
   }
 
   private NettyChannelBuilder socket(PeerUrls.Endpoint endpoint) {

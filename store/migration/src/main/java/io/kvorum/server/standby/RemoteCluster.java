@@ -41,6 +41,7 @@ import io.kvorum.protocol.v1.StandbyStatusRequest;
 import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.migrate.Progress;
 import io.kvorum.server.migrate.SnapshotReader;
+import io.kvorum.server.tls.ClientChannels;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -95,8 +96,7 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
   public static RemoteCluster of(Cluster cluster, int turn) throws IOException {
     Address address = cluster.members().get(Math.floorMod(turn, cluster.members().size()));
     ManagedChannel channel =
-        address
-            .connect(cluster.tls())
+        ClientChannels.builder(address, cluster.tls())
             .maxInboundMessageSize(MESSAGE_BYTES_MAX)
             .keepAliveTime(CALL_TIME.toSeconds(), TimeUnit.SECONDS)
             .keepAliveTimeout(CALL_TIME.toSeconds(), TimeUnit.SECONDS)

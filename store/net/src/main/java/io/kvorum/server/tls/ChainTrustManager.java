@@ -1,6 +1,7 @@
 package io.kvorum.server.tls;
 
 import io.kvorum.client.x509.CertificateChains;
+import io.kvorum.client.x509.HostNames;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -62,7 +63,7 @@ final class ChainTrustManager extends X509ExtendedTrustManager {
     String refusal =
         host == null
             ? "x509: cannot verify the server's certificate without a host name"
-            : SubjectNames.of(chain[0]).refusal(host);
+            : SubjectNames.of(chain[0]).refusal(HostNames.withoutPort(host));
     if (refusal != null) {
       throw new CertificateException(refusal);
     }

@@ -29,8 +29,12 @@ final class Contexts {
 
   private static final String NEWEST_VERSION = "TLSv1.3";
   private static final String TRUST_STORE = "javax.net.ssl.trustStore";
+  private static final String IGNORED_EXTENSIONS = "jdk.tls.server.disableExtensions";
 
   static {
+    // The JDK ends a handshake whose SNI has an underscore. A port has one certificate and needs no SNI. The JDK reads this property at its first handshake as a server.
+    System.setProperty(IGNORED_EXTENSIONS, "server_name," + System.getProperty(IGNORED_EXTENSIONS, ""));
+
     // Netty's class reads the runtime's authorities, some 150 certificates, when it is first used, and drops them again; a tenth of a second of a start.
     String known = System.getProperty(TRUST_STORE);
     System.setProperty(TRUST_STORE, "NONE");

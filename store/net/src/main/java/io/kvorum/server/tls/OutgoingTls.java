@@ -53,7 +53,7 @@ public final class OutgoingTls extends SslContext {
 
   @Override
   public SSLEngine newEngine(ByteBufAllocator allocator, String host, int port) {
-    return quick(current.get().newEngine(allocator, host, port));
+    return quick(ClientChannels.withServerName(current.get().newEngine(allocator, host, port)));
   }
 
   @Override

@@ -1,11 +1,11 @@
 package io.kvorum.server.tls;
 
+import io.kvorum.client.x509.HostNames;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
@@ -86,15 +86,7 @@ public record SubjectNames(String commonName, List<String> hosts, List<String> a
 
   /** Whether the certificate is valid for a host name, which may end with the dot of the root; a wildcard stands for one label, the leftmost. */
   boolean matchesHost(String host) {
-    String wanted = (host.endsWith(".") ? host.substring(0, host.length() - 1) : host).toLowerCase(Locale.ROOT);
-    for (String pattern : hosts) {
-      String name = pattern.toLowerCase(Locale.ROOT);
-      int dot = wanted.indexOf('.');
-      if (name.equals(wanted) || (name.startsWith("*.") && dot > 0 && name.substring(1).equals(wanted.substring(dot)))) {
-        return true;
-      }
-    }
-    return false;
+    return HostNames.matches(hosts, host);
   }
 
   /** Whether it is valid for an IP address, given as text without brackets. */

@@ -3,13 +3,14 @@ package io.kvorum.server.tracing;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.ServerInterceptor;
-import io.grpc.TlsChannelCredentials;
 import io.kvorum.client.Address;
+import io.kvorum.client.Tls;
 import io.kvorum.server.base.Proposals;
 import io.kvorum.server.base.Version;
 import io.kvorum.server.config.TracingSettings;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.MetricSource;
+import io.kvorum.server.tls.ClientChannels;
 import io.opentelemetry.api.trace.Tracer;
 import io.opentelemetry.exporter.otlp.trace.OtlpGrpcSpanExporter;
 import io.opentelemetry.sdk.resources.Resource;
@@ -17,6 +18,7 @@ import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.export.BatchSpanProcessor;
 import io.opentelemetry.sdk.trace.export.SpanExporter;
 import io.opentelemetry.sdk.trace.samplers.Sampler;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -79,8 +81,8 @@ public final class Tracing implements AutoCloseable {
     ManagedChannel collector;
     try {
       Address address = Address.parse(settings.address().replaceFirst("^dns:///", ""), false);
-      collector = address.connect(TlsChannelCredentials.create()).build();
-    } catch (IllegalArgumentException unusable) {
+      collector = ClientChannels.builder(address, Tls.DEFAULT).build();
+    } catch (IOException | IllegalArgumentException unusable) {
       LOG.error(
           "tracing is off because --distributed-tracing-address is unusable; set it to HOST:PORT",
           "error",

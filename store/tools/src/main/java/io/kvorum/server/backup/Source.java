@@ -15,6 +15,7 @@ import io.kvorum.protocol.v1.DescribeResponse;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.service.Handles;
+import io.kvorum.server.tls.ClientChannels;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Iterator;
@@ -59,7 +60,7 @@ final class Source implements AutoCloseable {
    */
   static Source of(Cluster cluster, Address endpoint) throws IOException {
     ManagedChannel channel =
-        endpoint.connect(cluster.tls()).maxInboundMessageSize(MESSAGE_BYTES_MAX).keepAliveTime(PING_SECONDS, TimeUnit.SECONDS).build();
+        ClientChannels.builder(endpoint, cluster.tls()).maxInboundMessageSize(MESSAGE_BYTES_MAX).keepAliveTime(PING_SECONDS, TimeUnit.SECONDS).build();
     return new Source(endpoint, new Connection(channel, cluster.credentials(), Duration.ofSeconds(CALL_SECONDS)));
   }
 

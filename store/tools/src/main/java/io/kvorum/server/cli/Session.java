@@ -17,6 +17,7 @@ import io.kvorum.client.Headers;
 import io.kvorum.protocol.health.HealthCheckRequest;
 import io.kvorum.protocol.health.HealthGrpc;
 import io.kvorum.server.config.GoSyntax;
+import io.kvorum.server.tls.ClientChannels;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
@@ -264,8 +265,7 @@ final class Session implements AutoCloseable {
     Member member = members.get(endpoint);
     if (member == null) {
       ManagedChannel channel =
-          endpoint
-              .connect(cluster.tls())
+          ClientChannels.builder(endpoint, cluster.tls())
               .maxInboundMessageSize(options.maxResponseBytes())
               .keepAliveTime(options.keepaliveTime.toNanos(), TimeUnit.NANOSECONDS)
               .keepAliveTimeout(options.keepaliveTimeout.toNanos(), TimeUnit.NANOSECONDS)

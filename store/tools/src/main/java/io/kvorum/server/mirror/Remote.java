@@ -16,6 +16,7 @@ import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.protocol.etcdserverpb.WatchGrpc;
+import io.kvorum.server.tls.ClientChannels;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Duration;
@@ -48,7 +49,7 @@ final class Remote implements AutoCloseable {
   private Connection connection() throws IOException {
     if (connection == null) {
       Address member = cluster.members().get(turn % cluster.members().size());
-      ManagedChannel channel = member.connect(cluster.tls()).maxInboundMessageSize(MESSAGE_BYTES_MAX).keepAliveTime(CALL_SECONDS, TimeUnit.SECONDS).build();
+      ManagedChannel channel = ClientChannels.builder(member, cluster.tls()).maxInboundMessageSize(MESSAGE_BYTES_MAX).keepAliveTime(CALL_SECONDS, TimeUnit.SECONDS).build();
       connection = new Connection(channel, cluster.credentials(), Duration.ofSeconds(CALL_SECONDS));
     }
     return connection;

@@ -28,7 +28,7 @@ final class Member {
    */
   static Member of(Address address, UpstreamSettings settings, EventLoops loops, SslContext tls, long now) {
     NettyChannelBuilder builder =
-        NettyChannelBuilder.forTarget(address.target())
+        address.withResolver(NettyChannelBuilder.forTarget(address.target()))
             .eventLoopGroup(loops.group())
             .channelType(loops.clientChannel())
             .directExecutor()

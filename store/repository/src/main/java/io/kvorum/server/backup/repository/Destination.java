@@ -44,7 +44,7 @@ public final class Destination {
   private static URI uri(String location) {
     try {
       URI uri = new URI(location);
-      if (uri.getUserInfo() != null || uri.getQuery() != null || uri.getFragment() != null) {
+      if (String.valueOf(uri.getAuthority()).contains("@") || uri.getQuery() != null || uri.getFragment() != null) {
         throw new IllegalArgumentException("the destination must not contain a user, a query or a fragment");
       }
       return uri;

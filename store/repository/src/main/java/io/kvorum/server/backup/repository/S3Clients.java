@@ -66,7 +66,7 @@ final class S3Clients {
    */
   static S3Client create(S3Options options, boolean gcs, Duration backoff, Duration attempt, Duration call) throws IOException {
     String region = region(options, gcs);
-    UrlConnectionHttpClient.Builder http = UrlConnectionHttpClient.builder().connectionTimeout(CONNECT_TIMEOUT).socketTimeout(READ_TIMEOUT);
+    UrlConnectionHttpClient.Builder http = http(options.endpoint());
     if (options.caFile().isPresent()) {
       TrustManager[] trusted = trusted(options.caFile().get());
       http.tlsTrustManagersProvider(() -> trusted);
@@ -83,15 +83,29 @@ final class S3Clients {
             .httpClient(http.build())
             .credentialsProvider(S3Credentials.of(options, gcs))
             .region(Region.of(region))
-            .forcePathStyle(options.pathStyle() || gcs)
+            .forcePathStyle(options.pathStyle() || gcs || options.endpoint().filter(S3Endpoint::isRejectedByJava).isPresent())
             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
             .serviceConfiguration(S3Configuration.builder().chunkedEncodingEnabled(false).expectContinueEnabled(false).build())
             .overrideConfiguration(
                 configuration ->
                     configuration.retryStrategy(retries).apiCallAttemptTimeout(attempt).apiCallTimeout(call).defaultProfileFile(noProfiles()).defaultProfileName("default"));
-    options.endpoint().or(() -> gcs ? Optional.of(GCS) : Optional.empty()).ifPresent(builder::endpointOverride);
+    options.endpoint().or(() -> gcs ? Optional.of(GCS) : Optional.empty()).ifPresent(endpoint -> S3Endpoint.override(builder, endpoint));
     return builder.build();
+  }
+
+  /** Returns an HTTP client that trusts the runtime's CAs. */
+  static UrlConnectionHttpClient.Builder http(Optional<URI> endpoint) {
+    UrlConnectionHttpClient.Builder http = UrlConnectionHttpClient.builder().connectionTimeout(CONNECT_TIMEOUT).socketTimeout(READ_TIMEOUT);
+    return endpoint.filter(S3Endpoint::isRejectedByJava).isEmpty() ? http : http.tlsTrustManagersProvider(S3Clients::trustOfRuntime);
+  }
+
+  private static TrustManager[] trustOfRuntime() {
+    try {
+      return ServerTrust.of(null);
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("cannot read the JDK's CAs: " + e.getMessage(), e);
+    }
   }
 
   /** Nobody's ~/.aws/config decides where backups go. */

@@ -12,7 +12,6 @@ import software.amazon.awssdk.auth.credentials.ContainerCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.InstanceProfileCredentialsProvider;
 import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.exception.SdkException;
-import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.sts.StsClient;
 import software.amazon.awssdk.services.sts.StsClientBuilder;
@@ -79,12 +78,11 @@ record S3RoleCredentials(String source, AwsCredentialsProvider provider)
             .findFirst()
             .or(options::region)
             .orElse("us-east-1");
-    StsClientBuilder client =
+    Optional<URI> endpoint = Optional.of(get(environment, "AWS_ENDPOINT_URL_STS")).filter(url -> !url.isEmpty()).map(URI::create);
+StsClientBuilder client =
         StsClient.builder()
             .httpClient(
-                UrlConnectionHttpClient.builder()
-                    .connectionTimeout(S3Clients.CONNECT_TIMEOUT)
-                    .socketTimeout(S3Clients.READ_TIMEOUT)
+                S3Clients.http(endpoint)
                     .build())
             // The web identity token authenticates the request.
             .credentialsProvider(AnonymousCredentialsProvider.create())
@@ -94,10 +92,7 @@ record S3RoleCredentials(String source, AwsCredentialsProvider provider)
                     configuration
                         .defaultProfileFile(S3Clients.noProfiles())
                         .defaultProfileName("default"));
-    String endpoint = get(environment, "AWS_ENDPOINT_URL_STS");
-    if (!endpoint.isEmpty()) {
-      client.endpointOverride(URI.create(endpoint));
-    }
+    endpoint.ifPresent(url -> S3Endpoint.override(client, url));
     String session = get(environment, "AWS_ROLE_SESSION_NAME");
     return StsWebIdentityTokenFileCredentialsProvider.builder()
         .stsClient(client.build())
