@@ -1,6 +1,7 @@
 package io.kvorum.server.agent;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.server.config.ArgumentBytes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -47,6 +48,6 @@ final class MirrorOptions {
     if (maxBytes <= 0 || history <= 0) {
       throw new IOException("--mirror-max-bytes and --mirror-history must be above 0");
     }
-    return new MirrorSettings(prefixes.stream().map(ByteString::copyFromUtf8).toList(), staleReads, directory, maxBytes, history);
+    return new MirrorSettings(prefixes.stream().map(ArgumentBytes::of).map(ByteString::copyFrom).toList(), staleReads, directory, maxBytes, history);
   }
 }

@@ -245,6 +245,7 @@ final class CommandDispatcher {
   private int execute(CommandLine line, String command, List<String> arguments) {
     String called = name + " " + command;
     line.getCommandSpec().name(called);
+BinaryArguments.checkCommand(line, shell.environment());
     line.setOut(new PrintWriter(shell.out(), true, StandardCharsets.UTF_8));
     line.setErr(new PrintWriter(shell.err(), true, StandardCharsets.UTF_8));
     line.setExecutionExceptionHandler(

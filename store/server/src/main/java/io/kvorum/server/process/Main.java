@@ -3,9 +3,9 @@ package io.kvorum.server.process;
 import io.kvorum.server.base.TextFile;
 import io.kvorum.server.bootstrap.SrvTargets;
 import io.kvorum.server.cli.CommandContext;
+import io.kvorum.server.config.ArgumentBytes;
 import io.kvorum.server.config.ConfigParser;
 import io.kvorum.server.config.FlagTable;
-import io.kvorum.server.config.ArgumentEncodingCheck;
 import io.kvorum.server.config.Parsed;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.logging.LogSettings;
@@ -16,10 +16,10 @@ import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.security.Security;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.logging.Level;
 
@@ -40,24 +40,32 @@ public final class Main {
     Security.setProperty("networkaddress.cache.negative.ttl", ADDRESS_SECONDS);
     Security.setProperty("networkaddress.cache.ttl", ADDRESS_SECONDS);
     System.setProperty("networkaddress.cache.ttl", ADDRESS_SECONDS);
-    List<String> arguments = ImageCommand.withoutJava(List.of(args));
-    Optional<String> lost = ArgumentEncodingCheck.check(arguments, System.getenv(), Charset.forName(System.getProperty("sun.jnu.encoding")));
-    if (lost.isPresent()) {
-      write(FileDescriptor.err, lost.get() + "\n");
-      System.exit(1);
+    List<String> arguments;
+    Map<String, String> environment;
+    try {
+      arguments = ImageCommand.withoutJava(ArgumentBytes.ofThisProcess().arguments(List.of(args)));
+      environment = ArgumentBytes.ofThisProcess().variables(System.getenv());
+    } catch (IllegalArgumentException lost) {
+      refuse(lost);
+      return;
     }
     Optional<String> program = ImageCommand.programName(arguments);
     if (program.isPresent()) {
       arguments = arguments.subList(1, arguments.size());
     }
     String name = program.orElse(System.getProperty("kvorum.name", "kvorum"));
-    CommandDispatcher verbs = new CommandDispatcher(name, new CommandContext(System.in, System.out, System.err, System.getenv(), SrvTargets::of));
+    CommandDispatcher verbs = new CommandDispatcher(name, new CommandContext(System.in, System.out, System.err, environment, SrvTargets::of));
     List<String> command = verbs.withCommandFirst(arguments);
     if (CommandDispatcher.startsWithCommand(command)) {
       // Netty wants it only for the ids of its channels, and warns on a machine that has no network interface.
       System.setProperty("io.netty.machineId", "02:00:00:00:00:00");
       Logging.install(new LogSettings(Level.WARNING, false, List.of("stderr")));
       System.exit(verbs.run(command));
+    }
+    try {
+      BinaryArguments.checkMember(arguments, environment);
+    } catch (IllegalArgumentException binary) {
+      refuse(binary);
     }
     arguments = ImageCommand.withDefaults(arguments, System.getenv(), ImageCommand::hasDataInWorkingDirectory);
     switch (new ConfigParser(FlagTable.create(), TextFile::read).parse(arguments, System.getenv())) {
@@ -82,6 +90,11 @@ public final class Main {
         Quarkus.run(Application.class, arguments.toArray(String[]::new));
       }
     }
+  }
+
+  private static void refuse(IllegalArgumentException reason) throws IOException {
+    write(FileDescriptor.err, reason.getMessage() + "\n");
+    System.exit(1);
   }
 
   private static void install(LogSettings settings) throws IOException {

@@ -289,4 +289,18 @@ class ClientCommandsTest {
       assertThat(CommandRun.of(at(url), "reload").error(1)).contains(url, "max-learners");
     }
   }
+
+  /** ArgumentBytes represents the byte 0xNN as the char U+DCNN. */
+  @Test
+  void keysAndPrefixesMayBeBinaryButTextMayNot() throws Exception {
+    kvorum("put", "z\uDCFF1", "caf\uDCE9").output();
+    kvorum("put", "z\uDCFE1", "other").output();
+    kvorum("put", "\uDCFF\uDCFF", "last").output();
+    assertThat(kvorum("get", "--prefix", "z\uDCFF").output()).isEqualTo("z\3771\ncaf\351\n");
+    assertThat(kvorum("del", "--prefix", "\uDCFF").output()).isEqualTo("1\n");
+    assertThat(kvorum("del", "z\uDCFE", "z\uDCFF2", "--range").output()).isEqualTo("2\n");
+    assertThat(kvorum("get", "k", "--user=a:secret\uDCE9").error(2)).contains("--user contains characters").doesNotContain("secret");
+    assertThat(kvorum("watch", "k", "--", "echo", "\uDCE9").error(2)).contains("the command after -- contains");
+    assertThat(kvorum("inspect", "\uDCE9").error(2)).contains("the path contains");
+  }
 }

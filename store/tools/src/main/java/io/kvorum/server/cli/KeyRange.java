@@ -1,6 +1,7 @@
 package io.kvorum.server.cli;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.server.config.ArgumentBytes;
 
 /** The keys that a command's arguments select, as etcd's API wants them. */
 record KeyRange(ByteString key, ByteString end) {
@@ -17,9 +18,9 @@ record KeyRange(ByteString key, ByteString end) {
     if (prefix && fromKey) {
       throw new IllegalArgumentException("--prefix cannot be combined with --from-key");
     }
-    ByteString first = ByteString.copyFromUtf8(key);
+    ByteString first = ByteString.copyFrom(ArgumentBytes.of(key));
     if (!prefix && !fromKey) {
-      return new KeyRange(first, end == null ? ByteString.EMPTY : ByteString.copyFromUtf8(end));
+      return new KeyRange(first, end == null ? ByteString.EMPTY : ByteString.copyFrom(ArgumentBytes.of(end)));
     }
     if (end != null) {
       throw new IllegalArgumentException(
@@ -28,9 +29,17 @@ record KeyRange(ByteString key, ByteString end) {
     if (first.isEmpty()) {
       return new KeyRange(ZERO, ZERO);
     }
-    // UTF-8 has no byte 0xff, so the last byte cannot overflow.
-    byte[] after = first.toByteArray();
-    after[after.length - 1]++;
-    return new KeyRange(first, prefix ? ByteString.copyFrom(after) : ZERO);
+    return new KeyRange(first, prefix ? endOfPrefix(first) : ZERO);
+  }
+
+  private static ByteString endOfPrefix(ByteString prefix) {
+    byte[] end = prefix.toByteArray();
+    for (int i = end.length - 1; i >= 0; i--) {
+      end[i]++;
+      if (end[i] != 0) {
+        return ByteString.copyFrom(end, 0, i + 1);
+      }
+    }
+    return ZERO;
   }
 }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.PutResponse;
+import io.kvorum.server.config.ArgumentBytes;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -47,7 +48,7 @@ public final class PutCommand extends ClientCommand {
   int run(Printer printer) throws IOException, InterruptedException {
     PutRequest request =
         PutRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8(key))
+            .setKey(ByteString.copyFrom(ArgumentBytes.of(key)))
             .setLease(leaseId())
             .setValue(value())
             .setPrevKv(previous)
@@ -86,7 +87,7 @@ public final class PutCommand extends ClientCommand {
       return ByteString.EMPTY;
     }
     if (value != null) {
-      return ByteString.copyFromUtf8(value);
+      return ByteString.copyFrom(ArgumentBytes.of(value));
     }
     byte[] input = shell.in().readNBytes(VALUE_BYTES_MAX + 1);
     if (input.length == 0) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.protocol.v1.QuotaDeleteRequest;
 import io.kvorum.protocol.v1.QuotaDeleteResponse;
 import io.kvorum.protocol.v1.QuotasGrpc;
+import io.kvorum.server.config.ArgumentBytes;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -23,7 +24,7 @@ public final class QuotaDeleteCommand extends ClientCommand {
   @Override
   int run(Printer printer) throws IOException, InterruptedException {
     QuotaDeleteRequest request =
-        QuotaDeleteRequest.newBuilder().setPrefix(ByteString.copyFromUtf8(prefix)).build();
+        QuotaDeleteRequest.newBuilder().setPrefix(ByteString.copyFrom(ArgumentBytes.of(prefix))).build();
     try (Session session = open()) {
       QuotaDeleteResponse response =
           session.call(Session.Kind.WRITE, QuotasGrpc.getDeleteMethod(), request);

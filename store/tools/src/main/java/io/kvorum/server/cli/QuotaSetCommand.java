@@ -6,6 +6,7 @@ import io.kvorum.protocol.v1.Quota;
 import io.kvorum.protocol.v1.QuotaSetRequest;
 import io.kvorum.protocol.v1.QuotaSetResponse;
 import io.kvorum.protocol.v1.QuotasGrpc;
+import io.kvorum.server.config.ArgumentBytes;
 import io.kvorum.server.migrate.Progress;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -52,7 +53,7 @@ public final class QuotaSetCommand extends ClientCommand {
   int run(Printer printer) throws IOException, InterruptedException {
     Quota quota =
         Quota.newBuilder()
-            .setPrefix(ByteString.copyFromUtf8(prefix))
+            .setPrefix(ByteString.copyFrom(ArgumentBytes.of(prefix)))
             .setMaxBytes(bytes(maxBytes))
             .setMaxKeys(maxKeys)
             .setOwner(owner)

@@ -6,6 +6,7 @@ import io.kvorum.protocol.v1.UsageGrpc;
 import io.kvorum.protocol.v1.UsageNode;
 import io.kvorum.protocol.v1.UsageRequest;
 import io.kvorum.protocol.v1.UsageResponse;
+import io.kvorum.server.config.ArgumentBytes;
 import io.kvorum.server.migrate.Progress;
 import java.io.IOException;
 import java.util.List;
@@ -73,7 +74,7 @@ public final class UsageCommand extends ClientCommand {
     }
     UsageRequest request =
         UsageRequest.newBuilder()
-            .setPrefix(ByteString.copyFromUtf8(prefix))
+            .setPrefix(ByteString.copyFrom(ArgumentBytes.of(prefix)))
             .setDepth(depth)
             .setLimit(limit)
             .setOrder(
@@ -82,7 +83,7 @@ public final class UsageCommand extends ClientCommand {
                   case KEYS -> UsageRequest.Order.KEYS;
                   case NAME -> UsageRequest.Order.NAME;
                 })
-            .setSeparator(ByteString.copyFromUtf8(separator))
+            .setSeparator(ByteString.copyFrom(ArgumentBytes.of(separator)))
             .build();
     UsageResponse response;
     try (Session session = open()) {

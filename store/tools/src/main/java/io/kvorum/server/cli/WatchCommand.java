@@ -18,6 +18,7 @@ import io.kvorum.protocol.etcdserverpb.WatchGrpc;
 import io.kvorum.protocol.etcdserverpb.WatchRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.protocol.mvccpb.Event;
+import io.kvorum.server.config.ArgumentBytes;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.util.ArrayList;
@@ -113,6 +114,7 @@ public final class WatchCommand extends ClientCommand {
     int separator = given.indexOf("--");
     if (separator >= 0) {
       program = given.subList(separator + 1, given.size());
+program.forEach(word -> ArgumentBytes.requireText("the command after --", word));
     }
     List<String> keys = new ArrayList<>(words.subList(0, words.size() - program.size()));
     if (keys.isEmpty()) {

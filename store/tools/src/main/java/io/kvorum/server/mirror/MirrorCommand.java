@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.client.Cluster;
 import io.kvorum.client.Credentials;
 import io.kvorum.server.base.TextFile;
+import io.kvorum.server.config.ArgumentBytes;
 import io.kvorum.server.standby.DivergedException;
 import io.kvorum.server.tls.ClientTlsFiles;
 import java.io.IOException;
@@ -112,7 +113,7 @@ public final class MirrorCommand implements Callable<Integer> {
             + " silently miss events. To keep the revisions, use --exact or a standby (--standby-of).");
     try (Remote reading = new Remote("source", from, err);
         Remote writing = new Remote("destination", to, err)) {
-      Mirror mirror = new Mirror(reading, writing, Span.prefix(prefix), ByteString.copyFromUtf8(positionKey), untilCaughtUp, err, System::nanoTime);
+      Mirror mirror = new Mirror(reading, writing, Span.prefix(prefix), ByteString.copyFrom(ArgumentBytes.of(positionKey)), untilCaughtUp, err, System::nanoTime);
       long reached = mirror.run(fromRevision);
       out.println("the destination has all changes up to revision " + reached + " of the source");
       return 0;

@@ -1,6 +1,7 @@
 package io.kvorum.server.mirror;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.server.config.ArgumentBytes;
 import java.util.Comparator;
 
 /**
@@ -16,7 +17,7 @@ record Span(ByteString from, ByteString to) {
 
   /** All keys that begin so; all keys for the empty text. */
   static Span prefix(String prefix) {
-    ByteString from = ByteString.copyFromUtf8(prefix);
+    ByteString from = ByteString.copyFrom(ArgumentBytes.of(prefix));
     if (from.isEmpty()) {
       return new Span(ZERO, ZERO);
     }
