@@ -17,7 +17,8 @@ class ArchitectureTest {
         .onlyDependOnClassesThat()
         .resideInAnyPackage(
             "java..",
-            "javax.net.ssl..",
+            "javax.naming..",
+"javax.net.ssl..",
             "javax.security.auth.x500",
             "io.kvorum.client..",
             "io.kvorum.protocol..",

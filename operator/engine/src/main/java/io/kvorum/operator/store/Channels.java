@@ -71,7 +71,7 @@ final class Channels implements AutoCloseable {
   private static ManagedChannel connect(StoreAdmin.Endpoint endpoint, StoreAccess access) {
     Tls tls = access.tls().map(StoreAccess.Tls::forClient).orElse(Tls.DEFAULT);
     try {
-      return Address.parse(endpoint.clientUrl(), access.tls().isPresent()).connect(tls).maxInboundMessageSize(MAX_ANSWER_BYTES).build();
+      return access.limits().applyTo(Address.parse(endpoint.clientUrl(), access.tls().isPresent()).connect(tls).maxInboundMessageSize(MAX_ANSWER_BYTES)).build();
     } catch (IOException unusable) {
       throw Status.UNAVAILABLE.withDescription(unusable.getMessage()).withCause(unusable).asRuntimeException();
     }

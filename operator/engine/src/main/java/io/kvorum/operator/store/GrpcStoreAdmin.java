@@ -5,6 +5,8 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.AbstractBlockingStub;
 import io.kvorum.client.Calls;
+import io.kvorum.client.ConnectionLimits;
+import io.kvorum.client.Credentials;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.Headers;
 import io.kvorum.client.Login;
@@ -249,14 +251,19 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
 
   /** One bounded call, with the operator's credentials, and once more when they were not taken. */
   <S extends AbstractBlockingStub<S>, T> T call(Endpoint endpoint, Function<Channel, S> stub, Function<S, T> what) {
-    return call(endpoint, stub, TIMEOUT, what);
+    return call(endpoint, stub, limits -> limits.requestTimeout(TIMEOUT), what);
   }
 
   /** As above with a bound of its own. */
   <S extends AbstractBlockingStub<S>, T> T call(Endpoint endpoint, Function<Channel, S> stub, Duration limit, Function<S, T> what) {
+    return call(endpoint, stub, limits -> limit, what);
+  }
+
+  private <S extends AbstractBlockingStub<S>, T> T call(Endpoint endpoint, Function<Channel, S> stub, Function<ConnectionLimits, Duration> timeout, Function<S, T> what) {
     StoreAccess now = access.get();
+    Duration limit = timeout.apply(now.limits());
     Channel channel = channels.to(endpoint, now);
-    AtomicReference<String> token = tokens.computeIfAbsent(endpoint.clientUrl(), url -> new AtomicReference<>(Login.NONE));
+    AtomicReference<String> token = tokens.computeIfAbsent(endpoint.clientUrl(), url -> new AtomicReference<>(now.token().map(Credentials.Bearer::token).orElse(Login.NONE)));
     Supplier<S> prepared = () -> stub.apply(Headers.withToken(channel, token.get())).withDeadlineAfter(limit.toMillis(), TimeUnit.MILLISECONDS);
     try {
       return what.apply(prepared.get());
@@ -277,7 +284,7 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
   private static Optional<String> tokenOf(Channel member, StoreAccess now) {
     for (StoreAccess.Login login : now.logins()) {
       try {
-        return Optional.of(Calls.join(Login.once(member, login.user(), login.password(), TIMEOUT.toNanos())));
+        return Optional.of(Calls.join(Login.once(member, login.user(), login.password(), now.limits().requestTimeout(TIMEOUT).toNanos())));
       } catch (StatusRuntimeException e) {
         if (EtcdError.NOT_SUPPORTED_FOR_LEARNER.is(e.getStatus())) {
           return Optional.empty();

@@ -1,5 +1,7 @@
 package io.kvorum.operator.store;
 
+import io.kvorum.client.ConnectionLimits;
+import io.kvorum.client.Credentials;
 import io.kvorum.client.Tls.Identity;
 import io.kvorum.client.Tls.Pem;
 import java.util.List;
@@ -12,10 +14,17 @@ import java.util.stream.Stream;
  * @param tls empty when the client port speaks plain text
  * @param login empty while authentication is off
  * @param others tried in this order if the store rejects the login: the one that it took last, and that of a standby's source
+ * @param token an auth token that is sent instead of logging in
+ * @param limits the timeouts and sizes that the user of the console has chosen
  */
-public record StoreAccess(Optional<Tls> tls, Optional<Login> login, List<Login> others) {
+public record StoreAccess(Optional<Tls> tls, Optional<Login> login, List<Login> others, Optional<Credentials.Bearer> token, ConnectionLimits limits) {
   public StoreAccess {
     others = List.copyOf(others);
+  }
+
+  /** Without a token, and with the default limits. */
+  public StoreAccess(Optional<Tls> tls, Optional<Login> login, List<Login> others) {
+    this(tls, login, others, Optional.empty(), ConnectionLimits.NONE);
   }
 
   /** With at most one other login. */
@@ -43,17 +52,29 @@ public record StoreAccess(Optional<Tls> tls, Optional<Login> login, List<Login> 
    * @param certificate own chain, empty without client authentication
    * @param key PKCS#8 key of the own certificate, empty without one
    */
-  public record Tls(String trusted, String certificate, String key) {
+  public record Tls(String trusted, String certificate, String key, Trust trust) {
+    /** Trusts the given authorities. */
+    public Tls(String trusted, String certificate, String key) {
+      this(trusted, certificate, key, Trust.GIVEN_CAS);
+    }
+
     /** Returns these files in the client library's form. */
     public io.kvorum.client.Tls forClient() {
       Optional<Identity> own = certificate.isEmpty() ? Optional.empty() : Optional.of(new Identity(Pem.of(certificate), Pem.of(key)));
-      return new io.kvorum.client.Tls(Optional.of(Pem.of(trusted)), own, false);
+      return new io.kvorum.client.Tls(trust == Trust.GIVEN_CAS ? Optional.of(Pem.of(trusted)) : Optional.empty(), own, trust == Trust.ANY_SERVER);
     }
 
     @Override
     public String toString() {
       return "Tls[certificate=" + !certificate.isEmpty() + "]";
     }
+  }
+
+  /** Which certificates of members are accepted. */
+  public enum Trust {
+    GIVEN_CAS,
+    RUNTIME_CAS,
+    ANY_SERVER
   }
 
   /** A user and its password; the password is in no text form of this record. */

@@ -12,7 +12,9 @@ import java.util.logging.Level;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** {@code kvorum agent}: serves until it is told to stop. */
 @Command(
@@ -21,13 +23,14 @@ import picocli.CommandLine.Option;
     description = {
       "Runs a sidecar proxy. It serves the etcd API on this pod's loopback address and forwards requests to the cluster with the agent's credentials.",
       "`agent deregister` removes the pod's registration; the agent keeps serving.",
-      "Each flag can also be set as an environment variable, such as KVORUM_AGENT_DIAL_TIMEOUT for --dial-timeout."
+      "Each flag can also be set as an environment variable, such as KVORUM_AGENT_DIAL_TIMEOUT for --dial-timeout.",
+      "Without --endpoints and KVORUM_AGENT_ENDPOINTS, the agent also reads ETCDCTL_ENDPOINTS and etcdctl's other variables."
     })
 public final class AgentCommand implements Callable<Integer> {
   /** Growth of the heap that is never worth a pause. */
   private static final long HEAP_GROWTH_BYTES = 16L << 20;
 
-  @Mixin private UpstreamOptions upstream;
+  private UpstreamOptions upstream;
 
   @Mixin private LocalOptions local;
 
@@ -68,9 +71,15 @@ public final class AgentCommand implements Callable<Integer> {
             });
   }
 
+  @Spec
+  void addConnectionFlags(CommandSpec command) {
+    upstream = new UpstreamOptions(command);
+  }
+
   /** All options together. */
   AgentSettings settings() throws IOException {
-    return new AgentSettings(upstream.settings(), local.settings(), mirror.settings(), discovery());
+    LocalSettings own = local.settings();
+    return new AgentSettings(upstream.settings(environment, own.clientUrls()), own, mirror.settings(), discovery());
   }
 
   private DiscoverySettings discovery() throws IOException {

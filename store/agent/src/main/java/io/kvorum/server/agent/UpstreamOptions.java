@@ -1,7 +1,24 @@
 package io.kvorum.server.agent;
 
+import static io.kvorum.client.ConnectionFlag.AUTH_JWT_TOKEN;
+import static io.kvorum.client.ConnectionFlag.CACERT;
+import static io.kvorum.client.ConnectionFlag.CERT;
+import static io.kvorum.client.ConnectionFlag.COMMAND_TIMEOUT;
+import static io.kvorum.client.ConnectionFlag.DIAL_TIMEOUT;
+import static io.kvorum.client.ConnectionFlag.KEEPALIVE_TIME;
+import static io.kvorum.client.ConnectionFlag.KEEPALIVE_TIMEOUT;
+import static io.kvorum.client.ConnectionFlag.KEY;
+import static io.kvorum.client.ConnectionFlag.PASSWORD;
+import static io.kvorum.client.ConnectionFlag.PASSWORD_FILE;
+import static io.kvorum.client.ConnectionFlag.USER;
+
 import io.kvorum.client.Address;
+import io.kvorum.client.ConnectionFlag;
+import io.kvorum.client.ConnectionLimits;
+import io.kvorum.client.ConnectionSettings;
 import io.kvorum.client.Credentials;
+import io.kvorum.client.GoValues;
+import io.kvorum.client.SrvRecords;
 import io.kvorum.server.agent.upstream.UpstreamSettings;
 import io.kvorum.server.base.TextFile;
 import io.kvorum.server.config.TlsSettings;
@@ -10,100 +27,62 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import picocli.CommandLine.Option;
+import java.util.Map;
+import java.util.function.Function;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
 
-/** The way to the cluster, in etcdctl's words. */
+/** The agent's connection flags. */
 final class UpstreamOptions {
   /** Of the largest heap: one answer, which is held as a whole while it is passed on. */
   private static final int ANSWER_SHARE = 4;
 
-  @Option(names = "--endpoints", required = true, split = ",", paramLabel = "URL", description = "client URLs of the cluster's members: HOST:PORT, http://HOST:PORT or https://HOST:PORT")
-  private List<String> endpoints;
+  private static final Map<ConnectionFlag, String> DEFAULTS = Map.of(DIAL_TIMEOUT, "2s", COMMAND_TIMEOUT, "5s", KEEPALIVE_TIME, "10s", KEEPALIVE_TIMEOUT, "6s");
 
-  @Option(names = "--cacert", paramLabel = "FILE", defaultValue = "", description = "CA bundle that verifies the members' certificates (default: the CAs of the Java runtime)")
-  private String caCertificate;
+private final CommandSpec command;
 
-  @Option(names = "--cert", paramLabel = "FILE", defaultValue = "", description = "client certificate for mTLS; it is read again for each connection")
-  private String certificate;
+/** Adds the options to the command. */
+UpstreamOptions(CommandSpec command) {
+this.command = command;
+for (ConnectionFlag flag : ConnectionFlag.values()) {
+command.addOption(OptionSpec.builder(flag.options()).type(flag.type()).converters(flag::convert).arity(flag.type() == Boolean.class ? "0..1" : "1").fallbackValue("true").paramLabel(flag.label()).description(flag.help(DEFAULTS)).build());
+}
+}
 
-  @Option(names = "--key", paramLabel = "FILE", defaultValue = "", description = "private key of the client certificate")
-  private String key;
+/**
+ * Returns the settings. The KVORUM_AGENT_* variables count as flags.
+ *
+ * @param ownUrls where the agent listens
+ * @throws IOException if the flags contradict each other
+ */
+UpstreamSettings settings(Map<String, String> environment, List<String> ownUrls) throws IOException {
+ConnectionSettings given = ConnectionSettings.of(flag -> command.findOption(flag.option()).getValue());
+// The agent lends its identity to its clients, so one with its own endpoints never takes the shell's.
+ConnectionSettings all = given.namesCluster() ? given : given.withVariables(environment);
+if (!all.namesCluster()) { throw new ParameterException(command.commandLine(), "Missing required option: '--endpoints=URL'"); }
+try {
+List<Address> members = new ArrayList<>();
+for (String endpoint : all.endpoints(SrvRecords::endpoints)) { members.add(member(endpoint, all.secureByDefault())); }
+if (!given.namesCluster() && members.stream().anyMatch(member -> isAmong(member, ownUrls))) {
+throw new IOException("ETCDCTL_ENDPOINTS names the agent's own address; give the members with --endpoints, or change --listen-client-urls");
+}
+return settings(all, members);
+} catch (IllegalArgumentException invalid) { throw new IOException(invalid.getMessage(), invalid); }
+}
 
-  @Option(
-      names = "--insecure-transport", arity = "0..1", fallbackValue = "true", defaultValue = "true", paramLabel = "BOOL",
-      description = "connect without TLS to endpoints without a scheme, unless other TLS options are given (default: ${DEFAULT-VALUE})")
-  private boolean insecureTransport;
+private static UpstreamSettings settings(ConnectionSettings all, List<Address> members) throws IOException {
+TlsSettings tls = new TlsSettings(all.text(CERT), all.text(KEY), "", "", all.text(CACERT), "", false, List.of(), List.of(), false, all.skipsVerification(), 1, List.of(), "TLS1.2", "");
+ConnectionLimits limits = all.limits();
+Function<ConnectionFlag, Duration> time = flag -> limits.duration(flag, GoValues.duration(DEFAULTS.get(flag)));
+int answerBytes = (int) Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / ANSWER_SHARE);
+return new UpstreamSettings(members, tls, credentials(all), time.apply(DIAL_TIMEOUT), time.apply(COMMAND_TIMEOUT), time.apply(KEEPALIVE_TIME), time.apply(KEEPALIVE_TIMEOUT), limits.responseBytes(answerBytes), limits);
+}
 
-  @Option(
-      names = "--insecure-skip-tls-verify", arity = "0..1", fallbackValue = "true", defaultValue = "false", paramLabel = "BOOL",
-      description = "do not verify the members' certificates; only for tests")
-  private boolean skipVerify;
-
-  @Option(names = "--user", paramLabel = "NAME[:PASSWORD]", defaultValue = "", description = "user to log in to the cluster with")
-  private String user;
-
-  @Option(names = "--password", paramLabel = "PASSWORD", defaultValue = "", description = "the user's password; other processes on this machine can see it, so use --password-file instead")
-  private String password;
-
-  @Option(names = "--password-file", paramLabel = "FILE", description = "file with the user's password; read again for each login")
-  private Path passwordFile;
-
-  @Option(names = "--auth-jwt-token", paramLabel = "TOKEN", defaultValue = "", description = "JWT or other auth token to send instead of logging in")
-  private String token;
-
-  @Option(
-      names = "--dial-timeout", paramLabel = "DURATION", defaultValue = "2s", converter = GoDuration.class,
-      description = "how long a request waits for a connection to a member (default: ${DEFAULT-VALUE})")
-  private Duration dialTimeout;
-
-  @Option(
-      names = "--command-timeout", paramLabel = "DURATION", defaultValue = "5s", converter = GoDuration.class,
-      description = "timeout of the requests that the agent itself makes (default: ${DEFAULT-VALUE})")
-  private Duration commandTimeout;
-
-  @Option(
-      names = "--keepalive-time", paramLabel = "DURATION", defaultValue = "10s", converter = GoDuration.class,
-      description = "send a keepalive ping to a member that has been silent for this long while requests are open; at least 10s (default: ${DEFAULT-VALUE})")
-  private Duration keepAlive;
-
-  @Option(
-      names = "--keepalive-timeout", paramLabel = "DURATION", defaultValue = "6s", converter = GoDuration.class,
-      description = "time to wait for the response to a keepalive ping (default: ${DEFAULT-VALUE})")
-  private Duration keepAliveTimeout;
-
-  Duration commandTimeout() {
-    return commandTimeout;
-  }
-
-  /**
-   * What they say.
-   *
-   * @throws IOException when they contradict each other
-   */
-  UpstreamSettings settings() throws IOException {
-    if (certificate.isEmpty() != key.isEmpty()) {
-      throw new IOException("--cert and --key must be given together");
-    }
-    TlsSettings tls =
-        new TlsSettings(certificate, key, "", "", caCertificate, "", false, List.of(), List.of(), false, skipVerify, 1, List.of(), "TLS1.2", "");
-    boolean secure = !insecureTransport || skipVerify || !caCertificate.isEmpty() || !certificate.isEmpty();
-    List<Address> members = members(secure);
-    int answerBytes = (int) Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / ANSWER_SHARE);
-    return new UpstreamSettings(members, tls, credentials(), dialTimeout, commandTimeout, keepAlive, keepAliveTimeout, answerBytes);
-  }
-
-  private List<Address> members(boolean secureByDefault) throws IOException {
-    List<Address> members = new ArrayList<>();
-    for (String endpoint : endpoints) {
-      if (!endpoint.isBlank()) {
-        members.add(member(endpoint, secureByDefault));
-      }
-    }
-    if (members.isEmpty()) {
-      throw new IOException("--endpoints must contain at least one endpoint");
-    }
-    return members;
-  }
+private static boolean isAmong(Address member, List<String> urls) {
+String wanted = "http://" + member.authority().replace("localhost", "127.0.0.1");
+return urls.stream().anyMatch(url -> url.replace("localhost", "127.0.0.1").equals(wanted));
+}
 
   private static Address member(String endpoint, boolean secureByDefault) throws IOException {
     try {
@@ -117,7 +96,9 @@ final class UpstreamOptions {
     throw new IOException("--endpoints: \"" + endpoint + "\" is not HOST:PORT, http://HOST:PORT or https://HOST:PORT");
   }
 
-  private Credentials credentials() throws IOException {
+  /** Unlike the other commands, the agent never asks on a terminal. */
+private static Credentials credentials(ConnectionSettings all) throws IOException {
+String user = all.text(USER); String password = all.text(PASSWORD); String token = all.text(AUTH_JWT_TOKEN); Path passwordFile = all.file(PASSWORD_FILE).orElse(null);
     // As in etcdctl: beside a password of its own the name may have colons.
     int colon = password.isEmpty() && passwordFile == null ? user.indexOf(':') : -1;
     String name = colon < 0 ? user : user.substring(0, colon);

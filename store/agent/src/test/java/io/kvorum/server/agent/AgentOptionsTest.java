@@ -101,4 +101,19 @@ class AgentOptionsTest {
     assertThat(Forwarding.forUpstream(headers).keys()).containsExactlyInAnyOrder("hasleader", "client-api-version", "own-bin");
     assertThat(headers.keys()).hasSize(9);
   }
+
+  @Test
+  void the_variables_of_etcdctl_count_only_without_endpoints_and_never_make_a_loop() throws IOException {
+    Map<String, String> shell = Map.of("ETCDCTL_ENDPOINTS", "a:1", "ETCDCTL_AUTH_JWT_TOKEN", "t");
+    assertThat(settings(shell).upstream().members()).containsExactly(Address.parse("a:1", false));
+    assertThat(settings(shell).upstream().credentials()).isEqualTo(new Credentials.Bearer("t"));
+    assertThat(settings(shell, "--endpoints=a:1").upstream().credentials()).isEqualTo(new Credentials.Nobody());
+    assertThatThrownBy(() -> settings(Map.of("ETCDCTL_ENDPOINTS", "localhost:2379"))).hasMessageContaining("the agent's own address");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"--insecure-transport false,true", "--insecure-transport,false", "--insecure-skip-tls-verify,true", "--insecure-skip-tls-verify=false,false"})
+  void a_boolean_flag_may_have_a_value(String flag, boolean secure) throws IOException {
+    assertThat(settings(Map.of(), (flag + " --endpoints=a:1").split(" ")).upstream().members()).containsExactly(Address.parse("a:1", secure));
+  }
 }

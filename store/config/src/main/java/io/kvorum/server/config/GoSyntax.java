@@ -1,24 +1,17 @@
 package io.kvorum.server.config;
 
+import io.kvorum.client.GoValues;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.Duration;
-import java.util.Map;
 
 /** Values as Go writes them. */
 public final class GoSyntax {
-  private static final Map<String, Long> UNIT_NANOS =
-      Map.of("ns", 1L, "us", 1_000L, "µs", 1_000L, "μs", 1_000L, "ms", 1_000_000L, "s", 1_000_000_000L, "m", 60_000_000_000L, "h", 3_600_000_000_000L);
-
   private GoSyntax() {}
 
   /** Null when it is none of Go's words. */
   public static Boolean bool(String text) {
-    return switch (text) {
-      case "1", "t", "T", "true", "TRUE", "True" -> Boolean.TRUE;
-      case "0", "f", "F", "false", "FALSE", "False" -> Boolean.FALSE;
-      default -> null;
-    };
+    return GoValues.bool(text);
   }
 
   /**
@@ -66,44 +59,7 @@ public final class GoSyntax {
    * @throws IllegalArgumentException "parse error"
    */
   public static Duration duration(String text) {
-    String rest = text;
-    boolean negative = rest.startsWith("-");
-    if (negative || rest.startsWith("+")) {
-      rest = rest.substring(1);
-    }
-    if (rest.equals("0")) {
-      return Duration.ZERO;
-    }
-    if (rest.isEmpty()) {
-      throw new IllegalArgumentException("parse error");
-    }
-    BigDecimal nanos = BigDecimal.ZERO;
-    while (!rest.isEmpty()) {
-      int digits = span(rest, 0, true);
-      int end = span(rest, digits, false);
-      Long unit = UNIT_NANOS.get(rest.substring(digits, end));
-      if (digits == 0 || unit == null || rest.substring(0, digits).equals(".")) {
-        throw new IllegalArgumentException("parse error");
-      }
-      try {
-        nanos = nanos.add(new BigDecimal(rest.substring(0, digits)).multiply(BigDecimal.valueOf(unit)));
-      } catch (NumberFormatException e) {
-        throw new IllegalArgumentException("parse error");
-      }
-      rest = rest.substring(end);
-    }
-    if (nanos.compareTo(BigDecimal.valueOf(Long.MAX_VALUE)) > 0) {
-      throw new IllegalArgumentException("parse error");
-    }
-    return Duration.ofNanos(negative ? -nanos.longValue() : nanos.longValue());
-  }
-
-  private static int span(String text, int from, boolean number) {
-    int i = from;
-    while (i < text.length() && (Character.isDigit(text.charAt(i)) || text.charAt(i) == '.') == number) {
-      i++;
-    }
-    return i;
+    return GoValues.duration(text);
   }
 
   /** As Go prints a duration. */

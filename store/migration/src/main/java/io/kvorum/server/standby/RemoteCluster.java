@@ -12,6 +12,7 @@ import io.kvorum.client.Address;
 import io.kvorum.client.Calls;
 import io.kvorum.client.Cluster;
 import io.kvorum.client.Connection;
+import io.kvorum.client.ConnectionLimits;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.Headers;
 import io.kvorum.client.HistoryTracker;
@@ -80,10 +81,12 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
 
   private final Address address;
   private final Connection connection;
+private final Duration callTime;
   private volatile int pageKeys = 16;
   private volatile boolean hasStandbyService = true;
 
-  private RemoteCluster(Address address, Connection connection) {
+  private RemoteCluster(Address address, Connection connection, Duration callTime) {
+this.callTime = callTime;
     this.address = address;
     this.connection = connection;
   }
@@ -94,14 +97,20 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
    * @param turn chooses the endpoint; count it up after a failure
    */
   public static RemoteCluster of(Cluster cluster, int turn) throws IOException {
+return of(cluster, ConnectionLimits.NONE, turn);
+}
+
+/** As {@link #of(Cluster, int)}, with limits that the user has chosen. */
+public static RemoteCluster of(Cluster cluster, ConnectionLimits limits, int turn) throws IOException {
     Address address = cluster.members().get(Math.floorMod(turn, cluster.members().size()));
     ManagedChannel channel =
-        ClientChannels.builder(address, cluster.tls())
+        limits.applyTo(ClientChannels.builder(address, cluster.tls())
             .maxInboundMessageSize(MESSAGE_BYTES_MAX)
             .keepAliveTime(CALL_TIME.toSeconds(), TimeUnit.SECONDS)
-            .keepAliveTimeout(CALL_TIME.toSeconds(), TimeUnit.SECONDS)
+            .keepAliveTimeout(CALL_TIME.toSeconds(), TimeUnit.SECONDS))
             .build();
-    return new RemoteCluster(address, new Connection(channel, cluster.credentials(), CALL_TIME));
+    Duration callTime = limits.requestTimeout(CALL_TIME);
+return new RemoteCluster(address, new Connection(channel, cluster.credentials(), callTime), callTime);
   }
 
   public Address address() {
@@ -110,7 +119,7 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
 
   /** Makes a call whose first response is the result. */
   public <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
-    return call(method, request, CALL_TIME);
+    return call(method, request, callTime);
   }
 
   private <Q, R> R call(MethodDescriptor<Q, R> method, Q request, Duration time) {
@@ -139,7 +148,7 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
                     history.track(channel),
                     KVGrpc.getRangeMethod(),
                     probe(0),
-                    CALL_TIME.toNanos())));
+                    callTime.toNanos())));
     return history.id();
   }
 
@@ -233,7 +242,7 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
       }
     }
     try (EventStream events = EventStream.open(this, 1)) {
-      events.next(CALL_TIME);
+      events.next(callTime);
       return known;
     } catch (EventStream.CompactedException compacted) {
       return compacted.revision();
@@ -271,7 +280,7 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
             ids,
             LeaseGrpc.getLeaseTimeToLiveMethod(),
             id -> LeaseTimeToLiveRequest.newBuilder().setID(id).build(),
-            CALL_TIME)
+            callTime)
         .stream()
         .filter(lease -> lease.getGrantedTTL() > 0)
         .toList();

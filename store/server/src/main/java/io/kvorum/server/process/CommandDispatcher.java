@@ -54,7 +54,7 @@ final class CommandDispatcher {
           "promote");
 
   /** The second words of the commands that have two. */
-  private static final Map<String, List<String>> SUBCOMMANDS =
+  static final Map<String, List<String>> SUBCOMMANDS =
       Map.of("backup", List.of("list", "delete"), "quota", List.of("list", "set", "delete"));
 
   private final String name;
@@ -76,7 +76,7 @@ final class CommandDispatcher {
    * them: {@code --endpoints=URL get KEY}. Any other command line stays as it is.
    */
   List<String> withCommandFirst(List<String> arguments) {
-    if (startsWithCommand(arguments) || arguments.stream().noneMatch(CLIENT_COMMANDS::contains)) {
+    if (startsWithCommand(arguments) || arguments.stream().noneMatch(CommandDispatcher::takesConnectionFlags)) {
       return arguments;
     }
     CommandSpec flags = new StatusCommand(shell).commandLine().getCommandSpec();
@@ -89,7 +89,7 @@ final class CommandDispatcher {
       }
       index += flag.length == 1 && option.arity().min() > 0 ? 2 : 1;
     }
-    if (index >= arguments.size() || !CLIENT_COMMANDS.contains(arguments.get(index))) {
+    if (index >= arguments.size() || !takesConnectionFlags(arguments.get(index))) {
       return arguments;
     }
     List<String> reordered = new ArrayList<>(arguments);
@@ -102,7 +102,11 @@ final class CommandDispatcher {
     return reordered;
   }
 
-  /** Returns the exit code. */
+  private static boolean takesConnectionFlags(String command) {
+return CLIENT_COMMANDS.contains(command) || command.equals("backup") || command.equals("agent");
+}
+
+/** Returns the exit code. */
   int run(List<String> arguments) {
     String subcommand = arguments.getFirst();
     List<String> rest = arguments.subList(1, arguments.size());
@@ -150,7 +154,7 @@ final class CommandDispatcher {
     return run(arguments);
   }
 
-  private Optional<CommandLine> parser(String command) {
+  Optional<CommandLine> parser(String command) {
     PrintStream out = shell.out();
     PrintStream err = shell.err();
     Map<String, String> environment = shell.environment();
@@ -173,7 +177,7 @@ final class CommandDispatcher {
           case "inspect" -> new CommandLine(new InspectCommand(out));
           case "import" -> new CommandLine(new ImportCommand(out, err, environment));
           case "export" -> new CommandLine(new ExportCommand(out, err));
-          case "mirror" -> new CommandLine(new MirrorCommand(out, err));
+          case "mirror" -> new CommandLine(new MirrorCommand(out, err, environment));
           case "backup" -> new CommandLine(new BackupCommand(out, err, environment, failPoint()));
           case "backup list" -> new CommandLine(new BackupListCommand(out, err, environment));
           case "backup delete" ->

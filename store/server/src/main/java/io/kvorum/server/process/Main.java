@@ -1,7 +1,7 @@
 package io.kvorum.server.process;
 
+import io.kvorum.client.SrvRecords;
 import io.kvorum.server.base.TextFile;
-import io.kvorum.server.bootstrap.SrvTargets;
 import io.kvorum.server.cli.CommandContext;
 import io.kvorum.server.config.ArgumentBytes;
 import io.kvorum.server.config.ConfigParser;
@@ -54,7 +54,7 @@ public final class Main {
       arguments = arguments.subList(1, arguments.size());
     }
     String name = program.orElse(System.getProperty("kvorum.name", "kvorum"));
-    CommandDispatcher verbs = new CommandDispatcher(name, new CommandContext(System.in, System.out, System.err, environment, SrvTargets::of));
+    CommandDispatcher verbs = new CommandDispatcher(name, new CommandContext(System.in, System.out, System.err, environment, SrvRecords::endpoints));
     List<String> command = verbs.withCommandFirst(arguments);
     if (CommandDispatcher.startsWithCommand(command)) {
       // Netty wants it only for the ids of its channels, and warns on a machine that has no network interface.

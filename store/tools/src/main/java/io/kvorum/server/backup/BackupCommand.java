@@ -1,12 +1,14 @@
 package io.kvorum.server.backup;
 
 import com.google.gson.JsonObject;
-import io.kvorum.client.Cluster;
+import io.kvorum.client.ConnectionFlag;
+import io.kvorum.client.ConnectionSettings;
 import io.kvorum.mvcc.FailPoint;
 import io.kvorum.server.backup.repository.BackupManifest;
 import io.kvorum.server.backup.repository.ObjectStore;
 import io.kvorum.server.backup.repository.PublishedBackup;
 import io.kvorum.server.backup.repository.Repository;
+import io.kvorum.server.cli.ConnectionOptions;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -16,8 +18,9 @@ import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.Map;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** {@code kvorum backup}: ships a backup of a running cluster to a folder or object storage; run again with the same id after an interruption, it goes on. */
 @Command(
@@ -25,6 +28,7 @@ import picocli.CommandLine.Option;
     sortOptions = false,
     description = {
       "Takes a backup of a running cluster. A full backup uploads the data files that the destination does not have yet. An incremental backup (delta) uploads only the Raft log entries since the newest backup.",
+      "It reads from the most up-to-date follower, and needs the root role. Without --endpoints, the connection flags can be set as variables, such as ETCDCTL_ENDPOINTS.",
       "To resume an interrupted backup, run the command again with the same --id. See also: backup list, backup delete."
     })
 public final class BackupCommand extends RepositoryCommand {
@@ -34,7 +38,7 @@ public final class BackupCommand extends RepositoryCommand {
   /** The operator uses the variable, because older releases ignore it but would refuse the option. */
   private static final String SHARED = "KVORUM_ALLOW_SHARED_REPOSITORY";
 
-  @Mixin private SourceOptions source;
+  private ConnectionOptions source;
   @Option(names = "--type", paramLabel = "TYPE", defaultValue = "full", description = "full, or delta for an incremental backup (default: ${DEFAULT-VALUE})")
   private String type;
 
@@ -62,10 +66,21 @@ public final class BackupCommand extends RepositoryCommand {
     this.failPoint = failPoint;
   }
 
+  @Spec
+  void addConnectionFlags(CommandSpec command) {
+    source =
+        new ConnectionOptions(
+            command, flag -> flag == ConnectionFlag.AUTH_JWT_TOKEN ? new String[] {flag.option(), "--token"} : flag.options(), Map.of(ConnectionFlag.COMMAND_TIMEOUT, "10s"));
+  }
+
   @Override
   protected JsonObject run() throws IOException {
     BackupManifest.Type wanted = type();
-    Cluster cluster = source.cluster();
+    ConnectionSettings connection = source.given().withVariablesOfSameCluster(environment, note -> err.println("backup: " + note));
+    if (!connection.namesCluster()) {
+      throw new IllegalArgumentException("--endpoints is missing; give it, or set ETCDCTL_ENDPOINTS");
+    }
+    Sources sources = new Sources(source.clusterToCopy(connection), connection.limits(), err);
     String name = id == null ? ID.format(Instant.now()) + "-" + wanted.word() : id;
     if (!name.matches("[A-Za-z0-9_-][A-Za-z0-9._-]{0,127}")) {
       throw new IllegalArgumentException("--id must be 1 to 128 characters of A-Z a-z 0-9 . _ - and must not start with a dot");
@@ -78,7 +93,7 @@ public final class BackupCommand extends RepositoryCommand {
         ScratchDirectory temporary = ScratchDirectory.create(scratch, "backup", err)) {
       boolean allowed = shared || Boolean.parseBoolean(environment.get(SHARED));
       BackupRun.Settings settings = new BackupRun.Settings(wanted, name, allowed, temporary.directory(), err, failPoint);
-      PublishedBackup backup = new BackupRun(settings, repository, objects, new Sources(cluster, err)).run();
+      PublishedBackup backup = new BackupRun(settings, repository, objects, sources).run();
       tell(backup);
       return json(backup);
     }

@@ -64,7 +64,7 @@ final class RunningBackup implements AutoCloseable {
 
   private void touch() {
     try {
-      source.answer(Source.CALL_SECONDS, calls -> calls.keepAlive(BackupKeepAliveRequest.newBuilder().setHandle(begun.getHandle()).build()));
+      source.answer(source.callSeconds, calls -> calls.keepAlive(BackupKeepAliveRequest.newBuilder().setHandle(begun.getHandle()).build()));
     } catch (IOException failed) {
       // The next call with the handle says why.
     }
@@ -193,7 +193,7 @@ final class RunningBackup implements AutoCloseable {
   }
 
   private void end(String chain) throws IOException {
-    source.answer(Source.CALL_SECONDS, calls -> calls.end(BackupEndRequest.newBuilder().setHandle(begun.getHandle()).setChain(chain).build()));
+    source.answer(source.callSeconds, calls -> calls.end(BackupEndRequest.newBuilder().setHandle(begun.getHandle()).setChain(chain).build()));
   }
 
   @Override

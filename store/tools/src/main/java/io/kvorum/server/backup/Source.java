@@ -7,6 +7,7 @@ import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Address;
 import io.kvorum.client.Cluster;
 import io.kvorum.client.Connection;
+import io.kvorum.client.ConnectionLimits;
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.v1.AdminGrpc;
 import io.kvorum.protocol.v1.BackupGrpc;
@@ -33,13 +34,18 @@ final class Source implements AutoCloseable {
 
   private static final Set<Status.Code> REFUSED = Set.of(Status.Code.UNAUTHENTICATED, Status.Code.PERMISSION_DENIED, Status.Code.INVALID_ARGUMENT);
   private static final int MESSAGE_BYTES_MAX = 512 << 20;
-  static final long CALL_SECONDS = 10;
+  private static final Duration CALL_TIME = Duration.ofSeconds(10);
   private static final long PING_SECONDS = 15;
 
   final Address endpoint;
+
+  /** The deadline of a short request, rounded up. */
+  final long callSeconds;
+
   private final Connection connection;
 
-  private Source(Address endpoint, Connection connection) {
+  private Source(Address endpoint, Connection connection, long callSeconds) {
+    this.callSeconds = callSeconds;
     this.endpoint = endpoint;
     this.connection = connection;
   }
@@ -58,10 +64,11 @@ final class Source implements AutoCloseable {
    *
    * @throws IOException when a file with certificates cannot be used
    */
-  static Source of(Cluster cluster, Address endpoint) throws IOException {
+  static Source of(Cluster cluster, ConnectionLimits limits, Address endpoint) throws IOException {
     ManagedChannel channel =
-        ClientChannels.builder(endpoint, cluster.tls()).maxInboundMessageSize(MESSAGE_BYTES_MAX).keepAliveTime(PING_SECONDS, TimeUnit.SECONDS).build();
-    return new Source(endpoint, new Connection(channel, cluster.credentials(), Duration.ofSeconds(CALL_SECONDS)));
+        limits.applyTo(ClientChannels.builder(endpoint, cluster.tls()).maxInboundMessageSize(MESSAGE_BYTES_MAX).keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)).build();
+    Duration timeout = limits.requestTimeout(CALL_TIME);
+    return new Source(endpoint, new Connection(channel, cluster.credentials(), timeout), timeout.minusNanos(1).toSeconds() + 1);
   }
 
   /** What kind of failure it is. */
@@ -83,7 +90,7 @@ final class Source implements AutoCloseable {
   }
 
   DescribeResponse describe() throws IOException {
-    return made(channel -> AdminGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS).describe(DescribeRequest.getDefaultInstance()));
+    return made(channel -> AdminGrpc.newBlockingStub(channel).withDeadlineAfter(callSeconds, TimeUnit.SECONDS).describe(DescribeRequest.getDefaultInstance()));
   }
 
   /** What a single call answers, which takes no longer than that. */

@@ -2,6 +2,7 @@ package io.kvorum.server.backup;
 
 import io.kvorum.client.Address;
 import io.kvorum.client.Cluster;
+import io.kvorum.client.ConnectionLimits;
 import io.kvorum.protocol.v1.DescribeResponse;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.cluster.MemberIds;
@@ -21,11 +22,13 @@ final class Sources {
   private static final long LITTLE_ENTRIES = 1_000;
 
   private final Cluster cluster;
+  private final ConnectionLimits limits;
   private final PrintStream err;
   private final Set<Address> failed = new HashSet<>();
 
-  Sources(Cluster cluster, PrintStream err) {
+  Sources(Cluster cluster, ConnectionLimits limits, PrintStream err) {
     this.cluster = cluster;
+    this.limits = limits;
     this.err = err;
   }
 
@@ -84,7 +87,7 @@ final class Sources {
   private void ask(Address endpoint, List<Candidate> candidates, List<String> reasons) throws IOException {
     Source source = null;
     try {
-      source = Source.of(cluster, endpoint);
+      source = Source.of(cluster, limits, endpoint);
       candidates.add(new Candidate(source, source.describe()));
       source = null;
     } catch (Source.LostException lost) {

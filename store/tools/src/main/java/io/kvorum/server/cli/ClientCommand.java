@@ -2,16 +2,20 @@ package io.kvorum.server.cli;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.kvorum.client.Address;
 import io.kvorum.client.Calls;
+import io.kvorum.client.ConnectionFlag;
+import io.kvorum.client.ConnectionLimits;
+import io.kvorum.client.ConnectionSettings;
 import io.kvorum.client.EtcdError;
 import io.kvorum.server.config.GoSyntax;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -49,7 +53,10 @@ public abstract class ClientCommand implements Callable<Integer> {
       description = "print this help")
   private boolean help;
 
-  @Mixin ConnectionOptions connection;
+  private ConnectionOptions connection;
+
+/** Replaces --command-timeout and its variable. */
+Optional<Duration> commandTimeout = Optional.empty();
 
   ClientCommand(CommandContext shell) {
     this.shell = shell;
@@ -69,7 +76,8 @@ public abstract class ClientCommand implements Callable<Integer> {
             .registerConverter(Boolean.class, ClientCommand::bool)
             .setUsageHelpWidth(100)
             .setUsageHelpLongOptionsMaxWidth(30);
-    line.getCommandSpec()
+    connection = new ConnectionOptions(line.getCommandSpec(), ConnectionFlag::options, Session.DEFAULTS);
+line.getCommandSpec()
         .usageMessage()
         .abbreviateSynopsis(true)
         .sortOptions(false)
@@ -86,7 +94,7 @@ public abstract class ClientCommand implements Callable<Integer> {
     String name = option.longestName();
     if (!name.equals("--write-out")
         && !name.equals("--hex")
-        && spec.mixins().get("connection").findOption(name) == null) {
+        ) {
       return null;
     }
     String variable = "ETCDCTL_" + name.substring(2).replace('-', '_').toUpperCase(Locale.ROOT);
@@ -145,7 +153,11 @@ public abstract class ClientCommand implements Callable<Integer> {
   }
 
   final Session open() throws IOException {
-    return new Session(connection.cluster(shell), connection);
+    ConnectionSettings settings = connection.given().withVariables(shell.environment());
+ConnectionLimits limits = settings.limits();
+boolean secure = settings.secureByDefault();
+List<Address> members = settings.endpoints(shell.srv()::targets).stream().map(url -> Address.parse(url, secure)).toList();
+return new Session(ConnectionOptions.cluster(settings, members), limits, commandTimeout);
   }
 
   final void warn(String message) {

@@ -1,9 +1,13 @@
 package io.kvorum.server.cli;
 
-import io.grpc.CallOptions;
+import static io.kvorum.client.ConnectionFlag.COMMAND_TIMEOUT;
+import static io.kvorum.client.ConnectionFlag.DIAL_TIMEOUT;
+import static io.kvorum.client.ConnectionFlag.ENDPOINTS;
+import static io.kvorum.client.ConnectionFlag.KEEPALIVE_TIME;
+import static io.kvorum.client.ConnectionFlag.KEEPALIVE_TIMEOUT;
+import static io.kvorum.client.ConnectionFlag.MAX_RECV_BYTES;
+
 import io.grpc.Channel;
-import io.grpc.ClientCall;
-import io.grpc.ClientInterceptor;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -12,6 +16,9 @@ import io.kvorum.client.Address;
 import io.kvorum.client.Calls;
 import io.kvorum.client.Cluster;
 import io.kvorum.client.Connection;
+import io.kvorum.client.ConnectionFlag;
+import io.kvorum.client.ConnectionLimits;
+import io.kvorum.client.ConnectionSettings;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.Headers;
 import io.kvorum.protocol.health.HealthCheckRequest;
@@ -21,10 +28,12 @@ import io.kvorum.server.tls.ClientChannels;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -47,8 +56,14 @@ final class Session implements AutoCloseable {
   private static final long RETRY_MILLIS = 100;
   private static final int CAUSES_MAX = 16;
 
-  private final Cluster cluster;
-  private final ConnectionOptions options;
+  /** The defaults as the help shows them. */
+static final Map<ConnectionFlag, String> DEFAULTS = Map.of(ENDPOINTS, ConnectionSettings.DEFAULT_ENDPOINT, DIAL_TIMEOUT, "20s, or 3s if it is refused", COMMAND_TIMEOUT, "5s", KEEPALIVE_TIME, "10s", KEEPALIVE_TIMEOUT, "6s", MAX_RECV_BYTES, "2 GiB");
+
+final Duration commandTimeout;
+
+private final Cluster cluster;
+private final ConnectionLimits limits;
+private final Duration dialTimeout;
   private final Map<Address, Member> members = new LinkedHashMap<>();
 
   /** What a request needs, and whether it may be sent twice. */
@@ -63,9 +78,12 @@ final class Session implements AutoCloseable {
 
   private record Probe(Member member, Status status) {}
 
-  Session(Cluster cluster, ConnectionOptions options) {
+  Session(Cluster cluster, ConnectionLimits limits, Optional<Duration> commandTimeout) {
     this.cluster = cluster;
-    this.options = options;
+    this.limits = limits;
+this.commandTimeout = commandTimeout.orElse(limits.duration(COMMAND_TIMEOUT, Duration.ofSeconds(5)));
+// The default is long because it includes loading the classes, which is slow under load.
+this.dialTimeout = limits.duration(DIAL_TIMEOUT, Duration.ofSeconds(20));
   }
 
   List<Address> endpoints() {
@@ -93,7 +111,7 @@ final class Session implements AutoCloseable {
       UnaryOperator<Channel> wrapper)
       throws IOException, InterruptedException {
     Member member = connect(endpoints);
-    long deadline = System.nanoTime() + options.commandTimeout.toNanos();
+    long deadline = System.nanoTime() + commandTimeout.toNanos();
     List<Address> untried = new ArrayList<>(endpoints);
     while (true) {
       try {
@@ -137,7 +155,7 @@ final class Session implements AutoCloseable {
                 method,
                 request,
                 deadline - System.nanoTime(),
-                options.maxResponseBytes()));
+                limits.responseBytes(Integer.MAX_VALUE)));
   }
 
   private StatusRuntimeException explained(
@@ -152,7 +170,7 @@ final class Session implements AutoCloseable {
       text =
           member.address()
               + " did not respond within --command-timeout "
-              + GoSyntax.text(options.commandTimeout)
+              + GoSyntax.text(commandTimeout)
               + (kind == Kind.WRITE ? "; the request may still take effect" : "");
     } else if (status.getCode() == Status.Code.UNAVAILABLE) {
       text =
@@ -173,7 +191,7 @@ final class Session implements AutoCloseable {
    * @throws ConnectException with the reason for each, if none does within the dial timeout
    */
   Member connect(List<Address> endpoints) throws IOException, InterruptedException {
-    return connect(endpoints, options.redialTime().toNanos());
+    return connect(endpoints, limits.duration(DIAL_TIMEOUT, Duration.ofSeconds(3)).toNanos());
   }
 
   private Member connect(List<Address> endpoints, long redialNanos)
@@ -183,12 +201,12 @@ final class Session implements AutoCloseable {
       candidates.add(member(endpoint));
     }
     long began = System.nanoTime();
-    long deadline = began + options.dialTimeout().toNanos();
+    long deadline = began + dialTimeout.toNanos();
     // Each candidate has one probe in flight or in this queue.
     BlockingQueue<Probe> results = new LinkedBlockingQueue<>();
     Map<Address, String> reasons = new LinkedHashMap<>();
     for (Member member : candidates) {
-      reasons.put(member.address(), "no response within " + GoSyntax.text(options.dialTimeout()));
+      reasons.put(member.address(), "no response within " + GoSyntax.text(dialTimeout));
       probe(member, deadline, results);
     }
     for (int pending = candidates.size(); pending > 0; ) {
@@ -265,17 +283,13 @@ final class Session implements AutoCloseable {
     Member member = members.get(endpoint);
     if (member == null) {
       ManagedChannel channel =
-          ClientChannels.builder(endpoint, cluster.tls())
-              .maxInboundMessageSize(options.maxResponseBytes())
-              .keepAliveTime(options.keepaliveTime.toNanos(), TimeUnit.NANOSECONDS)
-              .keepAliveTimeout(options.keepaliveTimeout.toNanos(), TimeUnit.NANOSECONDS)
-              .intercept(new RequestLimit(options.maxRequestBytes()))
+          limits.applyTo(ClientChannels.builder(endpoint, cluster.tls()).maxInboundMessageSize(Integer.MAX_VALUE).keepAliveTime(10, TimeUnit.SECONDS).keepAliveTimeout(6, TimeUnit.SECONDS))
               .build();
       member =
           new Member(
               endpoint,
               channel,
-              new Connection(channel, cluster.credentials(), options.commandTimeout));
+              new Connection(channel, cluster.credentials(), commandTimeout));
       members.put(endpoint, member);
     }
     return member;
@@ -284,13 +298,5 @@ final class Session implements AutoCloseable {
   @Override
   public synchronized void close() {
     members.values().forEach(member -> member.connection().close());
-  }
-
-  private record RequestLimit(int bytes) implements ClientInterceptor {
-    @Override
-    public <Q, R> ClientCall<Q, R> interceptCall(
-        MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-      return next.newCall(method, options.withMaxOutboundMessageSize(bytes));
-    }
   }
 }

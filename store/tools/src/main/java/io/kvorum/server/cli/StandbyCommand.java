@@ -8,6 +8,7 @@ import io.kvorum.server.config.GoSyntax;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.StringJoiner;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -46,7 +47,7 @@ public final class StandbyCommand extends ClientCommand {
   static void allowForComparison(ClientCommand command) {
     if (command.arguments().stream()
         .noneMatch(argument -> argument.startsWith("--command-timeout"))) {
-      command.connection.commandTimeout = COMPARISON_TIME;
+      command.commandTimeout = Optional.of(COMPARISON_TIME);
     }
   }
 

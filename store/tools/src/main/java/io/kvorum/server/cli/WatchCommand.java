@@ -80,7 +80,7 @@ public final class WatchCommand extends ClientCommand {
     try (Session session = open()) {
       List<Address> untried = new ArrayList<>(session.endpoints());
       Session.Member member = session.connect(untried);
-      long deadline = System.nanoTime() + connection.commandTimeout.toNanos();
+      long deadline = System.nanoTime() + session.commandTimeout.toNanos();
       while (true) {
         try {
           return follow(member.connection().call(channel -> create(channel, range)), printer);

@@ -4,7 +4,6 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Backoff;
 import io.kvorum.client.Calls;
-import io.kvorum.client.Cluster;
 import io.kvorum.protocol.etcdserverpb.CompactionRequest;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.mvccpb.Event;
@@ -43,8 +42,8 @@ final class ExactMirror {
   private static final int ROUNDS_PER_COMPARISON = 300;
   private static final long PAUSE_MILLIS_MAX = 1_000;
 
-  private final Cluster from;
-  private final Cluster to;
+  private final MirrorSide from;
+  private final MirrorSide to;
   private final boolean untilCaughtUp;
   private final PrintStream err;
   private final UserCopier users;
@@ -60,7 +59,7 @@ final class ExactMirror {
   /** The destination is compacted at least this far. */
   private long compacted = 1;
 
-  ExactMirror(Cluster from, Cluster to, boolean untilCaughtUp, Path downloads, PrintStream err) {
+  ExactMirror(MirrorSide from, MirrorSide to, boolean untilCaughtUp, Path downloads, PrintStream err) {
     this.from = from;
     this.to = to;
     this.untilCaughtUp = untilCaughtUp;
@@ -75,8 +74,8 @@ final class ExactMirror {
   long run() throws IOException, InterruptedException {
     try (LeaseRenewer renewer = new LeaseRenewer(to)) {
       for (int turn = 0; ; turn++) {
-        try (RemoteCluster source = RemoteCluster.of(from, turn);
-            RemoteCluster destination = RemoteCluster.of(to, turn + turn / from.members().size())) {
+        try (RemoteCluster source = from.open( turn);
+            RemoteCluster destination = to.open( turn + turn / from.cluster().members().size())) {
           awaitPromotion(source, destination);
           renewer.start();
           return follow(source, destination, new ExactLeases(source, destination, renewer));

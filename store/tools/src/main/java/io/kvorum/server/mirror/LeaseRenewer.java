@@ -1,7 +1,6 @@
 package io.kvorum.server.mirror;
 
 import io.grpc.StatusRuntimeException;
-import io.kvorum.client.Cluster;
 import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveResponse;
 import io.kvorum.server.standby.RemoteCluster;
 import java.io.IOException;
@@ -20,7 +19,7 @@ final class LeaseRenewer implements AutoCloseable {
   private static final int RENEWALS_IN_A_TTL = 4;
   private static final Duration CALL_TIME = Duration.ofSeconds(2);
 
-  private final Cluster cluster;
+  private final MirrorSide cluster;
 
   /** When each lease is due, in monotonic nanoseconds. */
   private final Map<Long, Long> due = new ConcurrentHashMap<>();
@@ -28,7 +27,7 @@ final class LeaseRenewer implements AutoCloseable {
   private final Thread thread =
       Thread.ofPlatform().daemon().name("lease-renewer").unstarted(this::run);
 
-  LeaseRenewer(Cluster cluster) {
+  LeaseRenewer(MirrorSide cluster) {
     this.cluster = cluster;
   }
 
@@ -46,7 +45,7 @@ final class LeaseRenewer implements AutoCloseable {
   private void run() {
     try {
       for (int turn = 0; ; turn++) {
-        try (RemoteCluster remote = RemoteCluster.of(cluster, turn)) {
+        try (RemoteCluster remote = cluster.open(turn)) {
           remote.header();
           remote.leaseIds().forEach(id -> due.putIfAbsent(id, System.nanoTime()));
           while (true) {

@@ -9,6 +9,7 @@ import io.kvorum.client.Backoff;
 import io.kvorum.client.Calls;
 import io.kvorum.client.Cluster;
 import io.kvorum.client.Connection;
+import io.kvorum.client.ConnectionLimits;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.Headers;
 import io.kvorum.client.HistoryTracker;
@@ -32,6 +33,8 @@ final class Remote implements AutoCloseable {
 
   private final String name;
   private final Cluster cluster;
+  private final ConnectionLimits limits;
+  private final Duration timeout;
   private final PrintStream err;
   private final Backoff backoff = new Backoff(RandomGenerator.getDefault());
   private final HistoryTracker history = new HistoryTracker();
@@ -40,17 +43,19 @@ final class Remote implements AutoCloseable {
   private long failingSince;
 
   /** @param name for messages */
-  Remote(String name, Cluster cluster, PrintStream err) {
+  Remote(String name, Cluster cluster, ConnectionLimits limits, PrintStream err) {
     this.name = name;
     this.cluster = cluster;
+    this.limits = limits;
+    this.timeout = limits.requestTimeout(Duration.ofSeconds(CALL_SECONDS));
     this.err = err;
   }
 
   private Connection connection() throws IOException {
     if (connection == null) {
       Address member = cluster.members().get(turn % cluster.members().size());
-      ManagedChannel channel = ClientChannels.builder(member, cluster.tls()).maxInboundMessageSize(MESSAGE_BYTES_MAX).keepAliveTime(CALL_SECONDS, TimeUnit.SECONDS).build();
-      connection = new Connection(channel, cluster.credentials(), Duration.ofSeconds(CALL_SECONDS));
+      ManagedChannel channel = limits.applyTo(ClientChannels.builder(member, cluster.tls()).maxInboundMessageSize(MESSAGE_BYTES_MAX).keepAliveTime(CALL_SECONDS, TimeUnit.SECONDS)).build();
+      connection = new Connection(channel, cluster.credentials(), timeout);
     }
     return connection;
   }
@@ -62,12 +67,12 @@ final class Remote implements AutoCloseable {
 
   /** Keys. */
   <T> T kv(Function<KVGrpc.KVBlockingStub, T> call) throws IOException, InterruptedException {
-    return answered(on -> call.apply(KVGrpc.newBlockingStub(on).withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)));
+    return answered(on -> call.apply(KVGrpc.newBlockingStub(on).withDeadlineAfter(timeout)));
   }
 
   /** Leases. */
   <T> T lease(Function<LeaseGrpc.LeaseBlockingStub, T> call) throws IOException, InterruptedException {
-    return answered(on -> call.apply(LeaseGrpc.newBlockingStub(on).withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)));
+    return answered(on -> call.apply(LeaseGrpc.newBlockingStub(on).withDeadlineAfter(timeout)));
   }
 
   /** Hashes, which may take long. */
@@ -81,7 +86,7 @@ final class Remote implements AutoCloseable {
   }
 
   LeaseGrpc.LeaseBlockingV2Stub leaseStreams() throws IOException, InterruptedException {
-    return attempt(on -> LeaseGrpc.newBlockingV2Stub(on).withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS));
+    return attempt(on -> LeaseGrpc.newBlockingV2Stub(on).withDeadlineAfter(timeout));
   }
 
   private <T> T answered(Function<Channel, T> call) throws IOException, InterruptedException {

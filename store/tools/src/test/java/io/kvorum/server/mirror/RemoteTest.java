@@ -8,6 +8,7 @@ import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.client.Cluster;
+import io.kvorum.client.ConnectionLimits;
 import io.kvorum.client.Credentials;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.Tls;
@@ -84,6 +85,7 @@ class RemoteTest {
             "source",
             Cluster.of(
                 List.of("127.0.0.1:" + server.getPort()), Tls.DEFAULT, new Credentials.Nobody()),
+            ConnectionLimits.NONE,
             new PrintStream(err, true, StandardCharsets.UTF_8));
   }
 

@@ -1,6 +1,15 @@
 package io.kvorum.operator.runtime.local;
 
+import static io.kvorum.client.ConnectionFlag.CACERT;
+import static io.kvorum.client.ConnectionFlag.CERT;
+import static io.kvorum.client.ConnectionFlag.ENDPOINTS;
+import static io.kvorum.client.ConnectionFlag.KEY;
+
 import io.kvorum.client.Address;
+import io.kvorum.client.ConnectionFlag;
+import io.kvorum.client.ConnectionSettings;
+import io.kvorum.client.Credentials;
+import io.kvorum.client.SrvRecords;
 import io.kvorum.operator.store.StoreAccess;
 import java.io.Console;
 import java.io.IOException;
@@ -10,14 +19,15 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** {@code kvorum console}: the console for a cluster that no operator manages. */
 @Command(
@@ -36,37 +46,6 @@ public final class ConsoleCommand implements Callable<Integer> {
   private static final int PORT_MAX = 65_535;
 
   @Option(
-      names = "--endpoints",
-      split = ",",
-      paramLabel = "URL",
-      description = "client URLs of one or more members (default: 127.0.0.1:2379)")
-  private List<String> endpoints;
-
-  @Option(names = "--cacert", paramLabel = "FILE", description = "CA bundle to trust")
-  private Path ca;
-
-  @Option(names = "--cert", paramLabel = "FILE", description = "client certificate")
-  private Path certificate;
-
-  @Option(
-      names = "--key",
-      paramLabel = "FILE",
-      description = "private key of the client certificate")
-  private Path key;
-
-  @Option(
-      names = "--user",
-      paramLabel = "NAME[:PASSWORD]",
-      description = "user to log in as; without a password, it is asked for")
-  private String user;
-
-  @Option(names = "--password", paramLabel = "PASSWORD", description = "the user's password")
-  private String password;
-
-  @Option(names = "--password-file", paramLabel = "FILE", description = "file with the password")
-  private Path passwordFile;
-
-  @Option(
       names = "--port",
       paramLabel = "PORT",
       description = "port of the console (default: 2382; another is used if it is taken)")
@@ -83,11 +62,20 @@ public final class ConsoleCommand implements Callable<Integer> {
 
   private final PrintStream out;
   private final PrintStream err;
+private final Map<String, String> environment;
+private CommandSpec spec;
 
-  private ConsoleCommand(PrintStream out, PrintStream err) {
-    this.out = out;
-    this.err = err;
-  }
+  private ConsoleCommand(Map<String, String> environment, PrintStream out, PrintStream err) {
+this.environment = environment; this.out = out; this.err = err; }
+
+@Spec
+void addConnectionFlags(CommandSpec command) {
+spec = command;
+Map<ConnectionFlag, String> defaults = Map.of(ENDPOINTS, ConnectionSettings.DEFAULT_ENDPOINT);
+for (ConnectionFlag flag : ConnectionFlag.values()) {
+command.addOption(OptionSpec.builder(flag.options()).type(flag.type()).converters(flag::convert).fallbackValue("true").paramLabel(flag.label()).description(flag.help(defaults)).build());
+}
+}
 
   @SuppressWarnings("SystemOut")
   public static void main(String[] arguments) {
@@ -97,20 +85,11 @@ public final class ConsoleCommand implements Callable<Integer> {
   /** Serves until the thread is interrupted, and returns the exit code. */
   static int run(
       Map<String, String> environment, PrintStream out, PrintStream err, String... arguments) {
-    return new CommandLine(new ConsoleCommand(out, err))
+    return new CommandLine(new ConsoleCommand(environment, out, err))
         .setExpandAtFiles(false)
         .setInterpolateVariables(false)
         .setUsageHelpWidth(100)
         .setUsageHelpLongOptionsMaxWidth(30)
-        .setDefaultValueProvider(
-            argument -> {
-              String name = ((OptionSpec) argument).longestName().substring(2);
-              String variable = "ETCDCTL_" + name.replace('-', '_').toUpperCase(Locale.ROOT);
-              String value = environment.getOrDefault(variable, "");
-              return value.isEmpty() || List.of("port", "actions", "help").contains(name)
-                  ? null
-                  : value;
-            })
         .execute(arguments);
   }
 
@@ -133,10 +112,9 @@ public final class ConsoleCommand implements Callable<Integer> {
     if (port < 0 || port > PORT_MAX) {
       throw new IllegalArgumentException("--port must be a number from 0 to " + PORT_MAX);
     }
-    StoreAccess access = new StoreAccess(tls(), login());
-    List<Address> addresses =
-        (endpoints == null ? List.of("127.0.0.1:2379") : endpoints)
-            .stream().distinct().map(url -> Address.parse(url, ca != null)).toList();
+    ConnectionSettings settings = ConnectionSettings.of(flag -> spec.findOption(flag.option()).getValue()).withVariables(environment);
+StoreAccess access = access(settings);
+List<Address> addresses = settings.endpoints(SrvRecords::endpoints).stream().distinct().map(url -> Address.parse(url, settings.secureByDefault())).toList();
     Clock clock = Clock.systemUTC();
     try (EndpointClusterSource estate = new EndpointClusterSource(addresses, access, clock)) {
       // The first attempt also loads the classes, and can time out on a busy machine.
@@ -162,43 +140,17 @@ public final class ConsoleCommand implements Callable<Integer> {
     }
   }
 
-  private Optional<StoreAccess.Tls> tls() throws IOException {
-    if ((certificate == null) != (key == null) || (certificate != null && ca == null)) {
-      throw new IllegalArgumentException("a client certificate needs --cert, --key and --cacert");
-    }
-    return ca == null
-        ? Optional.empty()
-        : Optional.of(new StoreAccess.Tls(read(ca), read(certificate), read(key)));
-  }
+  private static StoreAccess access(ConnectionSettings settings) throws IOException {
+Credentials credentials = settings.credentials(file -> () -> read(file).replaceFirst("\\r?\\n\\z", ""));
+return new StoreAccess(settings.secureByDefault() ? Optional.of(tls(settings)) : Optional.empty(),
+credentials instanceof Credentials.User user ? Optional.of(new StoreAccess.Login(user.name(), user.password().read())) : Optional.empty(),
+List.of(), credentials instanceof Credentials.Bearer token ? Optional.of(token) : Optional.empty(), settings.limits());
+}
 
-  private Optional<StoreAccess.Login> login() throws IOException {
-    if (user == null) {
-      if (password != null || passwordFile != null) {
-        throw new IllegalArgumentException("a password needs --user");
-      }
-      return Optional.empty();
-    }
-    if (password != null || passwordFile != null) {
-      String secret =
-          passwordFile == null ? password : read(passwordFile).replaceFirst("\\r?\\n\\z", "");
-      return Optional.of(new StoreAccess.Login(user, secret));
-    }
-    String[] parts = user.split(":", 2);
-    return Optional.of(new StoreAccess.Login(parts[0], parts.length == 2 ? parts[1] : ask()));
-  }
-
-  // Since Java 25, System.console() is null again without a terminal.
-  @SuppressWarnings("SystemConsoleNull")
-  private static String ask() {
-    Console terminal = System.console();
-    char[] typed = terminal == null ? null : terminal.readPassword("Password: ");
-    if (typed == null) {
-      throw new IllegalArgumentException(
-          "--user needs a password: give --password-file, ETCDCTL_PASSWORD or --user"
-              + " name:password");
-    }
-    return new String(typed);
-  }
+private static StoreAccess.Tls tls(ConnectionSettings settings) throws IOException {
+StoreAccess.Trust cas = settings.file(CACERT).isPresent() ? StoreAccess.Trust.GIVEN_CAS : StoreAccess.Trust.RUNTIME_CAS;
+return new StoreAccess.Tls(read(settings.file(CACERT).orElse(null)), read(settings.file(CERT).orElse(null)), read(settings.file(KEY).orElse(null)), settings.skipsVerification() ? StoreAccess.Trust.ANY_SERVER : cas);
+}
 
   private static String read(Path file) throws IOException {
     if (file != null && (!Files.isReadable(file) || Files.isDirectory(file))) {

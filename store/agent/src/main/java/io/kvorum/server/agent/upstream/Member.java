@@ -40,7 +40,7 @@ final class Member {
             .keepAliveTime(settings.keepAlive().toNanos(), TimeUnit.NANOSECONDS)
             .keepAliveTimeout(settings.keepAliveTimeout().toNanos(), TimeUnit.NANOSECONDS)
             .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) Math.clamp(settings.dialTimeout().toMillis(), 1, Integer.MAX_VALUE));
-    ManagedChannel channel = (address.secure() ? builder.useTransportSecurity().sslContext(tls) : builder.usePlaintext()).build();
+    ManagedChannel channel = settings.limits().applyTo(address.secure() ? builder.useTransportSecurity().sslContext(tls) : builder.usePlaintext()).build();
     return new Member(address, channel, now);
   }
 

@@ -1,6 +1,7 @@
 package io.kvorum.server.agent.upstream;
 
 import io.kvorum.client.Address;
+import io.kvorum.client.ConnectionLimits;
 import io.kvorum.client.Credentials;
 import io.kvorum.server.config.TlsSettings;
 import java.time.Duration;
@@ -17,10 +18,11 @@ import java.util.List;
  * @param keepAlive after how long without a byte a member with open calls is pinged; 10 s at least
  * @param keepAliveTimeout how long it has to answer
  * @param answerBytesMax largest answer that is taken, bytes
+ * @param limits the limits that the user has chosen
  */
 public record UpstreamSettings(
     List<Address> members, TlsSettings tls, Credentials credentials, Duration dialTimeout, Duration loginTimeout, Duration keepAlive, Duration keepAliveTimeout,
-    int answerBytesMax) {
+    int answerBytesMax, ConnectionLimits limits) {
   public UpstreamSettings {
     members = List.copyOf(members);
   }

@@ -9,6 +9,7 @@ import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.client.Address;
+import io.kvorum.client.ConnectionLimits;
 import io.kvorum.client.Credentials;
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
@@ -119,7 +120,7 @@ class UpstreamTest {
     TlsSettings none = new TlsSettings("", "", "", "", "", "", false, List.of(), List.of(), false, false, 1, List.of(), "TLS1.2", "");
     UpstreamSettings settings =
         new UpstreamSettings(
-            List.of(members), none, new Credentials.Nobody(), dialTimeout, Duration.ofSeconds(1), Duration.ofSeconds(10), Duration.ofSeconds(6), 1 << 20);
+            List.of(members), none, new Credentials.Nobody(), dialTimeout, Duration.ofSeconds(1), Duration.ofSeconds(10), Duration.ofSeconds(6), 1 << 20, ConnectionLimits.NONE);
     RandomGenerator first = () -> 0;
     Upstream upstream = Upstream.open(settings, loops, timer, System::nanoTime, first);
     open.add(upstream);

@@ -1,0 +1,57 @@
+package io.kvorum.operator.runtime.local;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.ServerStreamTracer;
+import io.grpc.netty.NettyServerBuilder;
+import io.kvorum.client.ConnectionFlag;
+import io.kvorum.client.Headers;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+class ConsoleFlagsTest {
+  private final ByteArrayOutputStream printed = new ByteArrayOutputStream();
+  private final PrintStream out = new PrintStream(printed, true, StandardCharsets.UTF_8);
+
+  @Test
+  void theConsoleTakesAllConnectionFlags() {
+    for (ConnectionFlag flag : ConnectionFlag.values()) {
+      printed.reset();
+      // The port is checked after the flags are parsed, and before anything connects.
+      ConsoleCommand.run(Map.of(), out, out, flag.option() + "=1", "--port=-1");
+      assertThat(printed.toString(StandardCharsets.UTF_8)).as(flag.option()).contains("--port must be");
+    }
+  }
+
+  @Test
+  @Tag("integration")
+  void theConsoleSendsTheTokenOfTheVariables() throws IOException {
+    List<String> tokens = new CopyOnWriteArrayList<>();
+    ServerStreamTracer.Factory recorder = new ServerStreamTracer.Factory() {
+      @Override
+      public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+        tokens.add(headers.get(Headers.TOKEN));
+        return new ServerStreamTracer() {};
+      }
+    };
+    Server server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)).addStreamTracerFactory(recorder).build().start();
+    try {
+      Map<String, String> variables = Map.of("ETCDCTL_ENDPOINTS", "127.0.0.1:" + server.getPort(), "ETCDCTL_AUTH_JWT_TOKEN", "shell", "ETCDCTL_DIAL_TIMEOUT", "30s");
+      assertThat(ConsoleCommand.run(variables, out, out, "--port=0")).isEqualTo(1);
+      assertThat(tokens).containsOnly("shell");
+    } finally {
+      server.shutdownNow();
+    }
+  }
+}
