@@ -44,8 +44,10 @@ public record Address(String text, String authority, boolean secure) {
     return parse(text, secureByDefault, true);
   }
 
-  /** As {@link #parse(String, boolean)}. Without a port, gRPC uses 443 for TLS and 80 for plaintext. */
-public static Address parse(String given, boolean secureByDefault, boolean needsPort) {
+  /**
+   * As {@link #parse(String, boolean)}. Without a port, gRPC uses 443 for TLS and 80 for plaintext.
+   */
+  public static Address parse(String given, boolean secureByDefault, boolean needsPort) {
     String text = given.strip();
     Matcher socket = SOCKET_FORM.matcher(text);
     if (socket.matches()) {

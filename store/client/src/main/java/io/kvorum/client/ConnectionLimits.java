@@ -10,7 +10,9 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** The timeouts and sizes that a user has chosen. Each command has its own defaults for the rest. */
+/**
+ * The timeouts and sizes that a user has chosen. Each command has its own defaults for the rest.
+ */
 public final class ConnectionLimits {
   /** Leaves all defaults in force. */
   public static final ConnectionLimits NONE = new ConnectionLimits(Map.of(), 0, 0);
@@ -32,7 +34,8 @@ public final class ConnectionLimits {
 
   /** Returns the deadline of a short request that may have to open the connection first. */
   public Duration requestTimeout(Duration byDefault) {
-    return duration(ConnectionFlag.COMMAND_TIMEOUT, byDefault).plus(duration(ConnectionFlag.DIAL_TIMEOUT, Duration.ZERO));
+    return duration(ConnectionFlag.COMMAND_TIMEOUT, byDefault)
+        .plus(duration(ConnectionFlag.DIAL_TIMEOUT, Duration.ZERO));
   }
 
   /** Returns the size of the largest response to accept. */
@@ -43,10 +46,12 @@ public final class ConnectionLimits {
   /** Overrides the keepalive times and message sizes that the builder has. */
   public ManagedChannelBuilder<?> applyTo(ManagedChannelBuilder<?> builder) {
     if (durations.containsKey(ConnectionFlag.KEEPALIVE_TIME)) {
-      builder.keepAliveTime(durations.get(ConnectionFlag.KEEPALIVE_TIME).toNanos(), TimeUnit.NANOSECONDS);
+      builder.keepAliveTime(
+          durations.get(ConnectionFlag.KEEPALIVE_TIME).toNanos(), TimeUnit.NANOSECONDS);
     }
     if (durations.containsKey(ConnectionFlag.KEEPALIVE_TIMEOUT)) {
-      builder.keepAliveTimeout(durations.get(ConnectionFlag.KEEPALIVE_TIMEOUT).toNanos(), TimeUnit.NANOSECONDS);
+      builder.keepAliveTimeout(
+          durations.get(ConnectionFlag.KEEPALIVE_TIMEOUT).toNanos(), TimeUnit.NANOSECONDS);
     }
     if (responseBytes > 0) {
       builder.maxInboundMessageSize(responseBytes);
@@ -57,9 +62,12 @@ public final class ConnectionLimits {
   /** The limits of a call take precedence over those of its channel. */
   private final class MessageSizes implements ClientInterceptor {
     @Override
-    public <Q, R> ClientCall<Q, R> interceptCall(MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-      CallOptions limited = requestBytes > 0 ? options.withMaxOutboundMessageSize(requestBytes) : options;
-      return next.newCall(method, responseBytes > 0 ? limited.withMaxInboundMessageSize(responseBytes) : limited);
+    public <Q, R> ClientCall<Q, R> interceptCall(
+        MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+      CallOptions limited =
+          requestBytes > 0 ? options.withMaxOutboundMessageSize(requestBytes) : options;
+      return next.newCall(
+          method, responseBytes > 0 ? limited.withMaxInboundMessageSize(responseBytes) : limited);
     }
   }
 }

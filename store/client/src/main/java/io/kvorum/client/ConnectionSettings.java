@@ -45,8 +45,16 @@ public final class ConnectionSettings {
   public static final String DEFAULT_ENDPOINT = "127.0.0.1:2379";
 
   /** A flag also overrides the variables that would contradict it. */
-  private static final Map<ConnectionFlag, Set<ConnectionFlag>> OVERRIDES = Map.of(
-      ENDPOINTS, Set.of(DISCOVERY_SRV), USER, Set.of(AUTH_JWT_TOKEN), PASSWORD, Set.of(PASSWORD_FILE), AUTH_JWT_TOKEN, Set.of(USER, PASSWORD, PASSWORD_FILE));
+  private static final Map<ConnectionFlag, Set<ConnectionFlag>> OVERRIDES =
+      Map.of(
+          ENDPOINTS,
+          Set.of(DISCOVERY_SRV),
+          USER,
+          Set.of(AUTH_JWT_TOKEN),
+          PASSWORD,
+          Set.of(PASSWORD_FILE),
+          AUTH_JWT_TOKEN,
+          Set.of(USER, PASSWORD, PASSWORD_FILE));
 
   private final Map<ConnectionFlag, String> values;
 
@@ -101,16 +109,24 @@ public final class ConnectionSettings {
    *
    * @param note receives a sentence about the variables that are ignored
    */
-  public ConnectionSettings withVariablesOfSameCluster(Map<String, String> environment, Consumer<String> note) {
+  public ConnectionSettings withVariablesOfSameCluster(
+      Map<String, String> environment, Consumer<String> note) {
     Map<ConnectionFlag, String> variables = variables(environment);
-    boolean onlyChooses = values.keySet().equals(Set.of(ENDPOINTS)) && new ConnectionSettings(variables).listed().containsAll(listed());
+    boolean onlyChooses =
+        values.keySet().equals(Set.of(ENDPOINTS))
+            && new ConnectionSettings(variables).listed().containsAll(listed());
     if (!namesCluster() || onlyChooses) {
       return withVariables(environment);
     }
     variables.keySet().removeAll(values.keySet());
     if (!variables.isEmpty()) {
-      note.accept("ignoring " + variables.keySet().stream().map(ConnectionFlag::variable).collect(Collectors.joining(", "))
-          + " because a flag names the cluster; to use them, set ETCDCTL_ENDPOINTS in place of that flag");
+      note.accept(
+          "ignoring "
+              + variables.keySet().stream()
+                  .map(ConnectionFlag::variable)
+                  .collect(Collectors.joining(", "))
+              + " because a flag names the cluster; to use them, set ETCDCTL_ENDPOINTS in place of"
+              + " that flag");
     }
     return this;
   }
@@ -176,10 +192,12 @@ public final class ConnectionSettings {
 
   private List<String> discover(SrvLookup lookup) throws IOException {
     String domain = text(DISCOVERY_SRV);
-    String suffix = (has(DISCOVERY_SRV_NAME) ? "-" + text(DISCOVERY_SRV_NAME) : "") + "._tcp." + domain;
+    String suffix =
+        (has(DISCOVERY_SRV_NAME) ? "-" + text(DISCOVERY_SRV_NAME) : "") + "._tcp." + domain;
     List<String> urls = new ArrayList<>();
     List<String> failures = new ArrayList<>();
-    for (String scheme : bool(INSECURE_DISCOVERY, true) ? List.of("https", "http") : List.of("https")) {
+    for (String scheme :
+        bool(INSECURE_DISCOVERY, true) ? List.of("https", "http") : List.of("https")) {
       String service = scheme.equals("https") ? "_etcd-client-ssl" : "_etcd-client";
       try {
         lookup.targets(service + suffix).forEach(target -> urls.add(scheme + "://" + target));
@@ -199,7 +217,9 @@ public final class ConnectionSettings {
       if (has(PASSWORD) || has(PASSWORD_FILE)) {
         throw new IllegalArgumentException("a password needs --user");
       }
-      return has(AUTH_JWT_TOKEN) ? new Credentials.Bearer(text(AUTH_JWT_TOKEN)) : new Credentials.Nobody();
+      return has(AUTH_JWT_TOKEN)
+          ? new Credentials.Bearer(text(AUTH_JWT_TOKEN))
+          : new Credentials.Nobody();
     }
     if (has(AUTH_JWT_TOKEN)) {
       throw new IllegalArgumentException("--auth-jwt-token cannot be combined with --user");
@@ -217,7 +237,10 @@ public final class ConnectionSettings {
 
   /** Whether {@link #credentials} would ask on the terminal. */
   public boolean lacksPassword() {
-    return has(USER) && !text(USER).contains(":") && !has(PASSWORD_FILE) && !values.containsKey(PASSWORD);
+    return has(USER)
+        && !text(USER).contains(":")
+        && !has(PASSWORD_FILE)
+        && !values.containsKey(PASSWORD);
   }
 
   // Since Java 25, System.console() is null again without a terminal.
@@ -226,7 +249,8 @@ public final class ConnectionSettings {
     Console console = System.console();
     char[] typed = console == null ? null : console.readPassword("Password: ");
     if (typed == null) {
-      throw new IllegalArgumentException("--user needs a password, and there is no terminal to ask on: give --password-file,"
+      throw new IllegalArgumentException(
+          "--user needs a password, and there is no terminal to ask on: give --password-file,"
               + " ETCDCTL_PASSWORD or --user name:password");
     }
     return new String(typed);
@@ -235,8 +259,11 @@ public final class ConnectionSettings {
   /** Returns the timeouts and sizes. */
   public ConnectionLimits limits() {
     return new ConnectionLimits(
-        Stream.of(DIAL_TIMEOUT, COMMAND_TIMEOUT, KEEPALIVE_TIME, KEEPALIVE_TIMEOUT).filter(this::has).collect(Collectors.toMap(flag -> flag, this::duration)),
-        bytes(MAX_REQUEST_BYTES), bytes(MAX_RECV_BYTES));
+        Stream.of(DIAL_TIMEOUT, COMMAND_TIMEOUT, KEEPALIVE_TIME, KEEPALIVE_TIMEOUT)
+            .filter(this::has)
+            .collect(Collectors.toMap(flag -> flag, this::duration)),
+        bytes(MAX_REQUEST_BYTES),
+        bytes(MAX_RECV_BYTES));
   }
 
   private boolean has(ConnectionFlag flag) {
@@ -268,6 +295,7 @@ public final class ConnectionSettings {
   }
 
   private IllegalArgumentException invalid(ConnectionFlag flag, String reason) {
-    return new IllegalArgumentException("Invalid value for option '" + flag.option() + "': '" + text(flag) + "' " + reason);
+    return new IllegalArgumentException(
+        "Invalid value for option '" + flag.option() + "': '" + text(flag) + "' " + reason);
   }
 }

@@ -7,9 +7,25 @@ import java.util.Map;
 /** Parses values of flags as Go does. */
 public final class GoValues {
   private static final Map<String, Long> UNIT_NANOS =
-      Map.of("ns", 1L, "us", 1_000L, "µs", 1_000L, "μs", 1_000L, "ms", 1_000_000L, "s", 1_000_000_000L, "m", 60_000_000_000L, "h", 3_600_000_000_000L);
+      Map.of(
+          "ns",
+          1L,
+          "us",
+          1_000L,
+          "µs",
+          1_000L,
+          "μs",
+          1_000L,
+          "ms",
+          1_000_000L,
+          "s",
+          1_000_000_000L,
+          "m",
+          60_000_000_000L,
+          "h",
+          3_600_000_000_000L);
 
-private GoValues() {}
+  private GoValues() {}
 
   /** Returns null if the text is not a boolean. */
   public static Boolean bool(String text) {
@@ -46,7 +62,8 @@ private GoValues() {}
         throw new IllegalArgumentException("parse error");
       }
       try {
-        nanos = nanos.add(new BigDecimal(rest.substring(0, digits)).multiply(BigDecimal.valueOf(unit)));
+        nanos =
+            nanos.add(new BigDecimal(rest.substring(0, digits)).multiply(BigDecimal.valueOf(unit)));
       } catch (NumberFormatException e) {
         throw new IllegalArgumentException("parse error");
       }
@@ -60,10 +77,10 @@ private GoValues() {}
 
   private static int span(String text, int from, boolean number) {
     int i = from;
-    while (i < text.length() && (Character.isDigit(text.charAt(i)) || text.charAt(i) == '.') == number) {
+    while (i < text.length()
+        && (Character.isDigit(text.charAt(i)) || text.charAt(i) == '.') == number) {
       i++;
     }
     return i;
   }
-
 }

@@ -63,22 +63,40 @@ final class HostResolver extends NameResolver {
 
   private void resolve() {
     String host = HostNames.withoutPort(authority);
-    int port = host.equals(authority) ? args.getDefaultPort() : Integer.parseInt(authority.substring(host.length() + 1));
+    int port =
+        host.equals(authority)
+            ? args.getDefaultPort()
+            : Integer.parseInt(authority.substring(host.length() + 1));
     try {
-      List<EquivalentAddressGroup> addresses = Arrays.stream(InetAddress.getAllByName(host)).map(address -> new EquivalentAddressGroup(new InetSocketAddress(address, port))).toList();
-      report(() -> listener.onResult(ResolutionResult.newBuilder().setAddressesOrError(StatusOr.fromValue(addresses)).build()));
+      List<EquivalentAddressGroup> addresses =
+          Arrays.stream(InetAddress.getAllByName(host))
+              .map(address -> new EquivalentAddressGroup(new InetSocketAddress(address, port)))
+              .toList();
+      report(
+          () ->
+              listener.onResult(
+                  ResolutionResult.newBuilder()
+                      .setAddressesOrError(StatusOr.fromValue(addresses))
+                      .build()));
     } catch (UnknownHostException unknown) {
-      report(() -> listener.onError(Status.UNAVAILABLE.withDescription("Unable to resolve host " + host).withCause(unknown)));
+      report(
+          () ->
+              listener.onError(
+                  Status.UNAVAILABLE
+                      .withDescription("Unable to resolve host " + host)
+                      .withCause(unknown)));
     }
   }
 
   private void report(Runnable outcome) {
-    args.getSynchronizationContext().execute(() -> {
-      resolving = false;
-      if (!closed) {
-        outcome.run();
-      }
-    });
+    args.getSynchronizationContext()
+        .execute(
+            () -> {
+              resolving = false;
+              if (!closed) {
+                outcome.run();
+              }
+            });
   }
 
   @Override

@@ -10,7 +10,9 @@ import javax.naming.directory.Attribute;
 import javax.naming.directory.DirContext;
 import javax.naming.spi.NamingManager;
 
-/** Looks up SRV records with the JDK's DNS provider, which times out after about fifteen seconds. */
+/**
+ * Looks up SRV records with the JDK's DNS provider, which times out after about fifteen seconds.
+ */
 public final class SrvRecords {
   private static final int PORT_FIELD = 2;
   private static final int HOST_FIELD = 3;
@@ -22,12 +24,14 @@ public final class SrvRecords {
 
   /** Returns the targets as HOST:PORT. A host has no final dot, like its name in certificates. */
   public static List<String> endpoints(String name) throws IOException {
-    return lookUp("", name).stream().map(target -> target.host().replaceFirst("\\.$", "") + ":" + target.port()).toList();
+    return lookUp("", name).stream()
+        .map(target -> target.host().replaceFirst("\\.$", "") + ":" + target.port())
+        .toList();
   }
 
   /**
-   * Asks a name server, given as HOST:PORT, or the system's if that is empty. JNDI is safe here: the DNS provider returns only text and never deserializes objects from a
-   * response.
+   * Asks a name server, given as HOST:PORT, or the system's if that is empty. JNDI is safe here:
+   * the DNS provider returns only text and never deserializes objects from a response.
    */
   @SuppressWarnings("BanJNDI")
   public static List<Target> lookUp(String server, String name) throws IOException {
@@ -43,8 +47,7 @@ public final class SrvRecords {
       for (Object record : Collections.list(records.getAll())) {
         // The fields are priority, weight, port and host.
         String[] fields = String.valueOf(record).split(" ");
-        targets.add(
-            new Target(fields[HOST_FIELD], Integer.parseInt(fields[PORT_FIELD])));
+        targets.add(new Target(fields[HOST_FIELD], Integer.parseInt(fields[PORT_FIELD])));
       }
       return targets;
     } catch (NamingException failed) {

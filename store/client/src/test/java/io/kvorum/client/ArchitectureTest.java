@@ -18,7 +18,7 @@ class ArchitectureTest {
         .resideInAnyPackage(
             "java..",
             "javax.naming..",
-"javax.net.ssl..",
+            "javax.net.ssl..",
             "javax.security.auth.x500",
             "io.kvorum.client..",
             "io.kvorum.protocol..",

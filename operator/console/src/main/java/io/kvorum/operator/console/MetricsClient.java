@@ -27,7 +27,7 @@ final class MetricsClient implements AutoCloseable {
 
   private final Optional<StoreAccess.Tls> tls;
   private final HttpClient client;
-private Optional<IOException> trustFailure = Optional.empty();
+  private Optional<IOException> trustFailure = Optional.empty();
 
   MetricsClient(Vertx vertx, Optional<StoreAccess.Tls> tls) {
     this.tls = tls;
@@ -43,9 +43,13 @@ private Optional<IOException> trustFailure = Optional.empty();
           }
         });
     try {
-options.setTrustOptions(TrustOptions.wrap(tls.map(StoreAccess.Tls::forClient).orElse(Tls.DEFAULT).trustManager()));
-} catch (IOException unusable) { trustFailure = Optional.of(unusable); }
-this.client = vertx.createHttpClient(options);
+      options.setTrustOptions(
+          TrustOptions.wrap(
+              tls.map(StoreAccess.Tls::forClient).orElse(Tls.DEFAULT).trustManager()));
+    } catch (IOException unusable) {
+      trustFailure = Optional.of(unusable);
+    }
+    this.client = vertx.createHttpClient(options);
   }
 
   /** Whether this client was made with these certificates. */
@@ -59,8 +63,10 @@ this.client = vertx.createHttpClient(options);
     if (address.isSocket()) {
       return Future.failedFuture("the console reads no metrics from a Unix socket");
     }
-    if (address.secure() && trustFailure.isPresent()) { return Future.failedFuture(trustFailure.get()); }
-String url = (address.secure() ? "https://" : "http://") + address.authority() + "/metrics";
+    if (address.secure() && trustFailure.isPresent()) {
+      return Future.failedFuture(trustFailure.get());
+    }
+    String url = (address.secure() ? "https://" : "http://") + address.authority() + "/metrics";
     return client
         .request(
             new RequestOptions()

@@ -33,16 +33,34 @@ class MetricsHostNameTest {
   void aHostMayHaveAnUnderscoreAndMustMatchTheCertificate() throws Exception {
     Issuer issuer = new Issuer(new SecureRandom());
     KeyPairPem ca = issuer.authority("ca", Instant.now(), Duration.ofDays(1));
-    KeyPairPem leaf = issuer.leaf(ca, new Leaf("m", List.of("app_etcd_1"), List.of()), Instant.now(), Duration.ofDays(1));
-    AddressResolverOptions hosts = new AddressResolverOptions().setHostsValue(Buffer.buffer("127.0.0.1 app_etcd_1 app_etcd_2 etcd"));
+    KeyPairPem leaf =
+        issuer.leaf(
+            ca, new Leaf("m", List.of("app_etcd_1"), List.of()), Instant.now(), Duration.ofDays(1));
+    AddressResolverOptions hosts =
+        new AddressResolverOptions()
+            .setHostsValue(Buffer.buffer("127.0.0.1 app_etcd_1 app_etcd_2 etcd"));
     Vertx vertx = Vertx.vertx(new VertxOptions().setAddressResolverOptions(hosts));
-    try (MetricsClient client = new MetricsClient(vertx, Optional.of(new StoreAccess.Tls(ca.certificate(), "", "")))) {
-      HttpServerOptions tls = new HttpServerOptions().setSsl(true).setKeyCertOptions(new PemKeyCertOptions().setCertValue(Buffer.buffer(leaf.certificate())).setKeyValue(Buffer.buffer(leaf.key())));
-      int port = await(vertx.createHttpServer(tls).requestHandler(request -> request.response().end("up 1")).listen(0, "127.0.0.1")).actualPort();
+    try (MetricsClient client =
+        new MetricsClient(vertx, Optional.of(new StoreAccess.Tls(ca.certificate(), "", "")))) {
+      HttpServerOptions tls =
+          new HttpServerOptions()
+              .setSsl(true)
+              .setKeyCertOptions(
+                  new PemKeyCertOptions()
+                      .setCertValue(Buffer.buffer(leaf.certificate()))
+                      .setKeyValue(Buffer.buffer(leaf.key())));
+      int port =
+          await(
+                  vertx
+                      .createHttpServer(tls)
+                      .requestHandler(request -> request.response().end("up 1"))
+                      .listen(0, "127.0.0.1"))
+              .actualPort();
       // The first request loads the classes, which can take longer than the client waits.
       await(client.fetch("https://app_etcd_1:" + port).otherwiseEmpty());
       for (String other : List.of("app_etcd_2", "etcd")) {
-        assertThatThrownBy(() -> await(client.fetch("https://" + other + ":" + port))).hasStackTraceContaining("DNS name matching " + other);
+        assertThatThrownBy(() -> await(client.fetch("https://" + other + ":" + port)))
+            .hasStackTraceContaining("DNS name matching " + other);
       }
       assertThat(await(client.fetch("https://app_etcd_1:" + port))).isEqualTo("up 1");
     } finally {

@@ -36,8 +36,11 @@ final class CallFailure {
           + "); check the Secret with root's password";
     }
     String authority = Address.parse(member.clientUrl(), false).authority();
-String port = authority.substring(authority.lastIndexOf(':') + 1);
-return "does not respond to the operator at port " + port + ": " + cause(status, HostNames.withoutPort(authority));
+    String port = authority.substring(authority.lastIndexOf(':') + 1);
+    return "does not respond to the operator at port "
+        + port
+        + ": "
+        + cause(status, HostNames.withoutPort(authority));
   }
 
   private static String cause(Status status, String host) {

@@ -38,51 +38,108 @@ final class UpstreamOptions {
   /** Of the largest heap: one answer, which is held as a whole while it is passed on. */
   private static final int ANSWER_SHARE = 4;
 
-  private static final Map<ConnectionFlag, String> DEFAULTS = Map.of(DIAL_TIMEOUT, "2s", COMMAND_TIMEOUT, "5s", KEEPALIVE_TIME, "10s", KEEPALIVE_TIMEOUT, "6s");
+  private static final Map<ConnectionFlag, String> DEFAULTS =
+      Map.of(
+          DIAL_TIMEOUT,
+          "2s",
+          COMMAND_TIMEOUT,
+          "5s",
+          KEEPALIVE_TIME,
+          "10s",
+          KEEPALIVE_TIMEOUT,
+          "6s");
 
-private final CommandSpec command;
+  private final CommandSpec command;
 
-/** Adds the options to the command. */
-UpstreamOptions(CommandSpec command) {
-this.command = command;
-for (ConnectionFlag flag : ConnectionFlag.values()) {
-command.addOption(OptionSpec.builder(flag.options()).type(flag.type()).converters(flag::convert).arity(flag.type() == Boolean.class ? "0..1" : "1").fallbackValue("true").paramLabel(flag.label()).description(flag.help(DEFAULTS)).build());
-}
-}
+  /** Adds the options to the command. */
+  UpstreamOptions(CommandSpec command) {
+    this.command = command;
+    for (ConnectionFlag flag : ConnectionFlag.values()) {
+      command.addOption(
+          OptionSpec.builder(flag.options())
+              .type(flag.type())
+              .converters(flag::convert)
+              .arity(flag.type() == Boolean.class ? "0..1" : "1")
+              .fallbackValue("true")
+              .paramLabel(flag.label())
+              .description(flag.help(DEFAULTS))
+              .build());
+    }
+  }
 
-/**
- * Returns the settings. The KVORUM_AGENT_* variables count as flags.
- *
- * @param ownUrls where the agent listens
- * @throws IOException if the flags contradict each other
- */
-UpstreamSettings settings(Map<String, String> environment, List<String> ownUrls) throws IOException {
-ConnectionSettings given = ConnectionSettings.of(flag -> command.findOption(flag.option()).getValue());
-// The agent lends its identity to its clients, so one with its own endpoints never takes the shell's.
-ConnectionSettings all = given.namesCluster() ? given : given.withVariables(environment);
-if (!all.namesCluster()) { throw new ParameterException(command.commandLine(), "Missing required option: '--endpoints=URL'"); }
-try {
-List<Address> members = new ArrayList<>();
-for (String endpoint : all.endpoints(SrvRecords::endpoints)) { members.add(member(endpoint, all.secureByDefault())); }
-if (!given.namesCluster() && members.stream().anyMatch(member -> isAmong(member, ownUrls))) {
-throw new IOException("ETCDCTL_ENDPOINTS names the agent's own address; give the members with --endpoints, or change --listen-client-urls");
-}
-return settings(all, members);
-} catch (IllegalArgumentException invalid) { throw new IOException(invalid.getMessage(), invalid); }
-}
+  /**
+   * Returns the settings. The KVORUM_AGENT_* variables count as flags.
+   *
+   * @param ownUrls where the agent listens
+   * @throws IOException if the flags contradict each other
+   */
+  UpstreamSettings settings(Map<String, String> environment, List<String> ownUrls)
+      throws IOException {
+    ConnectionSettings given =
+        ConnectionSettings.of(flag -> command.findOption(flag.option()).getValue());
+    // The agent lends its identity to its clients, so one with its own endpoints never takes the
+    // shell's.
+    ConnectionSettings all = given.namesCluster() ? given : given.withVariables(environment);
+    if (!all.namesCluster()) {
+      throw new ParameterException(
+          command.commandLine(), "Missing required option: '--endpoints=URL'");
+    }
+    try {
+      List<Address> members = new ArrayList<>();
+      for (String endpoint : all.endpoints(SrvRecords::endpoints)) {
+        members.add(member(endpoint, all.secureByDefault()));
+      }
+      if (!given.namesCluster() && members.stream().anyMatch(member -> isAmong(member, ownUrls))) {
+        throw new IOException(
+            "ETCDCTL_ENDPOINTS names the agent's own address; give the members with --endpoints, or"
+                + " change --listen-client-urls");
+      }
+      return settings(all, members);
+    } catch (IllegalArgumentException invalid) {
+      throw new IOException(invalid.getMessage(), invalid);
+    }
+  }
 
-private static UpstreamSettings settings(ConnectionSettings all, List<Address> members) throws IOException {
-TlsSettings tls = new TlsSettings(all.text(CERT), all.text(KEY), "", "", all.text(CACERT), "", false, List.of(), List.of(), false, all.skipsVerification(), 1, List.of(), "TLS1.2", "");
-ConnectionLimits limits = all.limits();
-Function<ConnectionFlag, Duration> time = flag -> limits.duration(flag, GoValues.duration(DEFAULTS.get(flag)));
-int answerBytes = (int) Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / ANSWER_SHARE);
-return new UpstreamSettings(members, tls, credentials(all), time.apply(DIAL_TIMEOUT), time.apply(COMMAND_TIMEOUT), time.apply(KEEPALIVE_TIME), time.apply(KEEPALIVE_TIMEOUT), limits.responseBytes(answerBytes), limits);
-}
+  private static UpstreamSettings settings(ConnectionSettings all, List<Address> members)
+      throws IOException {
+    TlsSettings tls =
+        new TlsSettings(
+            all.text(CERT),
+            all.text(KEY),
+            "",
+            "",
+            all.text(CACERT),
+            "",
+            false,
+            List.of(),
+            List.of(),
+            false,
+            all.skipsVerification(),
+            1,
+            List.of(),
+            "TLS1.2",
+            "");
+    ConnectionLimits limits = all.limits();
+    Function<ConnectionFlag, Duration> time =
+        flag -> limits.duration(flag, GoValues.duration(DEFAULTS.get(flag)));
+    int answerBytes =
+        (int) Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / ANSWER_SHARE);
+    return new UpstreamSettings(
+        members,
+        tls,
+        credentials(all),
+        time.apply(DIAL_TIMEOUT),
+        time.apply(COMMAND_TIMEOUT),
+        time.apply(KEEPALIVE_TIME),
+        time.apply(KEEPALIVE_TIMEOUT),
+        limits.responseBytes(answerBytes),
+        limits);
+  }
 
-private static boolean isAmong(Address member, List<String> urls) {
-String wanted = "http://" + member.authority().replace("localhost", "127.0.0.1");
-return urls.stream().anyMatch(url -> url.replace("localhost", "127.0.0.1").equals(wanted));
-}
+  private static boolean isAmong(Address member, List<String> urls) {
+    String wanted = "http://" + member.authority().replace("localhost", "127.0.0.1");
+    return urls.stream().anyMatch(url -> url.replace("localhost", "127.0.0.1").equals(wanted));
+  }
 
   private static Address member(String endpoint, boolean secureByDefault) throws IOException {
     try {
@@ -93,19 +150,26 @@ return urls.stream().anyMatch(url -> url.replace("localhost", "127.0.0.1").equal
     } catch (IllegalArgumentException none) {
       // Said below: what the agent takes is less than other clients do.
     }
-    throw new IOException("--endpoints: \"" + endpoint + "\" is not HOST:PORT, http://HOST:PORT or https://HOST:PORT");
+    throw new IOException(
+        "--endpoints: \""
+            + endpoint
+            + "\" is not HOST:PORT, http://HOST:PORT or https://HOST:PORT");
   }
 
   /** Unlike the other commands, the agent never asks on a terminal. */
-private static Credentials credentials(ConnectionSettings all) throws IOException {
-String user = all.text(USER); String password = all.text(PASSWORD); String token = all.text(AUTH_JWT_TOKEN); Path passwordFile = all.file(PASSWORD_FILE).orElse(null);
+  private static Credentials credentials(ConnectionSettings all) throws IOException {
+    String user = all.text(USER);
+    String password = all.text(PASSWORD);
+    String token = all.text(AUTH_JWT_TOKEN);
+    Path passwordFile = all.file(PASSWORD_FILE).orElse(null);
     // As in etcdctl: beside a password of its own the name may have colons.
     int colon = password.isEmpty() && passwordFile == null ? user.indexOf(':') : -1;
     String name = colon < 0 ? user : user.substring(0, colon);
     String given = colon < 0 ? password : user.substring(colon + 1);
     if (!token.isEmpty()) {
       if (!user.isEmpty() || !given.isEmpty() || passwordFile != null) {
-        throw new IOException("--auth-jwt-token cannot be combined with --user, --password or --password-file");
+        throw new IOException(
+            "--auth-jwt-token cannot be combined with --user, --password or --password-file");
       }
       return new Credentials.Bearer(token);
     }
@@ -118,7 +182,8 @@ String user = all.text(USER); String password = all.text(PASSWORD); String token
     if (given.isEmpty() == (passwordFile == null)) {
       throw new IOException("--user needs either --password or --password-file");
     }
-    Credentials.Password source = passwordFile == null ? () -> given : () -> TextFile.password(passwordFile);
+    Credentials.Password source =
+        passwordFile == null ? () -> given : () -> TextFile.password(passwordFile);
     source.read();
     return new Credentials.User(name, source);
   }

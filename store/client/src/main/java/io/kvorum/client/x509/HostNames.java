@@ -16,7 +16,8 @@ import javax.net.ssl.StandardConstants;
  * TLS reject, such as {@code app_etcd_1} of Docker Compose and {@code etcd.1} of Swarm.
  */
 public final class HostNames {
-  private static final Pattern NAME = Pattern.compile("(?![\\d.]*$)\\w[\\w-]*+(?:\\.\\w[\\w-]*+)*+\\.?");
+  private static final Pattern NAME =
+      Pattern.compile("(?![\\d.]*$)\\w[\\w-]*+(?:\\.\\w[\\w-]*+)*+\\.?");
   private static final Pattern WITH_PORT = Pattern.compile("([^:]+):\\d+");
 
   private HostNames() {}
@@ -47,7 +48,9 @@ public final class HostNames {
     String wanted = withoutFinalDot(host).toLowerCase(Locale.ROOT);
     int dot = wanted.indexOf('.');
     String wildcard = dot > 0 ? "*" + wanted.substring(dot) : wanted;
-    return certificateNames.stream().map(name -> name.toLowerCase(Locale.ROOT)).anyMatch(name -> name.equals(wanted) || name.equals(wildcard));
+    return certificateNames.stream()
+        .map(name -> name.toLowerCase(Locale.ROOT))
+        .anyMatch(name -> name.equals(wanted) || name.equals(wildcard));
   }
 
   /** Makes a client send the host as SNI, unless it is an IP address. */
@@ -55,7 +58,8 @@ public final class HostNames {
     if (NAME.matcher(host).matches()) {
       byte[] name = withoutFinalDot(host).getBytes(StandardCharsets.US_ASCII);
       // Unlike SNIHostName, its base class does not validate the name.
-      parameters.setServerNames(List.of(new SNIServerName(StandardConstants.SNI_HOST_NAME, name) {}));
+      parameters.setServerNames(
+          List.of(new SNIServerName(StandardConstants.SNI_HOST_NAME, name) {}));
     }
   }
 

@@ -32,7 +32,7 @@ public final class ServerTrust extends X509ExtendedTrustManager {
 
   private static final Integer DNS_NAME = 2;
 
-private final X509ExtendedTrustManager jdk;
+  private final X509ExtendedTrustManager jdk;
 
   private ServerTrust(X509ExtendedTrustManager jdk) {
     this.jdk = jdk;
@@ -55,15 +55,22 @@ private final X509ExtendedTrustManager jdk;
    * Lets the JDK verify only the chain, and matches the name as Go does. Returns false, without any
    * check, if the JDK can match the name itself.
    */
-  private boolean verifyIfNameIsRejectedByJava(X509Certificate[] chain, String type, String peer) throws CertificateException {
+  private boolean verifyIfNameIsRejectedByJava(X509Certificate[] chain, String type, String peer)
+      throws CertificateException {
     String host = peer == null ? "" : HostNames.withoutPort(peer);
     if (!HostNames.isRejectedByJava(host)) {
       return false;
     }
     jdk.checkServerTrusted(chain, type);
-    List<String> names = Stream.ofNullable(chain[0].getSubjectAlternativeNames()).flatMap(Collection::stream).filter(name -> DNS_NAME.equals(name.get(0))).map(name -> String.valueOf(name.get(1))).toList();
+    List<String> names =
+        Stream.ofNullable(chain[0].getSubjectAlternativeNames())
+            .flatMap(Collection::stream)
+            .filter(name -> DNS_NAME.equals(name.get(0)))
+            .map(name -> String.valueOf(name.get(1)))
+            .toList();
     if (!HostNames.matches(names, host)) {
-      throw new CertificateException("No subject alternative DNS name matching " + host + " found.");
+      throw new CertificateException(
+          "No subject alternative DNS name matching " + host + " found.");
     }
     return true;
   }
@@ -98,7 +105,9 @@ private final X509ExtendedTrustManager jdk;
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
       throws CertificateException {
-    if (!verifyIfNameIsRejectedByJava(chain, type, engine.getPeerHost())) {jdk.checkServerTrusted(chain, type, engine);}
+    if (!verifyIfNameIsRejectedByJava(chain, type, engine.getPeerHost())) {
+      jdk.checkServerTrusted(chain, type, engine);
+    }
     limitResumption(engine.getHandshakeSession(), verify(chain));
   }
 
@@ -106,8 +115,10 @@ private final X509ExtendedTrustManager jdk;
   public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
       throws CertificateException {
     SSLSession session = socket instanceof SSLSocket tls ? tls.getHandshakeSession() : null;
-if (session == null || !verifyIfNameIsRejectedByJava(chain, type, session.getPeerHost())) {jdk.checkServerTrusted(chain, type, socket);}
-limitResumption(session, verify(chain));
+    if (session == null || !verifyIfNameIsRejectedByJava(chain, type, session.getPeerHost())) {
+      jdk.checkServerTrusted(chain, type, socket);
+    }
+    limitResumption(session, verify(chain));
   }
 
   @Override

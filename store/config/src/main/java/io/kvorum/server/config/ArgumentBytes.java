@@ -33,7 +33,8 @@ public final class ArgumentBytes {
   }
 
   public static ArgumentBytes ofThisProcess() {
-    return new ArgumentBytes(Path.of("/proc/self"), Charset.forName(System.getProperty("sun.jnu.encoding")));
+    return new ArgumentBytes(
+        Path.of("/proc/self"), Charset.forName(System.getProperty("sun.jnu.encoding")));
   }
 
   /**
@@ -58,13 +59,19 @@ public final class ArgumentBytes {
   /** As {@link #arguments}, for the variables of etcd, etcdctl and Kvorum. */
   public Map<String, String> variables(Map<String, String> decoded) {
     Map<String, String> restored = new TreeMap<>(decoded);
-    restored.replaceAll((name, value) -> {
-      if (isAscii(value) || !(name.startsWith("ETCD") || name.startsWith("KVORUM_"))) {
-        return value;
-      }
-      String raw = read("environ").stream().filter(entry -> entry.startsWith(name + "=")).map(entry -> entry.substring(name.length() + 1)).findFirst().orElse("");
-      return restore(name, value, raw);
-    });
+    restored.replaceAll(
+        (name, value) -> {
+          if (isAscii(value) || !(name.startsWith("ETCD") || name.startsWith("KVORUM_"))) {
+            return value;
+          }
+          String raw =
+              read("environ").stream()
+                  .filter(entry -> entry.startsWith(name + "="))
+                  .map(entry -> entry.substring(name.length() + 1))
+                  .findFirst()
+                  .orElse("");
+          return restore(name, value, raw);
+        });
     return restored;
   }
 
@@ -75,7 +82,8 @@ public final class ArgumentBytes {
 
   byte[] encode(String argument) {
     if (isText(argument)) {
-      return argument.getBytes(encoding.newEncoder().canEncode(argument) ? encoding : StandardCharsets.UTF_8);
+      return argument.getBytes(
+          encoding.newEncoder().canEncode(argument) ? encoding : StandardCharsets.UTF_8);
     }
     byte[] bytes = new byte[argument.length()];
     for (int i = 0; i < bytes.length; i++) {
@@ -98,8 +106,13 @@ public final class ArgumentBytes {
   }
 
   private String unrepresentable(String what) {
-    return what + " contains characters that the locale of this process cannot represent (encoding " + encoding + "); "
-        + (encoding.equals(StandardCharsets.UTF_8) ? "convert it to UTF-8" : "set LC_ALL to C.UTF-8 or another UTF-8 locale of this system");
+    return what
+        + " contains characters that the locale of this process cannot represent (encoding "
+        + encoding
+        + "); "
+        + (encoding.equals(StandardCharsets.UTF_8)
+            ? "convert it to UTF-8"
+            : "set LC_ALL to C.UTF-8 or another UTF-8 locale of this system");
   }
 
   private String restore(String what, String decoded, String raw) {
@@ -113,7 +126,8 @@ public final class ArgumentBytes {
       return escaped.toString();
     }
     if (decoded.indexOf(REPLACEMENT) >= 0) {
-      throw new IllegalArgumentException(unrepresentable(what) + ", or give a binary value on standard input");
+      throw new IllegalArgumentException(
+          unrepresentable(what) + ", or give a binary value on standard input");
     }
     return decoded;
   }
@@ -121,7 +135,8 @@ public final class ArgumentBytes {
   /** Returns the entries of a file, with one char for each byte. The kernel limits its size. */
   private List<String> read(String file) {
     try {
-      String[] entries = Files.readString(process.resolve(file), StandardCharsets.ISO_8859_1).split("\0", -1);
+      String[] entries =
+          Files.readString(process.resolve(file), StandardCharsets.ISO_8859_1).split("\0", -1);
       return List.of(entries).subList(0, entries.length - 1);
     } catch (IOException notLinux) {
       return List.of();

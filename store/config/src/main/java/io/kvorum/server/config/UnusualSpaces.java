@@ -24,13 +24,16 @@ final class UnusualSpaces {
     List<String> lines = yaml.lines().toList();
     return IntStream.range(0, lines.size())
         .mapToObj(i -> describe(IN_YAML_SYNTAX.matcher(lines.get(i)), "line " + (i + 1)))
-        .flatMap(Optional::stream).findFirst();
+        .flatMap(Optional::stream)
+        .findFirst();
   }
 
   private static Optional<String> describe(Matcher found, String place) {
     if (!found.find()) {
       return Optional.empty();
     }
-    return Optional.of("%s has a no-break or other special space (U+%04X); replace it with a plain space".formatted(place, found.group(1).codePointAt(0)));
+    return Optional.of(
+        "%s has a no-break or other special space (U+%04X); replace it with a plain space"
+            .formatted(place, found.group(1).codePointAt(0)));
   }
 }

@@ -34,20 +34,31 @@ class LegacyFlagsTest {
   @Test
   void everyFlagOfEtcd34And35IsRecognizedInAllForms() throws IOException {
     try (var in = getClass().getResourceAsStream("legacy-flags.txt")) {
-      List<String> settings = new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().filter(line -> !line.startsWith("#")).toList();
-      assertThat(settings).hasSizeGreaterThan(110).allSatisfy(setting -> {
-        for (Parsed parsed : inAllForms(setting)) {
-          assertThat(served(parsed).notices().toString()).doesNotContain("unrecognized", ConfigFile.UNKNOWN_KEY, "remove this setting");
-        }
-      });
+      List<String> settings =
+          new String(in.readAllBytes(), StandardCharsets.UTF_8)
+              .lines()
+              .filter(line -> !line.startsWith("#"))
+              .toList();
+      assertThat(settings)
+          .hasSizeGreaterThan(110)
+          .allSatisfy(
+              setting -> {
+                for (Parsed parsed : inAllForms(setting)) {
+                  assertThat(served(parsed).notices().toString())
+                      .doesNotContain(
+                          "unrecognized", ConfigFile.UNKNOWN_KEY, "remove this setting");
+                }
+              });
     }
   }
 
   @Test
   void aMissingFeatureIsRefusedAsAFlagAndWarnedAboutElsewhere() {
-    for (String setting : List.of("enable-v2=true", "proxy=on", "proxy=readonly", "experimental-enable-v2v3=/v2")) {
+    for (String setting :
+        List.of("enable-v2=true", "proxy=on", "proxy=readonly", "experimental-enable-v2v3=/v2")) {
       List<Parsed> forms = inAllForms(setting);
-      assertThat(((Parsed.Refused) forms.getFirst()).reason()).contains("--" + setting + " is not supported", "remove this setting");
+      assertThat(((Parsed.Refused) forms.getFirst()).reason())
+          .contains("--" + setting + " is not supported", "remove this setting");
       assertThat(served(forms.get(1)).notices().toString()).contains("remove this setting");
       assertThat(served(forms.get(2)).notices().toString()).contains("remove this setting");
     }
@@ -55,7 +66,8 @@ class LegacyFlagsTest {
 
   @Test
   void loggingFlagsCountUnlessTheirSuccessorsAreGiven() {
-    assertThat(options("--debug", "--proxy", "off", "--log-output", "stderr,a.log")).isEqualTo(Map.of("log-level", "debug", "log-outputs", "stderr,a.log"));
+    assertThat(options("--debug", "--proxy", "off", "--log-output", "stderr,a.log"))
+        .isEqualTo(Map.of("log-level", "debug", "log-outputs", "stderr,a.log"));
     assertThat(options("--debug", "--log-level=warn")).isEqualTo(Map.of("log-level", "warn"));
     assertThat(options("--debug=false", "--enable-v2=false")).isEmpty();
   }

@@ -19,7 +19,9 @@ final class DnsLookup implements SrvDiscovery.Lookup {
   }
 
   @Override
-public List<SrvDiscovery.Target> targets(String name) throws IOException {
-return SrvRecords.lookUp(server, name).stream().map(target -> new SrvDiscovery.Target(target.host(), target.port())).toList();
+  public List<SrvDiscovery.Target> targets(String name) throws IOException {
+    return SrvRecords.lookUp(server, name).stream()
+        .map(target -> new SrvDiscovery.Target(target.host(), target.port()))
+        .toList();
   }
 }

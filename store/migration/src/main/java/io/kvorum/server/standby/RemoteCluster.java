@@ -81,12 +81,12 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
 
   private final Address address;
   private final Connection connection;
-private final Duration callTime;
+  private final Duration callTime;
   private volatile int pageKeys = 16;
   private volatile boolean hasStandbyService = true;
 
   private RemoteCluster(Address address, Connection connection, Duration callTime) {
-this.callTime = callTime;
+    this.callTime = callTime;
     this.address = address;
     this.connection = connection;
   }
@@ -97,20 +97,24 @@ this.callTime = callTime;
    * @param turn chooses the endpoint; count it up after a failure
    */
   public static RemoteCluster of(Cluster cluster, int turn) throws IOException {
-return of(cluster, ConnectionLimits.NONE, turn);
-}
+    return of(cluster, ConnectionLimits.NONE, turn);
+  }
 
-/** As {@link #of(Cluster, int)}, with limits that the user has chosen. */
-public static RemoteCluster of(Cluster cluster, ConnectionLimits limits, int turn) throws IOException {
+  /** As {@link #of(Cluster, int)}, with limits that the user has chosen. */
+  public static RemoteCluster of(Cluster cluster, ConnectionLimits limits, int turn)
+      throws IOException {
     Address address = cluster.members().get(Math.floorMod(turn, cluster.members().size()));
     ManagedChannel channel =
-        limits.applyTo(ClientChannels.builder(address, cluster.tls())
-            .maxInboundMessageSize(MESSAGE_BYTES_MAX)
-            .keepAliveTime(CALL_TIME.toSeconds(), TimeUnit.SECONDS)
-            .keepAliveTimeout(CALL_TIME.toSeconds(), TimeUnit.SECONDS))
+        limits
+            .applyTo(
+                ClientChannels.builder(address, cluster.tls())
+                    .maxInboundMessageSize(MESSAGE_BYTES_MAX)
+                    .keepAliveTime(CALL_TIME.toSeconds(), TimeUnit.SECONDS)
+                    .keepAliveTimeout(CALL_TIME.toSeconds(), TimeUnit.SECONDS))
             .build();
     Duration callTime = limits.requestTimeout(CALL_TIME);
-return new RemoteCluster(address, new Connection(channel, cluster.credentials(), callTime), callTime);
+    return new RemoteCluster(
+        address, new Connection(channel, cluster.credentials(), callTime), callTime);
   }
 
   public Address address() {

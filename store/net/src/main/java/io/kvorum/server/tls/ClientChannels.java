@@ -28,19 +28,24 @@ public final class ClientChannels {
     }
     SslContextBuilder context = GrpcSslContexts.forClient().trustManager(tls.trustManager());
     if (tls.identity().isPresent()) {
-      context.keyManager(new ByteArrayInputStream(tls.identity().get().certificate().read()), new ByteArrayInputStream(tls.identity().get().key().read()));
+      context.keyManager(
+          new ByteArrayInputStream(tls.identity().get().certificate().read()),
+          new ByteArrayInputStream(tls.identity().get().key().read()));
     }
-    return address.connect(NettySslContextChannelCredentials.create(new DelegatingSslContext(context.build()) {
-      @Override
-      protected void initEngine(SSLEngine engine) {
-        withServerName(engine);
-      }
-    }));
+    return address.connect(
+        NettySslContextChannelCredentials.create(
+            new DelegatingSslContext(context.build()) {
+              @Override
+              protected void initEngine(SSLEngine engine) {
+                withServerName(engine);
+              }
+            }));
   }
 
   static SSLEngine withServerName(SSLEngine engine) {
     String host = HostNames.withoutPort(engine.getPeerHost());
-    // Without a port, this may be the file name of a Unix socket, which older members reject as SNI.
+    // Without a port, this may be the file name of a Unix socket, which older members reject as
+    // SNI.
     if (engine.getPeerPort() > 0 || !host.equals(engine.getPeerHost())) {
       SSLParameters parameters = engine.getSSLParameters();
       HostNames.indicate(parameters, host);

@@ -18,13 +18,26 @@ public final class PrivateHosts {
    * Its argument is the directory, which has the file "hosts".
    */
   public static void run(Class<?> main, Path directory, String... names) throws Exception {
-    Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.1 localhost " + String.join(" ", names) + "\n");
+    Path hosts =
+        Files.writeString(
+            directory.resolve("hosts"), "127.0.0.1 localhost " + String.join(" ", names) + "\n");
     Path log = directory.resolve("output");
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    ManagementFactory.getRuntimeMXBean().getInputArguments().stream().filter(option -> option.startsWith("--") || option.startsWith("-D")).forEach(command::add);
-    command.addAll(List.of("-XX:TieredStopAtLevel=1", "-Dlogging.initial-configurator.min-level=INFO", "-Djdk.net.hosts.file=" + hosts, "-cp", System.getProperty("java.class.path"), main.getName(), directory.toString()));
-    Process process = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
+    ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+        .filter(option -> option.startsWith("--") || option.startsWith("-D"))
+        .forEach(command::add);
+    command.addAll(
+        List.of(
+            "-XX:TieredStopAtLevel=1",
+            "-Dlogging.initial-configurator.min-level=INFO",
+            "-Djdk.net.hosts.file=" + hosts,
+            "-cp",
+            System.getProperty("java.class.path"),
+            main.getName(),
+            directory.toString()));
+    Process process =
+        new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
     try {
       boolean ended = process.waitFor(4, TimeUnit.MINUTES);
       assertThat(ended && process.exitValue() == 0).as("%s", Files.readString(log)).isTrue();

@@ -12,8 +12,10 @@ import picocli.CommandLine.TypeConversionException;
 
 /** Refuses bytes that are not text everywhere but in keys, values and prefixes. */
 final class BinaryArguments {
-  private static final Set<String> OPTIONS = Set.of("--mirror", "--position-key", "--prefix", "--separator");
-  private static final Set<String> VARIABLES = Set.of("ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END", "KVORUM_AGENT_MIRROR");
+  private static final Set<String> OPTIONS =
+      Set.of("--mirror", "--position-key", "--prefix", "--separator");
+  private static final Set<String> VARIABLES =
+      Set.of("ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END", "KVORUM_AGENT_MIRROR");
 
   private BinaryArguments() {}
 
@@ -27,30 +29,37 @@ final class BinaryArguments {
     checkVariables(environment, "ETCD_");
   }
 
-  /** Adds the check to a command. Its positional arguments are paths, fixed words, keys or values. */
+  /**
+   * Adds the check to a command. Its positional arguments are paths, fixed words, keys or values.
+   */
   static void checkCommand(CommandLine line, Map<String, String> environment) {
     line.registerConverter(Path.class, BinaryArguments::path);
-    line.setExecutionStrategy(parsed -> {
-      try {
-        checkVariables(environment, "ETCDCTL_");
-        for (OptionSpec option : parsed.matchedOptions()) {
-          if (!OPTIONS.contains(option.longestName())) {
-            option.originalStringValues().forEach(value -> ArgumentBytes.requireText(option.longestName(), value));
+    line.setExecutionStrategy(
+        parsed -> {
+          try {
+            checkVariables(environment, "ETCDCTL_");
+            for (OptionSpec option : parsed.matchedOptions()) {
+              if (!OPTIONS.contains(option.longestName())) {
+                option
+                    .originalStringValues()
+                    .forEach(value -> ArgumentBytes.requireText(option.longestName(), value));
+              }
+            }
+          } catch (IllegalArgumentException binary) {
+            throw new ParameterException(line, binary.getMessage());
           }
-        }
-      } catch (IllegalArgumentException binary) {
-        throw new ParameterException(line, binary.getMessage());
-      }
-      return new CommandLine.RunLast().execute(parsed);
-    });
+          return new CommandLine.RunLast().execute(parsed);
+        });
   }
 
   private static void checkVariables(Map<String, String> environment, String prefix) {
-    environment.forEach((name, value) -> {
-      if ((name.startsWith(prefix) || name.startsWith("KVORUM_")) && !VARIABLES.contains(name)) {
-        ArgumentBytes.requireText(name, value);
-      }
-    });
+    environment.forEach(
+        (name, value) -> {
+          if ((name.startsWith(prefix) || name.startsWith("KVORUM_"))
+              && !VARIABLES.contains(name)) {
+            ArgumentBytes.requireText(name, value);
+          }
+        });
   }
 
   private static Path path(String text) {

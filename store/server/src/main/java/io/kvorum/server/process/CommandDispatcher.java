@@ -76,7 +76,8 @@ final class CommandDispatcher {
    * them: {@code --endpoints=URL get KEY}. Any other command line stays as it is.
    */
   List<String> withCommandFirst(List<String> arguments) {
-    if (startsWithCommand(arguments) || arguments.stream().noneMatch(CommandDispatcher::takesConnectionFlags)) {
+    if (startsWithCommand(arguments)
+        || arguments.stream().noneMatch(CommandDispatcher::takesConnectionFlags)) {
       return arguments;
     }
     CommandSpec flags = new StatusCommand(shell).commandLine().getCommandSpec();
@@ -103,10 +104,10 @@ final class CommandDispatcher {
   }
 
   private static boolean takesConnectionFlags(String command) {
-return CLIENT_COMMANDS.contains(command) || command.equals("backup") || command.equals("agent");
-}
+    return CLIENT_COMMANDS.contains(command) || command.equals("backup") || command.equals("agent");
+  }
 
-/** Returns the exit code. */
+  /** Returns the exit code. */
   int run(List<String> arguments) {
     String subcommand = arguments.getFirst();
     List<String> rest = arguments.subList(1, arguments.size());
@@ -249,7 +250,7 @@ return CLIENT_COMMANDS.contains(command) || command.equals("backup") || command.
   private int execute(CommandLine line, String command, List<String> arguments) {
     String called = name + " " + command;
     line.getCommandSpec().name(called);
-BinaryArguments.checkCommand(line, shell.environment());
+    BinaryArguments.checkCommand(line, shell.environment());
     line.setOut(new PrintWriter(shell.out(), true, StandardCharsets.UTF_8));
     line.setErr(new PrintWriter(shell.err(), true, StandardCharsets.UTF_8));
     line.setExecutionExceptionHandler(

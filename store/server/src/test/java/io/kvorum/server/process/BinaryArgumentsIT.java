@@ -20,7 +20,15 @@ class BinaryArgumentsIT {
   /** A shell makes the bytes, because Java cannot pass them to a process. */
   private String launch(String locale, String arguments) throws Exception {
     Path output = temp.resolve("output");
-    Process process = Processes.shortLived(output, "bash", "-c", "LC_ALL=" + locale + " exec \"$0\" " + arguments, Processes.DIST.resolve("bin/kvorum").toString()).directory(temp.toFile()).start();
+    Process process =
+        Processes.shortLived(
+                output,
+                "bash",
+                "-c",
+                "LC_ALL=" + locale + " exec \"$0\" " + arguments,
+                Processes.DIST.resolve("bin/kvorum").toString())
+            .directory(temp.toFile())
+            .start();
     try {
       assertThat(process.waitFor(2, TimeUnit.MINUTES)).isTrue();
       return Files.readString(output);
@@ -35,13 +43,15 @@ class BinaryArgumentsIT {
       String endpoint = "--endpoints=" + member.url;
       for (String locale : List.of("C", "C.UTF-8")) {
         assertThat(launch(locale, endpoint + " put $'k\\xc3\\xa9' $'caf\\xe9'")).isEqualTo("OK\n");
-        assertThat(CommandRun.of(Map.of(), "del", endpoint, "--prefix", "--prev-kv", "k").output()).isEqualTo("1\nk\303\251\ncaf\351\n");
+        assertThat(CommandRun.of(Map.of(), "del", endpoint, "--prefix", "--prev-kv", "k").output())
+            .isEqualTo("1\nk\303\251\ncaf\351\n");
       }
     }
   }
 
   @Test
   void aMemberRefusesAPathThatItWouldChange() throws Exception {
-    assertThat(launch("C.UTF-8", "--data-dir $'caf\\xe9' --version")).startsWith("--data-dir contains characters");
+    assertThat(launch("C.UTF-8", "--data-dir $'caf\\xe9' --version"))
+        .startsWith("--data-dir contains characters");
   }
 }

@@ -299,8 +299,11 @@ class ClientCommandsTest {
     assertThat(kvorum("get", "--prefix", "z\uDCFF").output()).isEqualTo("z\3771\ncaf\351\n");
     assertThat(kvorum("del", "--prefix", "\uDCFF").output()).isEqualTo("1\n");
     assertThat(kvorum("del", "z\uDCFE", "z\uDCFF2", "--range").output()).isEqualTo("2\n");
-    assertThat(kvorum("get", "k", "--user=a:secret\uDCE9").error(2)).contains("--user contains characters").doesNotContain("secret");
-    assertThat(kvorum("watch", "k", "--", "echo", "\uDCE9").error(2)).contains("the command after -- contains");
+    assertThat(kvorum("get", "k", "--user=a:secret\uDCE9").error(2))
+        .contains("--user contains characters")
+        .doesNotContain("secret");
+    assertThat(kvorum("watch", "k", "--", "echo", "\uDCE9").error(2))
+        .contains("the command after -- contains");
     assertThat(kvorum("inspect", "\uDCE9").error(2)).contains("the path contains");
   }
 }

@@ -40,7 +40,21 @@ import picocli.CommandLine.Model.CommandSpec;
 @Tag("integration")
 class ConnectionFlagsTest {
   /** Every other command must connect. ConsoleFlagsTest covers the console. */
-  private static final Set<String> WITHOUT_CLUSTER = Set.of("up", "console", "help", "version", "completion", "backup list", "backup delete", "verify", "restore", "import", "export", "inspect", "dump-log");
+  private static final Set<String> WITHOUT_CLUSTER =
+      Set.of(
+          "up",
+          "console",
+          "help",
+          "version",
+          "completion",
+          "backup list",
+          "backup delete",
+          "verify",
+          "restore",
+          "import",
+          "export",
+          "inspect",
+          "dump-log");
 
   @TempDir Path temp;
 
@@ -50,14 +64,26 @@ class ConnectionFlagsTest {
     private final Server server;
 
     Recorder() throws IOException {
-      server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)).addStreamTracerFactory(this)
-          .addService(new KVGrpc.KVImplBase() {
-            @Override
-            public void range(RangeRequest request, StreamObserver<RangeResponse> response) {
-              response.onNext(RangeResponse.newBuilder().setHeader(ResponseHeader.newBuilder().setRevision(1).setClusterId(server.getPort())).build());
-              response.onCompleted();
-            }
-          }).build().start();
+      server =
+          NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+              .addStreamTracerFactory(this)
+              .addService(
+                  new KVGrpc.KVImplBase() {
+                    @Override
+                    public void range(
+                        RangeRequest request, StreamObserver<RangeResponse> response) {
+                      response.onNext(
+                          RangeResponse.newBuilder()
+                              .setHeader(
+                                  ResponseHeader.newBuilder()
+                                      .setRevision(1)
+                                      .setClusterId(server.getPort()))
+                              .build());
+                      response.onCompleted();
+                    }
+                  })
+              .build()
+              .start();
     }
 
     @Override
@@ -87,8 +113,14 @@ class ConnectionFlagsTest {
   }
 
   static Stream<String> commands() {
-    return CommandList.all().stream().map(CommandList.Entry::name)
-        .flatMap(name -> Stream.concat(Stream.of(name), CommandDispatcher.SUBCOMMANDS.getOrDefault(name, List.of()).stream().map(word -> name + " " + word)))
+    return CommandList.all().stream()
+        .map(CommandList.Entry::name)
+        .flatMap(
+            name ->
+                Stream.concat(
+                    Stream.of(name),
+                    CommandDispatcher.SUBCOMMANDS.getOrDefault(name, List.of()).stream()
+                        .map(word -> name + " " + word)))
         .filter(name -> !WITHOUT_CLUSTER.contains(name));
   }
 
@@ -101,28 +133,36 @@ class ConnectionFlagsTest {
   @MethodSource("commands")
   void eachCommandHasAllFlags(String command) {
     PrintStream nowhere = new PrintStream(OutputStream.nullOutputStream());
-    CommandContext shell = new CommandContext(InputStream.nullInputStream(), nowhere, nowhere, Map.of(), _ -> List.of());
-    CommandSpec spec = new CommandDispatcher("kvorum", shell).parser(command).orElseThrow().getCommandSpec();
-    for (String prefix : command.equals("mirror") ? List.of("--source-", "--destination-") : List.of("--")) {
+    CommandContext shell =
+        new CommandContext(
+            InputStream.nullInputStream(), nowhere, nowhere, Map.of(), _ -> List.of());
+    CommandSpec spec =
+        new CommandDispatcher("kvorum", shell).parser(command).orElseThrow().getCommandSpec();
+    for (String prefix :
+        command.equals("mirror") ? List.of("--source-", "--destination-") : List.of("--")) {
       for (ConnectionFlag flag : ConnectionFlag.values()) {
-        assertThat(spec.optionsMap()).containsKey(flag.option().replace("--", prefix).replaceFirst("\\b-endpoints", ""));
+        assertThat(spec.optionsMap())
+            .containsKey(flag.option().replace("--", prefix).replaceFirst("\\b-endpoints", ""));
       }
     }
   }
 
   @ParameterizedTest
   @MethodSource("commandsThatEnd")
-  void eachCommandReadsTheVariablesButAMirrorsDestinationGetsNoCredentials(String command) throws Exception {
-    try (Recorder cluster = new Recorder(); Recorder destination = new Recorder()) {
+  void eachCommandReadsTheVariablesButAMirrorsDestinationGetsNoCredentials(String command)
+      throws Exception {
+    try (Recorder cluster = new Recorder();
+        Recorder destination = new Recorder()) {
       List<String> arguments = new ArrayList<>(List.of(command.split(" ")));
-      arguments.addAll(switch (command) {
-        case "put" -> List.of("k", "v");
-        case "get", "del", "watch", "quota delete" -> List.of("k");
-        case "quota set" -> List.of("k", "--max-keys=1");
-        case "backup" -> List.of("--destination=" + temp);
-        case "mirror" -> List.of("--destination=" + destination.endpoint());
-        default -> List.<String>of();
-      });
+      arguments.addAll(
+          switch (command) {
+            case "put" -> List.of("k", "v");
+            case "get", "del", "watch", "quota delete" -> List.of("k");
+            case "quota set" -> List.of("k", "--max-keys=1");
+            case "backup" -> List.of("--destination=" + temp);
+            case "mirror" -> List.of("--destination=" + destination.endpoint());
+            default -> List.<String>of();
+          });
       try (CommandRun run = CommandRun.of(cluster.variables(), arguments.toArray(String[]::new))) {
         assertThat(cluster.firstToken()).as(run::err).isEqualTo("shell");
         if (command.equals("mirror")) {
@@ -135,10 +175,23 @@ class ConnectionFlagsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"true,--type=full,shell", "true,--token=own,own", "false,--type=full,none", "false,--insecure-skip-tls-verify,none"})
-  void aBackupWithEndpointsUsesOnlyVariablesOfTheSameCluster(boolean same, String flag, String token) throws Exception {
-    try (Recorder cluster = new Recorder(); Recorder other = new Recorder();
-        CommandRun run = CommandRun.of((same ? cluster : other).variables(), "--endpoints=" + cluster.endpoint(), "backup", "--destination=" + temp, flag)) {
+  @CsvSource({
+    "true,--type=full,shell",
+    "true,--token=own,own",
+    "false,--type=full,none",
+    "false,--insecure-skip-tls-verify,none"
+  })
+  void aBackupWithEndpointsUsesOnlyVariablesOfTheSameCluster(
+      boolean same, String flag, String token) throws Exception {
+    try (Recorder cluster = new Recorder();
+        Recorder other = new Recorder();
+        CommandRun run =
+            CommandRun.of(
+                (same ? cluster : other).variables(),
+                "--endpoints=" + cluster.endpoint(),
+                "backup",
+                "--destination=" + temp,
+                flag)) {
       assertThat(cluster.firstToken()).as(run::err).isEqualTo(token);
       assertThat(run.err().contains("ignoring ETCDCTL_AUTH_JWT_TOKEN")).isEqualTo(!same);
       awaitEnd(run);

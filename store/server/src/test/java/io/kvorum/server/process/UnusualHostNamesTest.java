@@ -37,7 +37,14 @@ import org.junit.jupiter.api.io.TempDir;
 class UnusualHostNamesTest {
   @Test
   void membersAndCommandsUseNamesWithUnderscores(@TempDir Path temp) throws Exception {
-    PrivateHosts.run(Scenario.class, temp, "app_etcd_0", "APP_ETCD_1.test.", "etcd.1", "ETCD.test.", "common_name");
+    PrivateHosts.run(
+        Scenario.class,
+        temp,
+        "app_etcd_0",
+        "APP_ETCD_1.test.",
+        "etcd.1",
+        "ETCD.test.",
+        "common_name");
   }
 
   /** Runs in a JVM that resolves these names. */
@@ -50,33 +57,52 @@ class UnusualHostNamesTest {
       Authority authority = new Authority("ca");
       Authority.write(temp.resolve("ca"), Authority.pem(authority.certificate));
       // Without an IP address in it, a member has to resolve the names to admit its peer.
-      authority.issue("common_name", "app_etcd_0", "*.test", "etcd.1").write(temp.resolve("cert"), temp.resolve("key"));
+      authority
+          .issue("common_name", "app_etcd_0", "*.test", "etcd.1")
+          .write(temp.resolve("cert"), temp.resolve("key"));
       List<Integer> ports = FreePorts.some(7);
-      List<String> peers = List.of("https://app_etcd_0:" + ports.get(0), "https://APP_ETCD_1.test.:" + ports.get(1));
+      List<String> peers =
+          List.of("https://app_etcd_0:" + ports.get(0), "https://APP_ETCD_1.test.:" + ports.get(1));
       List<Server> members = new ArrayList<>();
-try {
-for (int i = 0; i < 2; i++) {
-members.add(Server.start(MemberFlags.config("m" + i, temp.resolve("m" + i), "http://127.0.0.1:" + ports.get(4 + i), peers.get(i), "m0=" + peers.get(0) + ",m1=" + peers.get(1),
-"--listen-peer-urls=https://127.0.0.1:" + ports.get(i),
-"--listen-client-urls=https://127.0.0.1:%d,http://127.0.0.1:%d".formatted(ports.get(2 + i), ports.get(4 + i)),
-              "--advertise-client-urls=https://app_etcd_0:" + ports.get(2 + i),
-              "--cert-file=" + temp.resolve("cert"), "--key-file=" + temp.resolve("key"),
-              "--peer-cert-file=" + temp.resolve("cert"), "--peer-key-file=" + temp.resolve("key"),
-              "--peer-trusted-ca-file=" + temp.resolve("ca"), "--peer-cert-allowed-hostname=app_etcd_0")));
+      try {
+        for (int i = 0; i < 2; i++) {
+          members.add(
+              Server.start(
+                  MemberFlags.config(
+                      "m" + i,
+                      temp.resolve("m" + i),
+                      "http://127.0.0.1:" + ports.get(4 + i),
+                      peers.get(i),
+                      "m0=" + peers.get(0) + ",m1=" + peers.get(1),
+                      "--listen-peer-urls=https://127.0.0.1:" + ports.get(i),
+                      "--listen-client-urls=https://127.0.0.1:%d,http://127.0.0.1:%d"
+                          .formatted(ports.get(2 + i), ports.get(4 + i)),
+                      "--advertise-client-urls=https://app_etcd_0:" + ports.get(2 + i),
+                      "--cert-file=" + temp.resolve("cert"),
+                      "--key-file=" + temp.resolve("key"),
+                      "--peer-cert-file=" + temp.resolve("cert"),
+                      "--peer-key-file=" + temp.resolve("key"),
+                      "--peer-trusted-ca-file=" + temp.resolve("ca"),
+                      "--peer-cert-allowed-hostname=app_etcd_0")));
         }
         // A read is repeated until there is a leader.
-kvorum("http://app_etcd_0:" + ports.get(4), "get", "k").output();
+        kvorum("http://app_etcd_0:" + ports.get(4), "get", "k").output();
         String secure = "https://app_etcd_0:" + ports.get(2);
         kvorum("http://app_etcd_0:" + ports.get(4), "put", "k", "v").output();
         for (String host : List.of("app_etcd_0", "APP_ETCD_1.test.", "etcd.1", "ETCD.test.")) {
-          assertThat(kvorum("https://" + host + ":" + ports.get(3), "get", "k").output()).isEqualTo("k\nv\n");
+          assertThat(kvorum("https://" + host + ":" + ports.get(3), "get", "k").output())
+              .isEqualTo("k\nv\n");
         }
         kvorum(secure, "status", "--cluster").output();
         kvorum(secure, "backup", "--destination=" + temp.resolve("backups")).output();
         libraryVerifiesServers(ports.get(2));
         agentForwards(secure, "http://127.0.0.1:" + ports.get(6));
-      } finally { for (Server member : members) { member.close(); } }
-nameIsSentAsSni();
+      } finally {
+        for (Server member : members) {
+          member.close();
+        }
+      }
+      nameIsSentAsSni();
     }
 
     private CommandRun kvorum(String endpoint, String... arguments) {
@@ -88,15 +114,20 @@ nameIsSentAsSni();
     private void libraryVerifiesServers(int port) throws IOException {
       Tls tls = ClientTlsFiles.of(temp.resolve("ca"), null, null, false);
       read("app_etcd_0:" + port, tls);
-      assertThatThrownBy(() -> read("common_name:" + port, tls)).hasStackTraceContaining("DNS name matching common_name");
-      assertThatThrownBy(() -> read("app_etcd_0:" + port, Tls.DEFAULT)).hasStackTraceContaining("PKIX");
-      assertThatThrownBy(() -> read("no_such_host:" + port, tls)).hasMessageContaining("Unable to resolve host no_such_host");
+      assertThatThrownBy(() -> read("common_name:" + port, tls))
+          .hasStackTraceContaining("DNS name matching common_name");
+      assertThatThrownBy(() -> read("app_etcd_0:" + port, Tls.DEFAULT))
+          .hasStackTraceContaining("PKIX");
+      assertThatThrownBy(() -> read("no_such_host:" + port, tls))
+          .hasMessageContaining("Unable to resolve host no_such_host");
     }
 
     private static void read(String endpoint, Tls tls) throws IOException {
       ManagedChannel channel = Address.parse(endpoint, true).connect(tls).build();
       try {
-        MaintenanceGrpc.newBlockingStub(channel).withDeadlineAfter(30, TimeUnit.SECONDS).status(StatusRequest.getDefaultInstance());
+        MaintenanceGrpc.newBlockingStub(channel)
+            .withDeadlineAfter(30, TimeUnit.SECONDS)
+            .status(StatusRequest.getDefaultInstance());
       } finally {
         channel.shutdownNow();
       }
@@ -104,10 +135,22 @@ nameIsSentAsSni();
 
     private void agentForwards(String upstream, String local) throws Exception {
       CompletableFuture<String> stop = new CompletableFuture<>();
-Thread agent = Thread.ofPlatform().start(() -> AgentCommand.line(Map.of(), stop).execute("--endpoints=" + upstream, "--cacert=" + temp.resolve("ca"), "--listen-client-urls=" + local, "--dial-timeout=30s"));
-try {
-assertThat(kvorum(local, "get", "k", "--dial-timeout=30s").output()).isEqualTo("k\nv\n");
-} finally { stop.complete("the test has ended"); agent.join(); }
+      Thread agent =
+          Thread.ofPlatform()
+              .start(
+                  () ->
+                      AgentCommand.line(Map.of(), stop)
+                          .execute(
+                              "--endpoints=" + upstream,
+                              "--cacert=" + temp.resolve("ca"),
+                              "--listen-client-urls=" + local,
+                              "--dial-timeout=30s"));
+      try {
+        assertThat(kvorum(local, "get", "k", "--dial-timeout=30s").output()).isEqualTo("k\nv\n");
+      } finally {
+        stop.complete("the test has ended");
+        agent.join();
+      }
     }
 
     private static void nameIsSentAsSni() throws IOException {
@@ -119,7 +162,11 @@ assertThat(kvorum(local, "get", "k", "--dial-timeout=30s").output()).isEqualTo("
           DataInputStream record = new DataInputStream(client.getInputStream());
           // The type and the version come before the length.
           record.skipNBytes(3);
-          assertThat(new String(record.readNBytes(record.readUnsignedShort()), StandardCharsets.ISO_8859_1)).contains("APP_ETCD_1.test").doesNotContain("test.");
+          assertThat(
+                  new String(
+                      record.readNBytes(record.readUnsignedShort()), StandardCharsets.ISO_8859_1))
+              .contains("APP_ETCD_1.test")
+              .doesNotContain("test.");
         } finally {
           channel.shutdownNow();
         }

@@ -55,8 +55,8 @@ public abstract class ClientCommand implements Callable<Integer> {
 
   private ConnectionOptions connection;
 
-/** Replaces --command-timeout and its variable. */
-Optional<Duration> commandTimeout = Optional.empty();
+  /** Replaces --command-timeout and its variable. */
+  Optional<Duration> commandTimeout = Optional.empty();
 
   ClientCommand(CommandContext shell) {
     this.shell = shell;
@@ -76,8 +76,9 @@ Optional<Duration> commandTimeout = Optional.empty();
             .registerConverter(Boolean.class, ClientCommand::bool)
             .setUsageHelpWidth(100)
             .setUsageHelpLongOptionsMaxWidth(30);
-    connection = new ConnectionOptions(line.getCommandSpec(), ConnectionFlag::options, Session.DEFAULTS);
-line.getCommandSpec()
+    connection =
+        new ConnectionOptions(line.getCommandSpec(), ConnectionFlag::options, Session.DEFAULTS);
+    line.getCommandSpec()
         .usageMessage()
         .abbreviateSynopsis(true)
         .sortOptions(false)
@@ -92,9 +93,7 @@ line.getCommandSpec()
       return null;
     }
     String name = option.longestName();
-    if (!name.equals("--write-out")
-        && !name.equals("--hex")
-        ) {
+    if (!name.equals("--write-out") && !name.equals("--hex")) {
       return null;
     }
     String variable = "ETCDCTL_" + name.substring(2).replace('-', '_').toUpperCase(Locale.ROOT);
@@ -154,10 +153,13 @@ line.getCommandSpec()
 
   final Session open() throws IOException {
     ConnectionSettings settings = connection.given().withVariables(shell.environment());
-ConnectionLimits limits = settings.limits();
-boolean secure = settings.secureByDefault();
-List<Address> members = settings.endpoints(shell.srv()::targets).stream().map(url -> Address.parse(url, secure)).toList();
-return new Session(ConnectionOptions.cluster(settings, members), limits, commandTimeout);
+    ConnectionLimits limits = settings.limits();
+    boolean secure = settings.secureByDefault();
+    List<Address> members =
+        settings.endpoints(shell.srv()::targets).stream()
+            .map(url -> Address.parse(url, secure))
+            .toList();
+    return new Session(ConnectionOptions.cluster(settings, members), limits, commandTimeout);
   }
 
   final void warn(String message) {

@@ -34,9 +34,20 @@ public final class ConnectionOptions {
    *
    * @param defaults what the help shows
    */
-  public ConnectionOptions(CommandSpec command, Function<ConnectionFlag, String[]> names, Map<ConnectionFlag, String> defaults) {
+  public ConnectionOptions(
+      CommandSpec command,
+      Function<ConnectionFlag, String[]> names,
+      Map<ConnectionFlag, String> defaults) {
     for (ConnectionFlag flag : ConnectionFlag.values()) {
-      OptionSpec option = OptionSpec.builder(names.apply(flag)).order(AFTER_OWN).type(flag.type()).converters(flag::convert).fallbackValue("true").paramLabel(flag.label()).description(flag.help(defaults)).build();
+      OptionSpec option =
+          OptionSpec.builder(names.apply(flag))
+              .order(AFTER_OWN)
+              .type(flag.type())
+              .converters(flag::convert)
+              .fallbackValue("true")
+              .paramLabel(flag.label())
+              .description(flag.help(defaults))
+              .build();
       options.put(flag, option);
       command.addOption(option);
     }
@@ -50,13 +61,25 @@ public final class ConnectionOptions {
   /** Returns the cluster of a backup or a mirror, whose endpoints need no port. */
   public Cluster clusterToCopy(ConnectionSettings settings) throws IOException {
     // Scripts for backup rely on --insecure-skip-tls-verify not turning on TLS for --endpoints.
-    boolean secure = given().namesCluster() && given().skipsVerification() ? settings.requiresTls() : settings.secureByDefault();
-    return cluster(settings, settings.endpoints(SrvRecords::endpoints).stream().map(url -> Address.parse(url, secure, false)).toList());
+    boolean secure =
+        given().namesCluster() && given().skipsVerification()
+            ? settings.requiresTls()
+            : settings.secureByDefault();
+    return cluster(
+        settings,
+        settings.endpoints(SrvRecords::endpoints).stream()
+            .map(url -> Address.parse(url, secure, false))
+            .toList());
   }
 
   static Cluster cluster(ConnectionSettings settings, List<Address> members) throws IOException {
-    return new Cluster(members,
-        ClientTlsFiles.of(settings.file(CACERT).orElse(null), settings.file(CERT).orElse(null), settings.file(KEY).orElse(null), settings.skipsVerification()),
+    return new Cluster(
+        members,
+        ClientTlsFiles.of(
+            settings.file(CACERT).orElse(null),
+            settings.file(CERT).orElse(null),
+            settings.file(KEY).orElse(null),
+            settings.skipsVerification()),
         settings.credentials(ConnectionOptions::password));
   }
 

@@ -20,7 +20,8 @@ record KeyRange(ByteString key, ByteString end) {
     }
     ByteString first = ByteString.copyFrom(ArgumentBytes.of(key));
     if (!prefix && !fromKey) {
-      return new KeyRange(first, end == null ? ByteString.EMPTY : ByteString.copyFrom(ArgumentBytes.of(end)));
+      return new KeyRange(
+          first, end == null ? ByteString.EMPTY : ByteString.copyFrom(ArgumentBytes.of(end)));
     }
     if (end != null) {
       throw new IllegalArgumentException(

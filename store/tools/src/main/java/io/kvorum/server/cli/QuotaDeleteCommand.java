@@ -24,7 +24,9 @@ public final class QuotaDeleteCommand extends ClientCommand {
   @Override
   int run(Printer printer) throws IOException, InterruptedException {
     QuotaDeleteRequest request =
-        QuotaDeleteRequest.newBuilder().setPrefix(ByteString.copyFrom(ArgumentBytes.of(prefix))).build();
+        QuotaDeleteRequest.newBuilder()
+            .setPrefix(ByteString.copyFrom(ArgumentBytes.of(prefix)))
+            .build();
     try (Session session = open()) {
       QuotaDeleteResponse response =
           session.call(Session.Kind.WRITE, QuotasGrpc.getDeleteMethod(), request);

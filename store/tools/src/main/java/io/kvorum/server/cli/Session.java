@@ -57,13 +57,26 @@ final class Session implements AutoCloseable {
   private static final int CAUSES_MAX = 16;
 
   /** The defaults as the help shows them. */
-static final Map<ConnectionFlag, String> DEFAULTS = Map.of(ENDPOINTS, ConnectionSettings.DEFAULT_ENDPOINT, DIAL_TIMEOUT, "20s, or 3s if it is refused", COMMAND_TIMEOUT, "5s", KEEPALIVE_TIME, "10s", KEEPALIVE_TIMEOUT, "6s", MAX_RECV_BYTES, "2 GiB");
+  static final Map<ConnectionFlag, String> DEFAULTS =
+      Map.of(
+          ENDPOINTS,
+          ConnectionSettings.DEFAULT_ENDPOINT,
+          DIAL_TIMEOUT,
+          "20s, or 3s if it is refused",
+          COMMAND_TIMEOUT,
+          "5s",
+          KEEPALIVE_TIME,
+          "10s",
+          KEEPALIVE_TIMEOUT,
+          "6s",
+          MAX_RECV_BYTES,
+          "2 GiB");
 
-final Duration commandTimeout;
+  final Duration commandTimeout;
 
-private final Cluster cluster;
-private final ConnectionLimits limits;
-private final Duration dialTimeout;
+  private final Cluster cluster;
+  private final ConnectionLimits limits;
+  private final Duration dialTimeout;
   private final Map<Address, Member> members = new LinkedHashMap<>();
 
   /** What a request needs, and whether it may be sent twice. */
@@ -81,9 +94,10 @@ private final Duration dialTimeout;
   Session(Cluster cluster, ConnectionLimits limits, Optional<Duration> commandTimeout) {
     this.cluster = cluster;
     this.limits = limits;
-this.commandTimeout = commandTimeout.orElse(limits.duration(COMMAND_TIMEOUT, Duration.ofSeconds(5)));
-// The default is long because it includes loading the classes, which is slow under load.
-this.dialTimeout = limits.duration(DIAL_TIMEOUT, Duration.ofSeconds(20));
+    this.commandTimeout =
+        commandTimeout.orElse(limits.duration(COMMAND_TIMEOUT, Duration.ofSeconds(5)));
+    // The default is long because it includes loading the classes, which is slow under load.
+    this.dialTimeout = limits.duration(DIAL_TIMEOUT, Duration.ofSeconds(20));
   }
 
   List<Address> endpoints() {
@@ -283,13 +297,16 @@ this.dialTimeout = limits.duration(DIAL_TIMEOUT, Duration.ofSeconds(20));
     Member member = members.get(endpoint);
     if (member == null) {
       ManagedChannel channel =
-          limits.applyTo(ClientChannels.builder(endpoint, cluster.tls()).maxInboundMessageSize(Integer.MAX_VALUE).keepAliveTime(10, TimeUnit.SECONDS).keepAliveTimeout(6, TimeUnit.SECONDS))
+          limits
+              .applyTo(
+                  ClientChannels.builder(endpoint, cluster.tls())
+                      .maxInboundMessageSize(Integer.MAX_VALUE)
+                      .keepAliveTime(10, TimeUnit.SECONDS)
+                      .keepAliveTimeout(6, TimeUnit.SECONDS))
               .build();
       member =
           new Member(
-              endpoint,
-              channel,
-              new Connection(channel, cluster.credentials(), commandTimeout));
+              endpoint, channel, new Connection(channel, cluster.credentials(), commandTimeout));
       members.put(endpoint, member);
     }
     return member;

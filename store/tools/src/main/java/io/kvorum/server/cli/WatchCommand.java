@@ -114,7 +114,7 @@ public final class WatchCommand extends ClientCommand {
     int separator = given.indexOf("--");
     if (separator >= 0) {
       program = given.subList(separator + 1, given.size());
-program.forEach(word -> ArgumentBytes.requireText("the command after --", word));
+      program.forEach(word -> ArgumentBytes.requireText("the command after --", word));
     }
     List<String> keys = new ArrayList<>(words.subList(0, words.size() - program.size()));
     if (keys.isEmpty()) {

@@ -59,7 +59,8 @@ final class ExactMirror {
   /** The destination is compacted at least this far. */
   private long compacted = 1;
 
-  ExactMirror(MirrorSide from, MirrorSide to, boolean untilCaughtUp, Path downloads, PrintStream err) {
+  ExactMirror(
+      MirrorSide from, MirrorSide to, boolean untilCaughtUp, Path downloads, PrintStream err) {
     this.from = from;
     this.to = to;
     this.untilCaughtUp = untilCaughtUp;
@@ -74,8 +75,8 @@ final class ExactMirror {
   long run() throws IOException, InterruptedException {
     try (LeaseRenewer renewer = new LeaseRenewer(to)) {
       for (int turn = 0; ; turn++) {
-        try (RemoteCluster source = from.open( turn);
-            RemoteCluster destination = to.open( turn + turn / from.cluster().members().size())) {
+        try (RemoteCluster source = from.open(turn);
+            RemoteCluster destination = to.open(turn + turn / from.cluster().members().size())) {
           awaitPromotion(source, destination);
           renewer.start();
           return follow(source, destination, new ExactLeases(source, destination, renewer));

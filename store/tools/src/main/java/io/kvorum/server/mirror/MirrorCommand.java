@@ -17,74 +17,126 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code kvorum mirror}: follows one cluster into another until it is ended; begun again it goes on where it was. */
+/**
+ * {@code kvorum mirror}: follows one cluster into another until it is ended; begun again it goes on
+ * where it was.
+ */
 @Command(
     name = "mirror",
-    sortOptions = false, abbreviateSynopsis = true, footer = "%nWithout --source, ETCDCTL_ENDPOINTS and the other variables describe the source. They never apply to the destination.",
-    description = "Copies a running etcd or Kvorum cluster into another one and keeps the copy up to date. It can resume after an import or an earlier run. It fails instead of skipping a change.")
+    sortOptions = false,
+    abbreviateSynopsis = true,
+    footer =
+        "%nWithout --source, ETCDCTL_ENDPOINTS and the other variables describe the source. They"
+            + " never apply to the destination.",
+    description =
+        "Copies a running etcd or Kvorum cluster into another one and keeps the copy up to date. It"
+            + " can resume after an import or an earlier run. It fails instead of skipping a"
+            + " change.")
 public final class MirrorCommand implements Callable<Integer> {
   private CommandSpec spec;
-private ConnectionOptions source;
-private ConnectionOptions destination;
+  private ConnectionOptions source;
+  private ConnectionOptions destination;
 
-  @Option(names = "--exact", description = "also copy revisions, versions, users and compactions, so that clients can resume their watches; the destination must be the source at an earlier revision")
+  @Option(
+      names = "--exact",
+      description =
+          "also copy revisions, versions, users and compactions, so that clients can resume their"
+              + " watches; the destination must be the source at an earlier revision")
   private boolean exact;
 
-  @Option(names = "--prefix", paramLabel = "PREFIX", defaultValue = "", description = "mirror only keys with this prefix (default: all)")
+  @Option(
+      names = "--prefix",
+      paramLabel = "PREFIX",
+      defaultValue = "",
+      description = "mirror only keys with this prefix (default: all)")
   private String prefix;
 
-  @Option(names = "--from-revision", paramLabel = "REVISION", defaultValue = "0", description = "revision of the source's snapshot from which the destination was imported")
+  @Option(
+      names = "--from-revision",
+      paramLabel = "REVISION",
+      defaultValue = "0",
+      description = "revision of the source's snapshot from which the destination was imported")
   private long fromRevision;
 
-  @Option(names = "--until-caught-up", description = "exit once the destination has everything that the source had when the mirror started")
+  @Option(
+      names = "--until-caught-up",
+      description =
+          "exit once the destination has everything that the source had when the mirror started")
   private boolean untilCaughtUp;
 
   @Option(
-      names = "--position-key", paramLabel = "KEY", defaultValue = "kvorum.io/mirror",
-      description = "key in the destination that stores the progress of the mirror (default: ${DEFAULT-VALUE}); delete it after the migration")
+      names = "--position-key",
+      paramLabel = "KEY",
+      defaultValue = "kvorum.io/mirror",
+      description =
+          "key in the destination that stores the progress of the mirror (default:"
+              + " ${DEFAULT-VALUE}); delete it after the migration")
   private String positionKey;
 
-  @Option(names = {"-h", "--help"}, usageHelp = true, description = "print this help")
+  @Option(
+      names = {"-h", "--help"},
+      usageHelp = true,
+      description = "print this help")
   private boolean help;
 
   private final PrintStream out;
   private final PrintStream err;
-private final Map<String, String> environment;
+  private final Map<String, String> environment;
 
-/**
+  /**
    * @param out the result
    * @param err progress
    */
-  public MirrorCommand(PrintStream out, PrintStream err) { this(out, err, Map.of()); }
+  public MirrorCommand(PrintStream out, PrintStream err) {
+    this(out, err, Map.of());
+  }
 
-/** Creates the command with variables that may describe the source. */
-public MirrorCommand(PrintStream out, PrintStream err, Map<String, String> environment) {
-this.out = out; this.err = err; this.environment = environment; }
+  /** Creates the command with variables that may describe the source. */
+  public MirrorCommand(PrintStream out, PrintStream err, Map<String, String> environment) {
+    this.out = out;
+    this.err = err;
+    this.environment = environment;
+  }
 
-@Spec
-void addConnectionFlags(CommandSpec command) {
-spec = command;
-source = options(command, "--source");
-destination = options(command, "--destination");
-}
+  @Spec
+  void addConnectionFlags(CommandSpec command) {
+    spec = command;
+    source = options(command, "--source");
+    destination = options(command, "--destination");
+  }
 
-private static ConnectionOptions options(CommandSpec command, String side) {
-return new ConnectionOptions(command, flag -> new String[] {flag == ConnectionFlag.ENDPOINTS ? side : side + flag.option().substring(1)}, Map.of());
-}
+  private static ConnectionOptions options(CommandSpec command, String side) {
+    return new ConnectionOptions(
+        command,
+        flag ->
+            new String[] {
+              flag == ConnectionFlag.ENDPOINTS ? side : side + flag.option().substring(1)
+            },
+        Map.of());
+  }
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     MirrorSide from = side("--source", source, environment);
-MirrorSide to = side("--destination", destination, Map.of());
+    MirrorSide to = side("--destination", destination, Map.of());
     if (exact) {
       return exact(from, to);
     }
     err.println(
-        "mirror: warning: the destination's revisions will differ from the source's, so a client that switches must list its keys again; a resumed watch would"
-            + " silently miss events. To keep the revisions, use --exact or a standby (--standby-of).");
+        "mirror: warning: the destination's revisions will differ from the source's, so a client"
+            + " that switches must list its keys again; a resumed watch would silently miss events."
+            + " To keep the revisions, use --exact or a standby (--standby-of).");
     try (Remote reading = new Remote("source", from.cluster(), from.limits(), err);
         Remote writing = new Remote("destination", to.cluster(), to.limits(), err)) {
-      Mirror mirror = new Mirror(reading, writing, Span.prefix(prefix), ByteString.copyFrom(ArgumentBytes.of(positionKey)), untilCaughtUp, err, System::nanoTime);
+      Mirror mirror =
+          new Mirror(
+              reading,
+              writing,
+              Span.prefix(prefix),
+              ByteString.copyFrom(ArgumentBytes.of(positionKey)),
+              untilCaughtUp,
+              err,
+              System::nanoTime);
       long reached = mirror.run(fromRevision);
       out.println("the destination has all changes up to revision " + reached + " of the source");
       return 0;
@@ -96,28 +148,46 @@ MirrorSide to = side("--destination", destination, Map.of());
 
   private int exact(MirrorSide from, MirrorSide to) throws IOException, InterruptedException {
     if (!prefix.isEmpty() || fromRevision != 0) {
-      err.println("mirror: --exact copies all keys and continues at the destination's revision, so it takes neither --prefix nor --from-revision");
+      err.println(
+          "mirror: --exact copies all keys and continues at the destination's revision, so it takes"
+              + " neither --prefix nor --from-revision");
       return 2;
     }
     try {
-      long reached = new ExactMirror(from, to, untilCaughtUp, Path.of(System.getProperty("java.io.tmpdir")), err).run();
+      long reached =
+          new ExactMirror(
+                  from, to, untilCaughtUp, Path.of(System.getProperty("java.io.tmpdir")), err)
+              .run();
       out.println("the destination is equal to the source at revision " + reached);
       return 0;
     } catch (DivergedException diverged) {
-      err.println("mirror: " + diverged.getMessage() + "; restore the destination from a snapshot of the source, and start the mirror again");
+      err.println(
+          "mirror: "
+              + diverged.getMessage()
+              + "; restore the destination from a snapshot of the source, and start the mirror"
+              + " again");
       return 1;
     }
   }
 
-  private MirrorSide side(String flag, ConnectionOptions options, Map<String, String> variables) throws IOException {
-ConnectionSettings settings = options.given().withVariablesOfSameCluster(variables, note -> err.println("mirror: " + note));
-if (!settings.namesCluster()) { throw new ParameterException(spec.commandLine(), "Missing required option: '" + flag + "=URL'"); }
-// A prompt would not say which cluster gets the password.
-if (settings.lacksPassword()) { throw new IOException(flag + "-user needs a password: give " + flag + "-password-file"); }
-try {
-return new MirrorSide(options.clusterToCopy(settings), settings.limits());
-} catch (IllegalArgumentException invalid) {
-throw new IOException("in the " + flag + " flags: " + invalid.getMessage(), invalid);
-}
+  private MirrorSide side(String flag, ConnectionOptions options, Map<String, String> variables)
+      throws IOException {
+    ConnectionSettings settings =
+        options
+            .given()
+            .withVariablesOfSameCluster(variables, note -> err.println("mirror: " + note));
+    if (!settings.namesCluster()) {
+      throw new ParameterException(
+          spec.commandLine(), "Missing required option: '" + flag + "=URL'");
+    }
+    // A prompt would not say which cluster gets the password.
+    if (settings.lacksPassword()) {
+      throw new IOException(flag + "-user needs a password: give " + flag + "-password-file");
+    }
+    try {
+      return new MirrorSide(options.clusterToCopy(settings), settings.limits());
+    } catch (IllegalArgumentException invalid) {
+      throw new IOException("in the " + flag + " flags: " + invalid.getMessage(), invalid);
+    }
   }
 }

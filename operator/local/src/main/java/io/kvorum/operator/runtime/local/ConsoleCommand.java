@@ -11,7 +11,6 @@ import io.kvorum.client.ConnectionSettings;
 import io.kvorum.client.Credentials;
 import io.kvorum.client.SrvRecords;
 import io.kvorum.operator.store.StoreAccess;
-import java.io.Console;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -62,20 +61,30 @@ public final class ConsoleCommand implements Callable<Integer> {
 
   private final PrintStream out;
   private final PrintStream err;
-private final Map<String, String> environment;
-private CommandSpec spec;
+  private final Map<String, String> environment;
+  private CommandSpec spec;
 
   private ConsoleCommand(Map<String, String> environment, PrintStream out, PrintStream err) {
-this.environment = environment; this.out = out; this.err = err; }
+    this.environment = environment;
+    this.out = out;
+    this.err = err;
+  }
 
-@Spec
-void addConnectionFlags(CommandSpec command) {
-spec = command;
-Map<ConnectionFlag, String> defaults = Map.of(ENDPOINTS, ConnectionSettings.DEFAULT_ENDPOINT);
-for (ConnectionFlag flag : ConnectionFlag.values()) {
-command.addOption(OptionSpec.builder(flag.options()).type(flag.type()).converters(flag::convert).fallbackValue("true").paramLabel(flag.label()).description(flag.help(defaults)).build());
-}
-}
+  @Spec
+  void addConnectionFlags(CommandSpec command) {
+    spec = command;
+    Map<ConnectionFlag, String> defaults = Map.of(ENDPOINTS, ConnectionSettings.DEFAULT_ENDPOINT);
+    for (ConnectionFlag flag : ConnectionFlag.values()) {
+      command.addOption(
+          OptionSpec.builder(flag.options())
+              .type(flag.type())
+              .converters(flag::convert)
+              .fallbackValue("true")
+              .paramLabel(flag.label())
+              .description(flag.help(defaults))
+              .build());
+    }
+  }
 
   @SuppressWarnings("SystemOut")
   public static void main(String[] arguments) {
@@ -112,9 +121,15 @@ command.addOption(OptionSpec.builder(flag.options()).type(flag.type()).converter
     if (port < 0 || port > PORT_MAX) {
       throw new IllegalArgumentException("--port must be a number from 0 to " + PORT_MAX);
     }
-    ConnectionSettings settings = ConnectionSettings.of(flag -> spec.findOption(flag.option()).getValue()).withVariables(environment);
-StoreAccess access = access(settings);
-List<Address> addresses = settings.endpoints(SrvRecords::endpoints).stream().distinct().map(url -> Address.parse(url, settings.secureByDefault())).toList();
+    ConnectionSettings settings =
+        ConnectionSettings.of(flag -> spec.findOption(flag.option()).getValue())
+            .withVariables(environment);
+    StoreAccess access = access(settings);
+    List<Address> addresses =
+        settings.endpoints(SrvRecords::endpoints).stream()
+            .distinct()
+            .map(url -> Address.parse(url, settings.secureByDefault()))
+            .toList();
     Clock clock = Clock.systemUTC();
     try (EndpointClusterSource estate = new EndpointClusterSource(addresses, access, clock)) {
       // The first attempt also loads the classes, and can time out on a busy machine.
@@ -141,16 +156,29 @@ List<Address> addresses = settings.endpoints(SrvRecords::endpoints).stream().dis
   }
 
   private static StoreAccess access(ConnectionSettings settings) throws IOException {
-Credentials credentials = settings.credentials(file -> () -> read(file).replaceFirst("\\r?\\n\\z", ""));
-return new StoreAccess(settings.secureByDefault() ? Optional.of(tls(settings)) : Optional.empty(),
-credentials instanceof Credentials.User user ? Optional.of(new StoreAccess.Login(user.name(), user.password().read())) : Optional.empty(),
-List.of(), credentials instanceof Credentials.Bearer token ? Optional.of(token) : Optional.empty(), settings.limits());
-}
+    Credentials credentials =
+        settings.credentials(file -> () -> read(file).replaceFirst("\\r?\\n\\z", ""));
+    return new StoreAccess(
+        settings.secureByDefault() ? Optional.of(tls(settings)) : Optional.empty(),
+        credentials instanceof Credentials.User user
+            ? Optional.of(new StoreAccess.Login(user.name(), user.password().read()))
+            : Optional.empty(),
+        List.of(),
+        credentials instanceof Credentials.Bearer token ? Optional.of(token) : Optional.empty(),
+        settings.limits());
+  }
 
-private static StoreAccess.Tls tls(ConnectionSettings settings) throws IOException {
-StoreAccess.Trust cas = settings.file(CACERT).isPresent() ? StoreAccess.Trust.GIVEN_CAS : StoreAccess.Trust.RUNTIME_CAS;
-return new StoreAccess.Tls(read(settings.file(CACERT).orElse(null)), read(settings.file(CERT).orElse(null)), read(settings.file(KEY).orElse(null)), settings.skipsVerification() ? StoreAccess.Trust.ANY_SERVER : cas);
-}
+  private static StoreAccess.Tls tls(ConnectionSettings settings) throws IOException {
+    StoreAccess.Trust cas =
+        settings.file(CACERT).isPresent()
+            ? StoreAccess.Trust.GIVEN_CAS
+            : StoreAccess.Trust.RUNTIME_CAS;
+    return new StoreAccess.Tls(
+        read(settings.file(CACERT).orElse(null)),
+        read(settings.file(CERT).orElse(null)),
+        read(settings.file(KEY).orElse(null)),
+        settings.skipsVerification() ? StoreAccess.Trust.ANY_SERVER : cas);
+  }
 
   private static String read(Path file) throws IOException {
     if (file != null && (!Files.isReadable(file) || Files.isDirectory(file))) {

@@ -30,7 +30,9 @@ class ConsoleFlagsTest {
       printed.reset();
       // The port is checked after the flags are parsed, and before anything connects.
       ConsoleCommand.run(Map.of(), out, out, flag.option() + "=1", "--port=-1");
-      assertThat(printed.toString(StandardCharsets.UTF_8)).as(flag.option()).contains("--port must be");
+      assertThat(printed.toString(StandardCharsets.UTF_8))
+          .as(flag.option())
+          .contains("--port must be");
     }
   }
 
@@ -38,16 +40,28 @@ class ConsoleFlagsTest {
   @Tag("integration")
   void theConsoleSendsTheTokenOfTheVariables() throws IOException {
     List<String> tokens = new CopyOnWriteArrayList<>();
-    ServerStreamTracer.Factory recorder = new ServerStreamTracer.Factory() {
-      @Override
-      public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-        tokens.add(headers.get(Headers.TOKEN));
-        return new ServerStreamTracer() {};
-      }
-    };
-    Server server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)).addStreamTracerFactory(recorder).build().start();
+    ServerStreamTracer.Factory recorder =
+        new ServerStreamTracer.Factory() {
+          @Override
+          public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+            tokens.add(headers.get(Headers.TOKEN));
+            return new ServerStreamTracer() {};
+          }
+        };
+    Server server =
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+            .addStreamTracerFactory(recorder)
+            .build()
+            .start();
     try {
-      Map<String, String> variables = Map.of("ETCDCTL_ENDPOINTS", "127.0.0.1:" + server.getPort(), "ETCDCTL_AUTH_JWT_TOKEN", "shell", "ETCDCTL_DIAL_TIMEOUT", "30s");
+      Map<String, String> variables =
+          Map.of(
+              "ETCDCTL_ENDPOINTS",
+              "127.0.0.1:" + server.getPort(),
+              "ETCDCTL_AUTH_JWT_TOKEN",
+              "shell",
+              "ETCDCTL_DIAL_TIMEOUT",
+              "30s");
       assertThat(ConsoleCommand.run(variables, out, out, "--port=0")).isEqualTo(1);
       assertThat(tokens).containsOnly("shell");
     } finally {

@@ -10,7 +10,8 @@ import software.amazon.awssdk.http.SdkHttpRequest;
 
 /**
  * Lets the AWS SDK use an endpoint whose host name {@link URI} rejects. The SDK gets a placeholder,
- * which is replaced in each request before that is signed. The SDK then does not add the bucket to the host name, so the client must use path-style requests.
+ * which is replaced in each request before that is signed. The SDK then does not add the bucket to
+ * the host name, so the client must use path-style requests.
  */
 record S3Endpoint(String host) implements ExecutionInterceptor {
   private static final String PLACEHOLDER = "endpoint.invalid";
@@ -22,16 +23,22 @@ record S3Endpoint(String host) implements ExecutionInterceptor {
       return;
     }
     String host = HostNames.withoutPort(endpoint.getAuthority());
-    builder.endpointOverride(URI.create(endpoint.toString().replace("//" + host, "//" + PLACEHOLDER)));
-    builder.overrideConfiguration(builder.overrideConfiguration().toBuilder().addExecutionInterceptor(new S3Endpoint(host)).build());
+    builder.endpointOverride(
+        URI.create(endpoint.toString().replace("//" + host, "//" + PLACEHOLDER)));
+    builder.overrideConfiguration(
+        builder.overrideConfiguration().toBuilder()
+            .addExecutionInterceptor(new S3Endpoint(host))
+            .build());
   }
 
   static boolean isRejectedByJava(URI endpoint) {
-    return endpoint.getAuthority() != null && HostNames.isRejectedByJava(HostNames.withoutPort(endpoint.getAuthority()));
+    return endpoint.getAuthority() != null
+        && HostNames.isRejectedByJava(HostNames.withoutPort(endpoint.getAuthority()));
   }
 
   @Override
-  public SdkHttpRequest modifyHttpRequest(Context.ModifyHttpRequest context, ExecutionAttributes attributes) {
+  public SdkHttpRequest modifyHttpRequest(
+      Context.ModifyHttpRequest context, ExecutionAttributes attributes) {
     SdkHttpRequest request = context.httpRequest();
     return request.toBuilder().host(request.host().replace(PLACEHOLDER, host)).build();
   }

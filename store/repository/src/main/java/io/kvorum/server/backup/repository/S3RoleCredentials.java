@@ -78,12 +78,13 @@ record S3RoleCredentials(String source, AwsCredentialsProvider provider)
             .findFirst()
             .or(options::region)
             .orElse("us-east-1");
-    Optional<URI> endpoint = Optional.of(get(environment, "AWS_ENDPOINT_URL_STS")).filter(url -> !url.isEmpty()).map(URI::create);
-StsClientBuilder client =
+    Optional<URI> endpoint =
+        Optional.of(get(environment, "AWS_ENDPOINT_URL_STS"))
+            .filter(url -> !url.isEmpty())
+            .map(URI::create);
+    StsClientBuilder client =
         StsClient.builder()
-            .httpClient(
-                S3Clients.http(endpoint)
-                    .build())
+            .httpClient(S3Clients.http(endpoint).build())
             // The web identity token authenticates the request.
             .credentialsProvider(AnonymousCredentialsProvider.create())
             .region(Region.of(region))

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 class S3EndpointTest {
   @Test
   void anEndpointMayHaveAnUnderscore(@TempDir Path temp) throws Exception {
-    PrivateHosts.run(S3EndpointTest.class, temp, "app_s3_1",   "app_s3_2");
+    PrivateHosts.run(S3EndpointTest.class, temp, "app_s3_1", "app_s3_2");
   }
 
   public static void main(String[] arguments) throws Exception {
@@ -38,17 +38,20 @@ class S3EndpointTest {
     Authority.write(ca, Authority.pem(authority.certificate));
     HttpsServer server = server(authority.issue("s3", "app_s3_1"));
     List<String> requests = new CopyOnWriteArrayList<>();
-    server.createContext("/", exchange -> {
-      requests.add(exchange.getRequestHeaders().getFirst("Host") + exchange.getRequestURI());
-      exchange.sendResponseHeaders(204, -1);
-      exchange.close();
-    });
+    server.createContext(
+        "/",
+        exchange -> {
+          requests.add(exchange.getRequestHeaders().getFirst("Host") + exchange.getRequestURI());
+          exchange.sendResponseHeaders(204, -1);
+          exchange.close();
+        });
     server.start();
     try {
       String host = "app_s3_1:" + server.getAddress().getPort();
       delete(host, true, Optional.of(ca));
       delete(host, false, Optional.of(ca));
-      assertThatThrownBy(() -> delete(host.replace("_1", "_2"), true, Optional.of(ca))).hasMessageContaining("DNS name matching app_s3_2");
+      assertThatThrownBy(() -> delete(host.replace("_1", "_2"), true, Optional.of(ca)))
+          .hasMessageContaining("DNS name matching app_s3_2");
       assertThatThrownBy(() -> delete(host, true, Optional.empty())).hasMessageContaining("PKIX");
       assertThat(requests).containsExactly(host + "/bucket/k", host + "/bucket/k");
     } finally {
@@ -57,7 +60,14 @@ class S3EndpointTest {
   }
 
   private static void delete(String host, boolean pathStyle, Optional<Path> ca) throws IOException {
-    S3Options options = new S3Options(Optional.of(URI.create("https://" + host)), Optional.empty(), pathStyle, ca, Optional.empty(), Map.of("AWS_ACCESS_KEY_ID", "id", "AWS_SECRET_ACCESS_KEY", "test"));
+    S3Options options =
+        new S3Options(
+            Optional.of(URI.create("https://" + host)),
+            Optional.empty(),
+            pathStyle,
+            ca,
+            Optional.empty(),
+            Map.of("AWS_ACCESS_KEY_ID", "id", "AWS_SECRET_ACCESS_KEY", "test"));
     try (var client = S3Clients.create(options, false, Duration.ofMillis(1))) {
       client.deleteObject(request -> request.bucket("bucket").key("k"));
     }
@@ -71,7 +81,8 @@ class S3EndpointTest {
     keys.init(store, new char[0]);
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(keys.getKeyManagers(), null, null);
-    HttpsServer server = HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    HttpsServer server =
+        HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.setHttpsConfigurator(new HttpsConfigurator(context));
     return server;
   }

@@ -16,13 +16,18 @@ class TrainingRunTest {
 
   @ParameterizedTest
   @CsvSource({"false,0,WARNING", "true,1,ERROR"})
-  void aFailureKeepsItsLogAndIsFatalOnlyIfTheCacheIsRequired(boolean required, int exitCode, String level) throws Exception {
-    Path partial = Files.createFile(Files.createDirectory(dist.resolve("lib")).resolve("kvorum.aot"));
+  void aFailureKeepsItsLogAndIsFatalOnlyIfTheCacheIsRequired(
+      boolean required, int exitCode, String level) throws Exception {
+    Path partial =
+        Files.createFile(Files.createDirectory(dist.resolve("lib")).resolve("kvorum.aot"));
     Path log = dist.resolve("training.log");
     ByteArrayOutputStream err = new ByteArrayOutputStream();
 
     // The distribution has no launcher.
-    assertThat(TrainingRun.train(dist, log, required, new PrintStream(err, true, StandardCharsets.UTF_8))).isEqualTo(exitCode);
+    assertThat(
+            TrainingRun.train(
+                dist, log, required, new PrintStream(err, true, StandardCharsets.UTF_8)))
+        .isEqualTo(exitCode);
 
     assertThat(err.toString(StandardCharsets.UTF_8)).startsWith(level).contains(log.toString());
     assertThat(log).content().contains("bin/kvorum", "The log of member m1");
