@@ -174,7 +174,8 @@ func newPlan(s settings) plan {
 
 // preparations build what the suites need. In CI all but the packaging run in the background, on the CPU time that the Java tests leave.
 func preparations(s settings) []step {
-	pack := maven + " -DskipTests package"
+	// Suites that start hundreds of servers miss their deadlines without the AOT cache.
+	pack := maven + " -DskipTests -Dkvorum.aot.required=true package"
 	if !s.ci {
 		pack = `[ -x "$JVM_BUILD/bin/kvorum" ] && [ -e ../store/native/target/kvorum-native-recorder.jar ] || ` + pack
 	}

@@ -112,18 +112,27 @@ func (p place) convict(b bug) error {
 	return nil
 }
 
-// plant makes a copy of the built server in which one class has the bug.
-func (p place) plant(b bug, copied string) error {
-	source, err := os.ReadFile(filepath.Join(p.source, b.file))
+// applyTo returns the text of the bug's file with its edits.
+func (b bug) applyTo(sources string) (string, error) {
+	source, err := os.ReadFile(filepath.Join(sources, b.file))
 	if err != nil {
-		return err
+		return "", err
 	}
 	text := string(source)
 	for _, e := range b.edits {
 		if n := strings.Count(text, e.old); n != 1 {
-			return fmt.Errorf("the source has changed: %q is there %d times", e.old, n)
+			return "", fmt.Errorf("the source has changed: %q is there %d times", e.old, n)
 		}
 		text = strings.Replace(text, e.old, e.new, 1)
+	}
+	return text, nil
+}
+
+// plant makes a copy of the built server in which one class has the bug.
+func (p place) plant(b bug, copied string) error {
+	text, err := b.applyTo(p.source)
+	if err != nil {
+		return err
 	}
 	if err := run("cp", "-a", p.dist, copied); err != nil {
 		return err
