@@ -103,18 +103,19 @@ public final class ConnectionSettings {
   }
 
   /**
-   * Uses the variables only if the flags name no cluster, or do nothing but choose among
-   * ETCDCTL_ENDPOINTS. A script that names its cluster thus never sends it the credentials of
-   * another one, and does not depend on the shell that runs it.
+   * Uses the variables only if the flags name no cluster, or give only endpoints that the
+   * variables do not contradict. A script with its own settings thus does not depend on the shell,
+   * and a cluster never gets the credentials of one that ETCDCTL_ENDPOINTS names.
    *
    * @param note receives a sentence about the variables that are ignored
    */
   public ConnectionSettings withVariablesOfSameCluster(
       Map<String, String> environment, Consumer<String> note) {
     Map<ConnectionFlag, String> variables = variables(environment);
+    ConnectionSettings shell = new ConnectionSettings(variables);
     boolean onlyChooses =
         values.keySet().equals(Set.of(ENDPOINTS))
-            && new ConnectionSettings(variables).listed().containsAll(listed());
+            && (!shell.namesCluster() || shell.listed().containsAll(listed()));
     if (!namesCluster() || onlyChooses) {
       return withVariables(environment);
     }

@@ -100,7 +100,7 @@ final class UpstreamOptions {
     }
   }
 
-  private static UpstreamSettings settings(ConnectionSettings all, List<Address> members)
+  private UpstreamSettings settings(ConnectionSettings all, List<Address> members)
       throws IOException {
     TlsSettings tls =
         new TlsSettings(
@@ -119,7 +119,7 @@ final class UpstreamOptions {
             List.of(),
             "TLS1.2",
             "");
-    ConnectionLimits limits = all.limits();
+    ConnectionLimits limits = limits(all);
     Function<ConnectionFlag, Duration> time =
         flag -> limits.duration(flag, GoValues.duration(DEFAULTS.get(flag)));
     int answerBytes =
@@ -134,6 +134,15 @@ final class UpstreamOptions {
         time.apply(KEEPALIVE_TIMEOUT),
         limits.responseBytes(answerBytes),
         limits);
+  }
+
+  /** A malformed timeout or size is a usage error, which has its own exit code. */
+  private ConnectionLimits limits(ConnectionSettings all) {
+    try {
+      return all.limits();
+    } catch (IllegalArgumentException malformed) {
+      throw new ParameterException(command.commandLine(), malformed.getMessage(), malformed);
+    }
   }
 
   private static boolean isAmong(Address member, List<String> urls) {

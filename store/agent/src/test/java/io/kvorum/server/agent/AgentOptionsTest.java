@@ -55,6 +55,11 @@ class AgentOptionsTest {
   }
 
   @Test
+  void a_malformed_timeout_is_a_usage_error() {
+    assertThatThrownBy(() -> settings(Map.of(), "--endpoints=a:1", "--dial-timeout=soon")).isInstanceOf(CommandLine.ParameterException.class).hasMessageContaining("--dial-timeout");
+  }
+
+  @Test
   void a_password_is_read_from_its_file_and_never_shown() throws IOException {
     Path file = Files.writeString(temp.resolve("password"), "s3cret\n");
     AgentSettings settings = settings(Map.of(), "--endpoints=a:1", "--user=agent:shop:web", "--password-file=" + file);

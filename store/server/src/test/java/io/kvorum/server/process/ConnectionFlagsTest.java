@@ -31,6 +31,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -194,6 +195,20 @@ class ConnectionFlagsTest {
                 flag)) {
       assertThat(cluster.firstToken()).as(run::err).isEqualTo(token);
       assertThat(run.err().contains("ignoring ETCDCTL_AUTH_JWT_TOKEN")).isEqualTo(!same);
+      awaitEnd(run);
+    }
+  }
+
+  @Test
+  void aBackupWithOnlyEndpointsUsesVariablesThatNameNoCluster() throws Exception {
+    try (Recorder cluster = new Recorder();
+        CommandRun run =
+            CommandRun.of(
+                Map.of("ETCDCTL_AUTH_JWT_TOKEN", "shell"),
+                "backup",
+                "--endpoints=" + cluster.endpoint(),
+                "--destination=" + temp)) {
+      assertThat(cluster.firstToken()).as(run::err).isEqualTo("shell");
       awaitEnd(run);
     }
   }
