@@ -94,7 +94,7 @@ final class Metadata {
                       words.subList(3, words.size())));
       default ->
           throw new IllegalArgumentException(
-              "no entry can be derived for " + words + "; see docs/native.md");
+              "no entry can be derived for " + words + "; see docs/internals/native.md");
     }
   }
 
