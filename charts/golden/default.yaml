@@ -629,6 +629,12 @@ spec:
     image: "kvorum/kvorum-operator:0.4.0"
     imagePullPolicy: IfNotPresent
     args: [check, "http://kvorum-operator.kvorum-system.svc:8080/q/health/ready"]
+    resources:
+      limits:
+        memory: 512Mi
+      requests:
+        cpu: 200m
+        memory: 384Mi
     securityContext:
       allowPrivilegeEscalation: false
       readOnlyRootFilesystem: true

@@ -1027,6 +1027,12 @@ spec:
     image: "mirror/kvorum-operator:pinned@sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
     imagePullPolicy: Always
     args: [check, "http://kvorum-operator.kvorum-system.svc:8080/q/health/ready"]
+    resources:
+      limits:
+        memory: 1Gi
+      requests:
+        cpu: 200m
+        memory: 384Mi
     securityContext:
       allowPrivilegeEscalation: false
       readOnlyRootFilesystem: true

@@ -35,6 +35,8 @@ spec:
     image: {{ include "kvorum.image" . | quote }}
     imagePullPolicy: {{ .Values.image.pullPolicy }}
     args: [check, "http://{{ include "kvorum.name" . }}.{{ .Release.Namespace }}.svc:8080/q/health/ready"]
+    resources:
+      {{- toYaml .Values.resources | nindent 6 }}
     securityContext:
       {{- include "kvorum.containerSecurity" . | nindent 6 }}
     volumeMounts:
