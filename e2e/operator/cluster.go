@@ -26,7 +26,7 @@ type deployed struct {
 // the is the cluster that the scenarios share.
 func (w *world) the() deployed { return deployed{w, "demo", "demo"} }
 
-// demoYaml has short delays where a user would wait minutes: the scenarios show what happens, not how patient the operator can be.
+// demoYaml keeps the default healing delays, so that the operator does not replace a member that is only slow to restart.
 // The lowest bcrypt cost saves the CPU time of the many logins.
 var demoYaml = `
 apiVersion: v1
@@ -45,7 +45,6 @@ spec:
   auth: {enabled: true}
   config: {bcrypt-cost: "4"}
   update: {minReadySeconds: 2}
-  healing: {recreateAfter: 20s, replaceAfter: 45s}
 `
 
 func (d deployed) get() (object, error) { return d.kube.get("-n", d.namespace, "kvc", d.name) }

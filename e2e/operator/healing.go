@@ -38,10 +38,10 @@ func (d deployed) follower() (name, node string, err error) {
 
 // replacedAfter breaks a member while clients write, and expects a whole cluster without it within the limit.
 func (d deployed) replacedAfter(member, replaceAfter string, limit time.Duration, breakIt func() error) error {
-	if err := d.patch(`{"healing": {"replaceAfter": "` + replaceAfter + `"}}`); err != nil {
+	if err := d.patch(`{"healing": {"recreateAfter": "20s", "replaceAfter": "` + replaceAfter + `"}}`); err != nil {
 		return err
 	}
-	defer d.patch(`{"healing": {"replaceAfter": "45s"}}`)
+	defer d.patch(`{"healing": null}`)
 	return d.underWrites("replace-"+member, 1, func(*ledger) error {
 		if err := breakIt(); err != nil {
 			return err

@@ -185,6 +185,11 @@ func (d deployed) lose(name string) error {
 // quorum loses two of three volumes, which no operator may mend by itself, and recovers from the survivor when told to.
 func quorum(w *world) error {
 	d := w.the()
+	// The operator calls a loss permanent only after healing.replaceAfter.
+	if err := d.patch(`{"healing": {"recreateAfter": "20s", "replaceAfter": "45s"}}`); err != nil {
+		return err
+	}
+	defer d.patch(`{"healing": null}`)
 	leader, _, err := d.leader()
 	if err != nil {
 		return err

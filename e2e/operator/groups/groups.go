@@ -21,27 +21,30 @@ func All() []Group {
 		{"essentials", 1, 210 * time.Second, [][][]string{
 			{{"install", "version"}},
 		}},
-		{"node-failures", 3, 420 * time.Second, [][][]string{
+		{"node-failures", 3, 390 * time.Second, [][][]string{
 			{{"install", "drain", "plug", "claim", "quorum"}},
 		}},
-		{"node-losses", 3, 420 * time.Second, [][][]string{
-			{{"install", "delete-a-node", "abandon-a-node"}},
+		{"deleted-node", 3, 420 * time.Second, [][][]string{
+			{{"install", "damage-a-volume", "delete-a-node"}},
 		}},
-		{"updates", 3, 420 * time.Second, [][][]string{
+		{"abandoned-node", 3, 390 * time.Second, [][][]string{
+			{{"install", "hibernate", "abandon-a-node"}},
+		}},
+		{"updates", 3, 360 * time.Second, [][][]string{
 			{{"install", "configuration", "operator-killed", "operator-upgraded", "namespaces", "gone"}},
 		}},
-		{"without-operator", 3, 420 * time.Second, [][][]string{
+		{"without-operator", 3, 360 * time.Second, [][][]string{
 			{{"pod", "store-chart"}, {"store-chart-move"}},
 			{{"members"}},
 		}},
 		{"maintenance", 1, 420 * time.Second, [][][]string{
-			{{"definitions", "install"}},
+			{{"definitions", "install", "helm-test"}},
 			{
 				{"authentication", "growth", "scale", "leader-transfer", "compaction", "certificates"},
-				{"helm-test", "deleted-by-mistake", "behind-a-load-balancer"},
+				{"deleted-by-mistake", "behind-a-load-balancer"},
 			},
 		}},
-		{"applications", 1, 420 * time.Second, [][][]string{
+		{"applications", 1, 390 * time.Second, [][][]string{
 			{{"install"}},
 			{
 				{"connect-an-application", "collect-a-support-bundle", "inject"},
@@ -49,29 +52,29 @@ func All() []Group {
 			},
 			{{"inject-fail-open", "discovery"}},
 		}},
-		{"backups", 1, 420 * time.Second, [][][]string{
+		{"backups", 1, 360 * time.Second, [][][]string{
 			{{"install-operator", "backup"}},
 			{{"schedule"}, {"backup-damaged", "backup-s3", "connect-during-bootstrap"}},
 		}},
-		{"restores", 1, 420 * time.Second, [][][]string{
+		{"restores", 1, 390 * time.Second, [][][]string{
 			{{"install-operator"}},
 			{
 				{"backup", "destroyed", "restore-in-place", "final-backup"},
 				{"backup-applied-again", "etcd-snapshot"},
 			},
 		}},
-		{"volumes", 1, 420 * time.Second, [][][]string{
-			{{"install"}},
+		{"volumes", 1, 330 * time.Second, [][][]string{
+			{{"install-operator"}},
 			{
-				{"hibernate", "damage-a-volume", "storage-class"},
-				{"delete-and-apply-again", "start-empty-on-request", "restore-a-namespace"},
+				{"delete-and-apply-again", "start-empty-on-request", "storage-class"},
+				{"restore-a-namespace"},
 			},
 		}},
 		{"standby", 1, 420 * time.Second, [][][]string{
 			{{"install-operator"}},
 			{{"standby"}, {"restore-application-users"}},
 		}},
-		{"first-week", 1, 420 * time.Second, [][][]string{
+		{"first-week", 1, 330 * time.Second, [][][]string{
 			{{"first-week"}},
 		}},
 		{"native", 1, 20 * time.Minute, [][][]string{
