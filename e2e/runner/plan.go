@@ -238,7 +238,11 @@ func scenarioGroups(s settings) []step {
 	var steps []step
 	for _, g := range groups.All() {
 		if takesTurns(g) {
-			steps = append(steps, scenarios(s, "operator-"+g.Name, g.Name))
+			group := scenarios(s, "operator-"+g.Name, g.Name)
+			if g.Name == "backups" {
+				group.needs = append([]string{"s3-server"}, group.needs...)
+			}
+			steps = append(steps, group)
 		}
 	}
 	return steps
