@@ -71,8 +71,8 @@ func newPlan(s settings) plan {
 			javaIntegration("java-operator-processes", "-T2 -Dkvorum.integration.skip=true '-Dkvorum.its=**/*IT.java, !**/kubernetes/*, !io/kvorum/server/**'"),
 		}},
 		{"native-analysis", extended, "GraalVM's static analysis accepts the native executable, and rejects a planted fault", []step{
-			{name: "native-analysis", run: "../store/native/analyze", needs: built, requires: []requirement{gcc}},
-			{name: "native-planted", run: "../store/native/analyze --planted", needs: built, after: []string{"native-analysis"}, requires: []requirement{gcc}},
+			{name: "native-analysis", run: "../store/native/analyze", needs: built, requires: []requirement{gcc}, cores: 1},
+			{name: "native-planted", run: "../store/native/analyze --planted", needs: built, after: []string{"native-analysis"}, requires: []requirement{gcc}, cores: 1},
 		}},
 		{"soak", reliability, "a cluster does not grow under months of compressed load", []step{
 			{name: "soak", run: goTest + `./soak -server "$SERVER" -seed "$SEED" -rounds ` + pick(s, "20", "200"), needs: builtWithGo, cores: 1, jvm: quick},
@@ -159,9 +159,7 @@ func newPlan(s settings) plan {
 				`-rounds 400 -points "$(grep -v '^#' faults/points | paste -sd,)"`), needs: builtWithGo, cores: 1.2, jvm: quick},
 		}},
 		{"release", extended, "a release serves, installs and resolves outside the checkout", []step{
-			{name: "release", run: "release/run.sh " + pick(s, "", "all"), needs: builtWithPlane, requires: clusterPrograms, cores: 2,
-				// The release workflow checks the native archive, and the other architecture on a machine of its own.
-				skips: `^(native_archive|emulated): `},
+			release(s),
 		}},
 		{"kubeadm", longRun, "a kubeadm control plane moves to Kvorum, survives faults, and moves back", []step{
 			{name: "kubeadm", run: "go run ./kubeadm", needs: builtWithPlane, requires: nodePrograms, cores: 2, nodes: true},
@@ -246,6 +244,16 @@ func scenarioGroups(s settings) []step {
 		}
 	}
 	return steps
+}
+
+func release(s settings) step {
+	requires := clusterPrograms
+	if s.long {
+		requires = append([]requirement{root, debootstrap}, requires...)
+	}
+	// The release workflow checks the native archive, and the other architecture on a machine of its own.
+	return step{name: "release", run: "release/run.sh " + pick(s, "", "all"), needs: builtWithPlane, requires: requires, cores: 2,
+		skips: `^(native_archive|emulated): `}
 }
 
 func mixed(name, tests string) step {

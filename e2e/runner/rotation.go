@@ -73,7 +73,7 @@ func rotation() []turn {
 		of("upgrade-from-"+firstRelease, 150, `^e2e/roll/`, storageFiles, backupFiles),
 		of("node", 20, `^e2e/apps/`),
 		of("flood", 60, `^e2e/k8s/flood|^store/.*/main/.*(Quota|/usage/|/load/)`),
-		of("native-planted", 120, `^store/native/analy`),
+		of("native-planted", 45, `^store/native/(analyze|builder/|src/.*/(analysis/|ChronicleSubstitutions))`),
 	}
 	for _, g := range groups.All() {
 		if takesTurns(g) {
