@@ -32,7 +32,7 @@ func rotation() []turn {
 		return turn{step: step, cost: seconds * time.Second, paths: strings.Join(paths, "|")}
 	}
 	turns := []turn{
-		{step: "native-analysis", cost: 240 * time.Second, paths: nativeFiles, mandatory: true},
+		{step: "native-analysis", cost: 390 * time.Second, paths: nativeFiles, mandatory: true},
 		of("java-integration", 240, `^(store|discovery)/`),
 		of("soak", 230, `^e2e/soak/`, storageFiles, backupFiles),
 		of("disasters", 120, `^e2e/disasters/`, standbyFiles, backupFiles),
