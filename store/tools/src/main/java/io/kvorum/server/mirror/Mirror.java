@@ -93,6 +93,9 @@ final class Mirror {
     position = destination.position();
     if (position == null) {
       position = begin(from, look);
+    } else if (!position.mayCover(span)) {
+      throw new GapException("the position in the destination belongs to another --prefix, so existing keys would be left out; "
+          + "give each prefix its own --position-key, or start again with an empty destination");
     } else {
       check(position, look.getHeader().getClusterId());
     }
@@ -305,7 +308,7 @@ final class Mirror {
     String historyId = source.history().id();
     // A call about leases may have reached another history since the changes were read.
     checkHistory();
-    position = next.of(historyId);
+    position = next.of(historyId).within(span);
     destination.commit(batch, position);
     noted = nanoTime.getAsLong();
   }

@@ -9,7 +9,7 @@ import java.util.HexFormat;
  * @param source id of the cluster that is followed
  * @param copying whether the first copy is still under way
  * @param revision the source's revision that is copied, or up to which its changes were made
- * @param next of a copy, the key that comes next; else empty
+ * @param next of a copy, the key that comes next. Afterwards, the first key of the mirrored prefix, which versions before 0.4.0 ignore and leave empty
  * @param step counts transactions, so that no two positions are alike, in its low 32 bits. The bits above hold a part of the source's history id, or 0: older releases refuse a
  *     position with another field, but keep these bits
  */
@@ -34,6 +34,16 @@ record Position(long source, boolean copying, long revision, ByteString next, lo
 
   Position at(long newRevision) {
     return new Position(source, false, newRevision, ByteString.EMPTY, nextStep());
+  }
+
+  /** Returns this position with a record of the prefix, for which only a finished copy has room. */
+  Position within(Span span) {
+    return copying ? this : new Position(source, false, revision, span.from(), step);
+  }
+
+  /** False if the span is known to have keys that the mirror has left out up to this position. */
+  boolean mayCover(Span span) {
+    return copying ? span.contains(next) : next.equals(Span.prefix("").from()) || span.from().startsWith(next);
   }
 
   private long nextStep() {
