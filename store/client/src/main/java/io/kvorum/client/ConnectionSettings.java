@@ -56,6 +56,15 @@ public final class ConnectionSettings {
           AUTH_JWT_TOKEN,
           Set.of(USER, PASSWORD, PASSWORD_FILE));
 
+  private static final Set<ConnectionFlag> LIMITS =
+      Set.of(
+          DIAL_TIMEOUT,
+          COMMAND_TIMEOUT,
+          KEEPALIVE_TIME,
+          KEEPALIVE_TIMEOUT,
+          MAX_REQUEST_BYTES,
+          MAX_RECV_BYTES);
+
   private final Map<ConnectionFlag, String> values;
 
   /** Resolves an SRV name to endpoints. */
@@ -103,20 +112,18 @@ public final class ConnectionSettings {
   }
 
   /**
-   * Uses the variables only if the flags name no cluster, or give only endpoints that the
-   * variables do not contradict. A script with its own settings thus does not depend on the shell,
-   * and a cluster never gets the credentials of one that ETCDCTL_ENDPOINTS names.
+   * Uses the variables only if the flags name no cluster, or give only limits and endpoints that
+   * the variables do not contradict. A script with its own settings thus does not depend on the
+   * shell, and a cluster never gets the credentials of one that ETCDCTL_ENDPOINTS names.
    *
    * @param note receives a sentence about the variables that are ignored
    */
   public ConnectionSettings withVariablesOfSameCluster(
       Map<String, String> environment, Consumer<String> note) {
     Map<ConnectionFlag, String> variables = variables(environment);
-    ConnectionSettings shell = new ConnectionSettings(variables);
     boolean onlyChooses =
-        values.keySet().equals(Set.of(ENDPOINTS))
-            && (!shell.namesCluster() || shell.listed().containsAll(listed()));
-    if (!namesCluster() || onlyChooses) {
+        values.keySet().stream().allMatch(flag -> flag == ENDPOINTS || LIMITS.contains(flag));
+    if (!namesCluster() || (onlyChooses && new ConnectionSettings(variables).fits(listed()))) {
       return withVariables(environment);
     }
     variables.keySet().removeAll(values.keySet());
@@ -130,6 +137,24 @@ public final class ConnectionSettings {
               + " that flag");
     }
     return this;
+  }
+
+  /** Whether these variables describe the endpoints, or at least could be used with them. */
+  private boolean fits(List<String> endpoints) {
+    if (namesCluster()) {
+      return withoutSchemes(listed()).containsAll(withoutSchemes(endpoints));
+    }
+    boolean hasTls =
+        Stream.of(CACERT, CERT, KEY, INSECURE_TRANSPORT, INSECURE_SKIP_TLS_VERIFY)
+            .anyMatch(this::has);
+    boolean lacksUser = !has(USER) && (has(PASSWORD) || has(PASSWORD_FILE));
+    return !lacksUser
+        && !lacksPassword()
+        && (!hasTls || endpoints.stream().allMatch(url -> url.startsWith("https://")));
+  }
+
+  private static List<String> withoutSchemes(List<String> endpoints) {
+    return endpoints.stream().map(url -> url.strip().replaceFirst("^https?://", "")).toList();
   }
 
   private static Map<ConnectionFlag, String> variables(Map<String, String> environment) {

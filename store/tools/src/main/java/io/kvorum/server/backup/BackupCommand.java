@@ -28,7 +28,7 @@ import picocli.CommandLine.Spec;
     sortOptions = false,
     description = {
       "Takes a backup of a running cluster. A full backup uploads the data files that the destination does not have yet. An incremental backup (delta) uploads only the Raft log entries since the newest backup.",
-      "It reads from the most up-to-date follower, and needs the root role. Without --endpoints, the connection flags can be set as variables, such as ETCDCTL_ENDPOINTS.",
+      "It reads from the most up-to-date follower, and needs the root role. It reads ETCDCTL_ENDPOINTS and the other variables, unless the flags describe another cluster or have their own credentials.",
       "To resume an interrupted backup, run the command again with the same --id. See also: backup list, backup delete."
     })
 public final class BackupCommand extends RepositoryCommand {

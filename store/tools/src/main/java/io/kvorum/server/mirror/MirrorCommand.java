@@ -26,8 +26,8 @@ import picocli.CommandLine.Spec;
     sortOptions = false,
     abbreviateSynopsis = true,
     footer =
-        "%nWithout --source, ETCDCTL_ENDPOINTS and the other variables describe the source. They"
-            + " never apply to the destination.",
+        "%nUnless flags contradict them, ETCDCTL_ENDPOINTS and the other variables describe the"
+            + " source. They never apply to the destination.",
     description =
         "Copies a running etcd or Kvorum cluster into another one and keeps the copy up to date. It"
             + " can resume after an import or an earlier run. It fails instead of skipping a"
