@@ -60,7 +60,7 @@ func readChange(root, base, release string) (change, error) {
 func changeSince(root, base string) (change, error) {
 	fork, err := git(root, "merge-base", base, "HEAD")
 	if err != nil {
-		return change{}, fmt.Errorf("the changes since %s are unknown: %w. Fetch the whole history, or name another commit with --since", base, err)
+		return change{}, fmt.Errorf("the changes since %s are unknown: %w. Use a clone with the whole history, check --since, or name the suites to run", base, err)
 	}
 	c := change{base: base}
 	// A moved file counts in both places.
