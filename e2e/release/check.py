@@ -526,7 +526,8 @@ def run_image(place: Place, name: str, architecture: str, emulator: Path | None)
 def pre_stop_hook(root: Path, config: dict[str, Any], variables: dict[str, str]) -> None:
     """The operator's hook for an agent's container reaches the agent, here a stand-in, whichever build the image has."""
     pod = (ROOT / "operator/core/src/test/resources/golden/injected-registered.yaml").read_text()
-    hook = re.findall(r'- "(.*)"', pod.partition("preStop:")[2].partition("livenessProbe:")[0])
+    sidecar = pod.partition("initContainers:")[2]  # The application's container has a hook too.
+    hook = re.findall(r'- "(.*)"', sidecar.partition("preStop:")[2].partition("livenessProbe:")[0])
 
     class Agent(socketserver.StreamRequestHandler):
         def handle(self) -> None:
