@@ -18,7 +18,7 @@
       <artifactId>kvorum-core</artifactId>
     </dependency>
     <dependency>
-      <!-- Brings the tracing SDK. Kvorum exports neither logs nor metrics, configures the SDK in code, and sends with its own gRPC (ChannelSender). -->
+      <!-- Brings the tracing SDK. Kvorum exports neither logs nor metrics, configures the SDK in code, and sends with RetryingSender (docs/internals/tracing.md). -->
       <groupId>io.opentelemetry</groupId>
       <artifactId>opentelemetry-exporter-otlp</artifactId>
       <exclusions>

@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -57,7 +58,7 @@ class ConfigParserTest {
         serve(
             "--experimental-enable-distributed-tracing", "--experimental-distributed-tracing-address=127.0.0.1:1", "--experimental-distributed-tracing-service-name=s",
             "--experimental-distributed-tracing-instance-id=i", "--experimental-distributed-tracing-sampling-rate=5");
-    assertThat(former.tracing()).contains(new TracingSettings("127.0.0.1:1", "s", "i", 5));
+    assertThat(former.tracing()).contains(new TracingSettings("127.0.0.1:1", "s", "i", 5, Set.of(TracingSettings.Field.values())));
   }
 
   private static List<String> events(Parsed parsed) {

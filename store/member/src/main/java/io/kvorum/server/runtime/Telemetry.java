@@ -46,7 +46,9 @@ final class Telemetry implements AutoCloseable {
     }
     return new Telemetry(
         audit,
-        config.tracing().isEmpty() ? Optional.empty() : Tracing.start(config.tracing().get()));
+        config.tracing().isEmpty()
+            ? Optional.empty()
+            : Tracing.start(config.tracing().get(), System.getenv()));
   }
 
   /** Adds the interceptors of the features that are on. */

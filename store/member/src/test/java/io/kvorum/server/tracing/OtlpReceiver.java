@@ -3,7 +3,6 @@ package io.kvorum.server.tracing;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
-import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
@@ -40,11 +39,6 @@ final class OtlpReceiver implements AutoCloseable {
    * @param responsive requests get no response before this completes
    */
   OtlpReceiver(CompletableFuture<?> responsive) throws IOException {
-    MethodDescriptor<byte[], byte[]> export =
-        MethodDescriptor.newBuilder(new ChannelSender.Bytes(), new ChannelSender.Bytes())
-            .setType(MethodDescriptor.MethodType.UNARY)
-            .setFullMethodName(SERVICE + "/Export")
-            .build();
     ServerCalls.UnaryMethod<byte[], byte[]> method =
         (request, response) -> {
           receive(parse(ByteString.copyFrom(request)));
@@ -58,7 +52,7 @@ final class OtlpReceiver implements AutoCloseable {
         NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
             .addService(
                 ServerServiceDefinition.builder(SERVICE)
-                    .addMethod(export, ServerCalls.asyncUnaryCall(method))
+                    .addMethod(GrpcTransport.EXPORT, ServerCalls.asyncUnaryCall(method))
                     .build())
             .build()
             .start();

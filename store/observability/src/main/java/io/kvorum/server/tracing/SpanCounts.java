@@ -12,18 +12,28 @@ import io.opentelemetry.sdk.trace.export.SpanExporter;
 import java.util.Collection;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts the spans that end and those that the collector accepts. The rest waits or is lost. */
+/** Counts the spans that end, and the results of their export. */
 final class SpanCounts implements SpanProcessor, MetricSource {
   private final LongAdder ended = new LongAdder();
   private final LongAdder exported = new LongAdder();
+  private final LongAdder rejected = new LongAdder();
+  private final LongAdder failed = new LongAdder();
 
-  SpanExporter counting(SpanExporter exporter) {
+  /** Wraps an exporter that uses the sender, and whose results are therefore complete at once. */
+  SpanExporter counting(SpanExporter exporter, RetryingSender sender) {
     return new SpanExporter() {
       @Override
       public CompletableResultCode export(Collection<SpanData> spans) {
         int count = spans.size();
         CompletableResultCode result = exporter.export(spans);
-        return result.whenComplete(() -> exported.add(result.isSuccess() ? count : 0));
+        if (result.isSuccess()) {
+          int lost = Math.clamp(sender.lastRejected(), 0, count);
+          rejected.add(lost);
+          exported.add(count - lost);
+        } else {
+          failed.add(count);
+        }
+        return result;
       }
 
       @Override
@@ -62,6 +72,14 @@ final class SpanCounts implements SpanProcessor, MetricSource {
         .counter(
             "kvorum_tracing_exported_spans_total",
             "Spans that the collector has accepted.",
-            exported.sum());
+            exported.sum())
+        .counter(
+            "kvorum_tracing_rejected_spans_total",
+            "Spans that the collector has rejected in a partial success.",
+            rejected.sum())
+        .counter(
+            "kvorum_tracing_failed_spans_total",
+            "Spans that were dropped after a permanent error or the last retry.",
+            failed.sum());
   }
 }
