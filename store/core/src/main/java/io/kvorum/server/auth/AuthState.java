@@ -179,6 +179,11 @@ public final class AuthState implements AuthRules, MetricSource {
     return StoredAuth.newBuilder().setEnabled(now.enabled()).setRevision(now.revision()).addAllUsers(now.users().values()).addAllRoles(now.roles().values()).build();
   }
 
+  /** Whether the user has the root role. */
+  public boolean isAdministrator(String user) {
+    return view.hasRole(user, AuthView.ROOT);
+  }
+
   @Override
   public void restore(MachineState checkpoint) {
     tokens.allEnd();

@@ -54,6 +54,7 @@ import io.kvorum.server.propose.LogProposals;
 import io.kvorum.server.propose.ReadIndexReads;
 import io.kvorum.server.propose.SpaceQuota;
 import io.kvorum.server.propose.WalBacklog;
+import io.kvorum.server.share.Ledger;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -113,7 +114,7 @@ final class Member implements AutoCloseable {
   private final CompletableFuture<Void> verified = new CompletableFuture<>();
 
   /** What was opened for this member before it is composed. */
-  private record Opened(Threads threads, MvccStore store, SegmentedLog log, DiskMeter disk, HaltingFailPoint failPoint, Telemetry telemetry) {
+  private record Opened(Threads threads, MvccStore store, SegmentedLog log, DiskMeter disk, HaltingFailPoint failPoint, Telemetry telemetry, Ledger ledger) {
     boolean spaceLow() {
       return store.spaceLow() || log.spaceLow();
     }
@@ -138,6 +139,7 @@ final class Member implements AutoCloseable {
     SimpleTokens simple = new SimpleTokens(System::nanoTime, config.auth().tokenTtlSeconds(), new SecureRandom(), opened.log.last().index());
     Tokens tokens = tokens(config, simple);
     this.replica = Replica.open(genesis, opened.store, simple, limits, config.maintenance().warningApplyDuration(), threads, random, telemetry.listeners());
+    opened.ledger.enforceWhen(() -> current.get().admission().fairShares() || !replica.machine().quotas().table().isEmpty(), replica.auth()::isAdministrator);
     replica.members().listen(view -> directory.noteFeatureLevel(view.featureLevel()));
     current.listen(() -> replica.meter().warnAfter(current.get().maintenance().warningApplyDuration()));
     this.identity = new PeerIdentity(genesis.clusterId(), genesis.memberId(), this::ownPeerUrls, genesis.initialState());
@@ -192,8 +194,9 @@ final class Member implements AutoCloseable {
       LogOptions logOptions = LogOptions.defaults().withRetention(maintenance.maxLogFiles(), maintenance.keepEntries());
       log = WalBudget.open(directory.log(), logOptions.withFailPoint(failPoint).withObserver(disk), directory.store(), store);
       begun(directory);
+      Ledger ledger = new Ledger();
       telemetry = Telemetry.open(current.get(), threads.timer());
-      Member member = new Member(current, directory, genesis, network, new Opened(threads, store, log, disk, failPoint, telemetry));
+      Member member = new Member(current, directory, genesis, network, new Opened(threads, store, log, disk, failPoint, telemetry, ledger));
       opened = true;
       member.node.replay();
       return member;

@@ -1,5 +1,6 @@
 package io.kvorum.server.load;
 
+import io.kvorum.server.share.Client;
 import io.kvorum.protocol.v1.LoadClient;
 import io.kvorum.server.auth.AccessInterceptor;
 import io.kvorum.server.front.CallOrigin;

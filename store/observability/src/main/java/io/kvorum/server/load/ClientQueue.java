@@ -1,5 +1,6 @@
 package io.kvorum.server.load;
 
+import io.kvorum.server.share.Client;
 import com.google.protobuf.ByteString;
 import io.kvorum.server.base.TimeShare;
 import java.util.LinkedHashMap;

@@ -1,5 +1,6 @@
 package io.kvorum.server.load;
 
+import io.kvorum.server.share.Client;
 import io.kvorum.server.config.AdmissionConfig;
 import io.kvorum.server.load.Ticket.Kind;
 import io.kvorum.server.load.Ticket.State;

@@ -1,5 +1,6 @@
 package io.kvorum.server.load;
 
+import io.kvorum.server.share.Client;
 import com.google.protobuf.ByteString;
 
 /** One request, or one piece of a streamed range, in a {@link FairQueue}. */

@@ -1,5 +1,6 @@
 package io.kvorum.server.load;
 
+import io.kvorum.server.share.Client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
