@@ -9,6 +9,9 @@ public interface KeySizes {
   /** Returns the size of a range, in O(log n). */
   RangeSize of(byte[] from, byte[] to);
 
+  /** Estimates the heap that a range takes in the index. It visits every leaf of the range. */
+  long heapBytes(byte[] from, byte[] to);
+
   /** Returns the last key of a range, or null if it has none. */
   byte[] lastKey(byte[] from, byte[] to);
 

@@ -25,6 +25,7 @@ import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.CallMeter;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
+import io.kvorum.server.share.Ledger;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
@@ -95,7 +96,8 @@ final class AgentPorts implements AutoCloseable {
 
   private void listen(Content content) throws IOException {
     CallMeter meter = new CallMeter(content.services, false);
-    List<ServerInterceptor> interceptors = List.of(content.access, new AnswerLimits(), new OpenCallLimiter(MemoryShares.ofProcess().openCalls()));
+    OpenCallLimiter open = new OpenCallLimiter(new Ledger(), MemoryShares.ofProcess().openCalls());
+    List<ServerInterceptor> interceptors = List.of(content.access, new AnswerLimits(), open.streams(), open.calls());
     inside.start(content.services, interceptors, meter);
     HealthEndpoints health = new HealthEndpoints(content.health);
     List<MetricSource> sources = Stream.concat(content.sources.stream(), Stream.of(meter, health)).toList();

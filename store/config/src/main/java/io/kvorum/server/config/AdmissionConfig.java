@@ -10,15 +10,21 @@ import java.util.Map;
  * @param sharePercent the share of time that one client's large requests may take while other
  *     clients are active, or 0 if fair shares are off
  * @param userRates requests per second by user; {@code *} stands for every other user except root
+ * @param leaseKeysMax the keys on one lease while shares are enforced
  */
-public record AdmissionConfig(int sharePercent, Map<String, Integer> userRates) {
+public record AdmissionConfig(int sharePercent, Map<String, Integer> userRates, int leaseKeysMax) {
   public static final AdmissionConfig OFF = new AdmissionConfig(0, Map.of());
 
   static final String DEFAULT_PERCENT = "10";
+  static final String DEFAULT_LEASE_KEYS = "10000";
   private static final int RATE_MAX = 1_000_000;
 
   public AdmissionConfig {
     userRates = Map.copyOf(userRates);
+  }
+
+  public AdmissionConfig(int sharePercent, Map<String, Integer> userRates) {
+    this(sharePercent, userRates, Integer.parseInt(DEFAULT_LEASE_KEYS));
   }
 
   /**
@@ -34,9 +40,16 @@ public record AdmissionConfig(int sharePercent, Map<String, Integer> userRates) 
       throw new IllegalArgumentException(
           "--fair-share-percent must be between 1 and 100 (set to " + percentText + ")");
     }
+    String keysText = given.getOrDefault("max-lease-keys", DEFAULT_LEASE_KEYS);
+    int keys = number(keysText, Integer.MAX_VALUE);
+    if (keys == 0) {
+      throw new IllegalArgumentException(
+          "--max-lease-keys must be between 1 and 2147483647 (set to " + keysText + ")");
+    }
     return new AdmissionConfig(
         "true".equals(given.get("fair-shares")) ? percent : 0,
-        rates(given.getOrDefault("user-rate-limits", "")));
+        rates(given.getOrDefault("user-rate-limits", "")),
+        keys);
   }
 
   private static Map<String, Integer> rates(String text) {

@@ -211,6 +211,7 @@ public final class FlagTable {
     add(FEATURES, "compaction-sleep-interval", DURATION, "10ms", NO_EFFECT, "Sleep between compaction batches.");
     add(FEATURES, "watch-progress-notify-interval", DURATION, "10m0s", ACTIVE, "Time between progress notifications of watches.");
     add(FEATURES, "fair-shares", BOOL, "false", ACTIVE, "Queue the requests of a busy client, so that it cannot slow down other clients.");
+    add(FEATURES, "max-lease-keys", UINT, AdmissionConfig.DEFAULT_LEASE_KEYS, ACTIVE, "With --fair-shares or a prefix quota: maximum number of keys on one lease.");
     add(FEATURES, "fair-share-percent", UINT, AdmissionConfig.DEFAULT_PERCENT, ACTIVE, "With --fair-shares: share of time for one client's large requests while others are active.");
     add(FEATURES, "user-rate-limits", STRING, "", ACTIVE, "Requests per second that users may make on this member, such as alice=100,*=1000.");
     add(FEATURES, "warm-up-time", DURATION, "0s", ACTIVE, "Duration of the JIT warm-up after a start, during which /readyz fails (at most 2m).");

@@ -42,6 +42,7 @@ class AdmissionConfigTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
+        "--max-lease-keys=0",
         "--fair-share-percent=0",
         "--fair-share-percent=101",
         "--user-rate-limits=alice",

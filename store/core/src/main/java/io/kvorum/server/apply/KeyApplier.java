@@ -57,10 +57,10 @@ final class KeyApplier {
   }
 
   /** Grants a lease and puts a key under it; quotas and the lease can refuse, before anything has changed. */
-  Result putWithLease(PutWithLease request, boolean heard) {
+  Result putWithLease(PutWithLease request, String user, boolean heard) {
     WriteTxn txn = writes.begin();
     Optional<Result> refusal =
-        quotas.rejection(txn, request.getPut(), heard).or(() -> Optional.ofNullable(leases.grant(request.getGrant())).map(Result.Refusal::new));
+        quotas.rejection(txn, request.getPut(), heard).or(() -> Optional.ofNullable(leases.grant(request.getGrant(), user)).map(Result.Refusal::new));
     if (refusal.isPresent()) {
       writes.end(txn);
       return refusal.get();

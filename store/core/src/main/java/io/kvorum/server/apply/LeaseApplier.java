@@ -24,8 +24,8 @@ final class LeaseApplier {
     this.meter = meter;
   }
 
-  Result grant(LeaseGrantRequest request, boolean heard) {
-    EtcdError refusal = leases.grant(request);
+  Result grant(LeaseGrantRequest request, String user, boolean heard) {
+    EtcdError refusal = leases.grant(request, user);
     if (refusal != null) {
       return new Result.Refusal(refusal);
     }

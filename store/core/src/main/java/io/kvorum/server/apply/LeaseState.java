@@ -15,6 +15,11 @@ public interface LeaseState extends MachinePart, LeaseKeys {
   /** Adds a lease (the id is already chosen, the TTL already raised to the minimum). Returns null, or the refusal. */
   EtcdError grant(LeaseGrantRequest request);
 
+  /** As {@link #grant(LeaseGrantRequest)}, and records the user who asked; empty without authentication. */
+  default EtcdError grant(LeaseGrantRequest request, String user) {
+    return grant(request);
+  }
+
   /** Keys attached to a lease, in key order; empty when unknown. */
   List<byte[]> keysOf(long id);
 

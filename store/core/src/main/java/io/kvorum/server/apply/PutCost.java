@@ -4,6 +4,7 @@ import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.protocol.internal.LogRequest;
+import java.util.ArrayList;
 import java.util.List;
 
 /** What a request may add to the database, in bytes, by etcd's rule: an estimate that the quota is checked against before the log. */
@@ -30,7 +31,29 @@ public final class PutCost {
     return request.hasLeaseGrant() ? LEASE_BYTES : 0;
   }
 
-  static long of(PutRequest put) {
+  /** The puts that a request may run: those of both branches of a transaction. */
+  public static List<PutRequest> puts(LogRequest.Builder request) {
+    if (request.hasTxn()) {
+      List<PutRequest> puts = new ArrayList<>();
+      addPuts(request.getTxn(), puts);
+      return puts;
+    }
+    return request.hasPut() ? List.of(request.getPut()) : request.hasPutWithLease() ? List.of(request.getPutWithLease().getPut()) : List.of();
+  }
+
+  private static void addPuts(TxnRequest txn, List<PutRequest> puts) {
+    for (List<RequestOp> branch : List.of(txn.getSuccessList(), txn.getFailureList())) {
+      for (RequestOp op : branch) {
+        if (op.hasRequestPut()) {
+          puts.add(op.getRequestPut());
+        } else if (op.hasRequestTxn()) {
+          addPuts(op.getRequestTxn(), puts);
+        }
+      }
+    }
+  }
+
+  public static long of(PutRequest put) {
     return PUT_OVERHEAD_BYTES + put.getKey().size() + put.getValue().size();
   }
 

@@ -5,6 +5,8 @@ import io.grpc.Context;
 import io.grpc.Status;
 import io.kvorum.client.EtcdError;
 import io.kvorum.mvcc.KeySpan;
+import io.kvorum.protocol.etcdserverpb.PutRequest;
+import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.server.apply.LeaseKeys;
@@ -111,6 +113,11 @@ public final class Access {
   public EtcdError readTxn(Caller caller, TxnRequest txn) {
     EtcdError refusal = caller.refusal();
     return refusal != null ? refusal : keys(caller).txn(txn, LeaseKeys.NONE);
+  }
+
+  /** Whether the current caller has WRITE on the key of a put. Apply decides it once more. */
+  public boolean mayWrite(PutRequest put) {
+    return !enabled() || readTxn(caller(), TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestPut(put)).build()) == null;
   }
 
   /** Whether the caller is a user. */

@@ -50,8 +50,7 @@ import io.kvorum.protocol.internal.LogRequestHeader;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.Kernel;
 import io.kvorum.server.base.Proposals;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
+import io.kvorum.server.share.Account;
 import java.util.function.BiFunction;
 
 /**
@@ -66,7 +65,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   private final Proposals log;
   private final Access access;
   private final AuthState state;
-  private final Executor workers;
+  private final PasswordQueue workers;
   private final Passwords passwords;
 
   /**
@@ -75,7 +74,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
    * @param workers hashes, checks and signs; bounded
    * @param bcryptCost 4 to 31
    */
-  public AuthService(Kernel kernel, Proposals log, Access access, AuthState state, Executor workers, int bcryptCost) {
+  public AuthService(Kernel kernel, Proposals log, Access access, AuthState state, PasswordQueue workers, int bcryptCost) {
     this.kernel = kernel;
     this.log = log;
     this.access = access;
@@ -229,6 +228,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     Caller caller = access.caller();
     Runnable inCall = Context.current().wrap(work);
     whenCurrent(
+        workers.accountFor(caller.name()),
         answer,
         () -> {
           EtcdError refusal = access.admin(caller);
@@ -241,14 +241,14 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   }
 
   /** Works on the password threads once this member knows all that anybody was told. */
-  private void whenCurrent(Answer<?> answer, Runnable work) {
+  private void whenCurrent(Account account, Answer<?> answer, Runnable work) {
     kernel
         .reads()
         .await(
             new Completion<>() {
               @Override
               public void done(Void nothing) {
-                onWorkers(answer, work);
+                onWorkers(account, answer, work);
               }
 
               @Override
@@ -259,9 +259,9 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   }
 
   /** What waits there while its caller goes away is dropped: callers that come in crowds give up and come again, and the work of before would keep them from ever being served. */
-  private void onWorkers(Answer<?> answer, Runnable work) {
-    try {
-      workers.execute(
+  private void onWorkers(Account account, Answer<?> answer, Runnable work) {
+    Status queued = workers.submit(
+          account,
           () -> {
             if (answer.isUnwanted()) {
               return;
@@ -274,18 +274,21 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
               answer.failed(Status.INTERNAL.withDescription(String.valueOf(broken.getMessage())).asRuntimeException());
             }
           });
-    } catch (RejectedExecutionException full) {
-      answer.failed(EtcdError.TOO_MANY_REQUESTS.exception());
+    if (!queued.isOk()) {
+      answer.failed(queued.asRuntimeException());
     }
   }
 
   @Override
   public void authenticate(AuthenticateRequest request, StreamObserver<AuthenticateResponse> observer) {
-    logIn(request, new Answer<>(observer, (a, h) -> a.toBuilder().setHeader(h).build()), LOG_INS_MAX);
+    // Unknown names share one turn, or a client could have any number of them.
+    Account account = workers.accountFor(state.view().users().containsKey(request.getName()) ? request.getName() : "");
+    logIn(account, request, new Answer<>(observer, (a, h) -> a.toBuilder().setHeader(h).build()), LOG_INS_MAX);
   }
 
-  private void logIn(AuthenticateRequest request, Answer<AuthenticateResponse> answer, int attempts) {
+  private void logIn(Account account, AuthenticateRequest request, Answer<AuthenticateResponse> answer, int attempts) {
     whenCurrent(
+        account,
         answer,
         () -> {
           AuthView view = state.view();
@@ -298,7 +301,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
               LogRequest.newBuilder()
                   .setHeader(LogRequestHeader.newBuilder().setAuthRevision(view.revision()))
                   .setAuthenticate(InternalAuthenticateRequest.newBuilder().setName(request.getName()).setSimpleToken(access.tokens().random()));
-          log.propose(entry, new LoggedIn(request, view.revision(), answer, attempts));
+          log.propose(entry, new LoggedIn(account, request, view.revision(), answer, attempts));
         });
   }
 
@@ -318,12 +321,14 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
 
   /** What the log made of a log-in. */
   private final class LoggedIn implements Completion<AuthenticateResponse> {
+    private final Account account;
     private final AuthenticateRequest request;
     private final long revision;
     private final Answer<AuthenticateResponse> caller;
     private final int attempts;
 
-    LoggedIn(AuthenticateRequest request, long revision, Answer<AuthenticateResponse> caller, int attempts) {
+    LoggedIn(Account account, AuthenticateRequest request, long revision, Answer<AuthenticateResponse> caller, int attempts) {
+      this.account = account;
       this.request = request;
       this.revision = revision;
       this.caller = caller;
@@ -333,6 +338,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     @Override
     public void done(AuthenticateResponse answer) {
       onWorkers(
+          account,
           caller,
           () -> {
             String token = access.tokens().sign(request.getName(), revision, answer.getToken());
@@ -345,7 +351,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     public void failed(StatusRuntimeException reason) {
       boolean changed = EtcdError.REVISION_OF_AUTH_STORE_IS_OLD.text().equals(reason.getStatus().getDescription());
       if (changed && attempts > 1) {
-        logIn(request, caller, attempts - 1);
+        logIn(account, request, caller, attempts - 1);
       } else {
         caller.failed(reason);
       }

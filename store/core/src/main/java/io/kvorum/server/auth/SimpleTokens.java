@@ -1,13 +1,21 @@
 package io.kvorum.server.auth;
 
+import io.kvorum.server.share.Account;
+import io.kvorum.server.share.Client;
+import io.kvorum.server.share.Ledger;
+import io.kvorum.server.share.Pool;
+import io.kvorum.server.share.Resource;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /**
- * Tokens of 16 random letters and the log index of the log-in. Each member keeps them in memory, up to {@value #TOKENS_MAX}; the ones that end first make room. Each
+ * Tokens of 16 random letters and the log index of the log-in. Each member keeps them in memory, up to {@value #TOKENS_MAX}; the user with the most tokens loses those that end first. Each
  * use on a member renews the time there.
  */
 public final class SimpleTokens implements Tokens, TokenEvents {
@@ -22,7 +30,8 @@ public final class SimpleTokens implements Tokens, TokenEvents {
   private final long ttlNanos;
   private final Random random;
   private final long ended;
-  private final int tokensMax;
+  private final Ledger ledger;
+  private final Pool pool;
 
   /**
    * @param nanoClock monotonic
@@ -31,25 +40,31 @@ public final class SimpleTokens implements Tokens, TokenEvents {
    * @param ended log-ins up to this log index are over: they were in the log before this process was
    */
   public SimpleTokens(LongSupplier nanoClock, long ttlSeconds, Random random, long ended) {
-    this(nanoClock, ttlSeconds, random, ended, TOKENS_MAX);
+    this(new Ledger(), nanoClock, ttlSeconds, random, ended);
   }
 
-  SimpleTokens(LongSupplier nanoClock, long ttlSeconds, Random random, long ended, int tokensMax) {
+  /** As the other constructor, with the ledger in which the tokens count. */
+  public SimpleTokens(Ledger ledger, LongSupplier nanoClock, long ttlSeconds, Random random, long ended) {
+    this(ledger, nanoClock, ttlSeconds, random, ended, TOKENS_MAX);
+  }
+
+  SimpleTokens(Ledger ledger, LongSupplier nanoClock, long ttlSeconds, Random random, long ended, int tokensMax) {
     this.ended = ended;
     this.nanoClock = nanoClock;
     this.ttlNanos = TimeUnit.SECONDS.toNanos(ttlSeconds);
     this.random = random;
-    this.tokensMax = tokensMax;
+    this.ledger = ledger;
+    this.pool = ledger.pool(Resource.TOKENS, tokensMax);
   }
 
   private static final class Token {
-    private final String user;
+    private final Account owner;
 
     /** When it was last used. */
     private volatile long used;
 
-    Token(String user, long used) {
-      this.user = user;
+    Token(Account owner, long used) {
+      this.owner = owner;
       this.used = used;
     }
   }
@@ -66,7 +81,7 @@ public final class SimpleTokens implements Tokens, TokenEvents {
       return Caller.INVALID;
     }
     found.used = now;
-    return Caller.of(found.user, revision);
+    return Caller.of(found.owner.client().user(), revision);
   }
 
   @Override
@@ -101,38 +116,53 @@ public final class SimpleTokens implements Tokens, TokenEvents {
     if (knownFrom(token) <= ended) {
       return;
     }
-    if (tokens.size() >= tokensMax) {
+    Account owner = ledger.account(Client.ofUser(user));
+    if (!pool.admits(owner, 1)) {
       makeRoom();
     }
-    tokens.put(token, new Token(user, nanoClock.getAsLong()));
+    if (tokens.putIfAbsent(token, new Token(owner, nanoClock.getAsLong())) == null) {
+      pool.take(owner, 1);
+    }
   }
 
+  /** Ends the older tokens of the users who hold at least half as many as the largest holder. */
   private void makeRoom() {
-    sweep();
+    long most = tokens.values().stream().mapToLong(token -> token.owner.held(Resource.TOKENS)).max().orElse(0);
     long now = nanoClock.getAsLong();
-    if (tokens.size() >= tokensMax) {
-      tokens.entrySet().stream()
-          .sorted((a, b) -> Long.compare(now - b.getValue().used, now - a.getValue().used))
-          .limit(Math.max(1, tokensMax / EVICTED_AT_ONCE))
-          .map(Map.Entry::getKey)
-          .toList()
-          .forEach(tokens::remove);
+    record Idle(String token, long nanos) {}
+    List<Idle> candidates =
+        tokens.entrySet().stream()
+            .filter(entry -> 2 * entry.getValue().owner.held(Resource.TOKENS) >= most)
+            .map(entry -> new Idle(entry.getKey(), now - entry.getValue().used))
+            .sorted(Comparator.comparingLong(Idle::nanos).reversed())
+            .toList();
+    candidates.stream().limit(Math.ceilDiv(candidates.size(), EVICTED_AT_ONCE)).map(Idle::token).forEach(this::end);
+  }
+
+  private void end(String token) {
+    Token removed = tokens.remove(token);
+    if (removed != null) {
+      pool.release(removed.owner, 1);
     }
+  }
+
+  private void endIf(Predicate<Token> condition) {
+    tokens.entrySet().stream().filter(entry -> condition.test(entry.getValue())).map(Map.Entry::getKey).forEach(this::end);
   }
 
   @Override
   public void userChanged(String user) {
-    tokens.values().removeIf(token -> token.user.equals(user));
+    endIf(token -> token.owner.client().user().equals(user));
   }
 
   @Override
   public void allEnd() {
-    tokens.clear();
+    endIf(_ -> true);
   }
 
   @Override
   public void sweep() {
     long now = nanoClock.getAsLong();
-    tokens.values().removeIf(token -> now - token.used >= ttlNanos);
+    endIf(token -> now - token.used >= ttlNanos);
   }
 }

@@ -10,10 +10,10 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
-import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseLeasesRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveRequest;
+import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.server.apply.ResponseTooLargeException;
@@ -53,6 +53,7 @@ public final class AnswerLimits implements ServerInterceptor {
     private final OutboundBudget.Connection connection;
     private boolean read;
     private boolean mayBeLarge;
+    private boolean returnsValues;
     private boolean refused;
     private boolean ended;
     private OutboundBudget.Held held;
@@ -71,8 +72,13 @@ public final class AnswerLimits implements ServerInterceptor {
         case TxnRequest txn -> {
           read = TxnKind.of(txn) != TxnKind.WRITE;
           mayBeLarge = !TxnKind.isSmall(txn);
+          returnsValues = true;
         }
-        case DeleteRangeRequest delete -> mayBeLarge = delete.getPrevKv() && !delete.getRangeEnd().isEmpty();
+        case DeleteRangeRequest delete -> {
+          mayBeLarge = delete.getPrevKv() && !delete.getRangeEnd().isEmpty();
+          returnsValues = delete.getPrevKv();
+        }
+        case PutRequest put -> returnsValues = put.getPrevKv();
         case LeaseTimeToLiveRequest lease -> {
           read = true;
           mayBeLarge = lease.getKeys();
@@ -122,13 +128,13 @@ public final class AnswerLimits implements ServerInterceptor {
       if (size <= UNCOUNTED_BYTES || take(size)) {
         return null;
       }
-      return read ? EtcdError.TOO_MANY_REQUESTS.status() : MemoryErrors.afterWrite(0);
+      return read ? connection.refusal(this) : MemoryErrors.afterWrite(0);
     }
 
     private boolean take(long size) {
       // The next piece of a stream is only sent when the one before has been taken.
       replace(null, false);
-      OutboundBudget.Held next = read ? connection.tryHold(size) : connection.hold(size);
+      OutboundBudget.Held next = connection.tryHold(this, size, !read);
       if (next == null) {
         return false;
       }
@@ -182,6 +188,10 @@ public final class AnswerLimits implements ServerInterceptor {
 
     @Override
     public void onHalfClose() {
+      if (!answer.read && answer.returnsValues && answer.connection.isAtShare(answer)) {
+        answer.close(answer.connection.refusal(answer), new Metadata());
+        return;
+      }
       Context context = Context.current();
       waiting = () -> context.run(this::resume);
       if (answer.connection.admits(answer.mayBeLarge, waiting)) {

@@ -1,29 +1,52 @@
 package io.kvorum.server.lease;
 
 import io.grpc.StatusRuntimeException;
+import io.grpc.SynchronizationContext;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveResponse;
 import io.kvorum.server.base.Completion;
-import java.util.concurrent.atomic.AtomicInteger;
+import io.kvorum.server.share.Account;
+import io.kvorum.server.share.Pool;
+import java.util.ArrayDeque;
+import java.util.Deque;
 
 /**
- * One keep-alive stream: requests are answered one after the other, in order. The next one is let in when the one before is answered and the client takes
- * answers, so that at most one renewal and a transport buffer's worth of answers exist per stream.
+ * One keep-alive stream. Its responses keep the order of the requests, but the renewals overlap:
+ * one after the other, a client's leases would expire if each renewal took a round trip to a
+ * distant leader or to a standby's source.
+ *
+ * <p>A stream can always have one renewal in progress. Up to {@value #WINDOW} need room in a pool.
+ * No request is read while the client does not read the responses.
  */
-final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest>, Completion<LeaseKeepAliveResponse> {
-  private static final int IDLE = 0;
-  private static final int RENEWING = 1;
-  private static final int RENEWING_LAST = 2;
-  private static final int ENDED = 3;
+final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
+  static final int WINDOW = 256;
 
-  private final ServerCallStreamObserver<LeaseKeepAliveResponse> answers;
+  /** The capacity of the pool. */
+  static final int PIPELINED_MAX = 1_024;
+
+  private static final System.Logger LOG = System.getLogger(KeepAliveStream.class.getName());
+
+  private final ServerCallStreamObserver<LeaseKeepAliveResponse> responses;
   private final Renewal renewal;
-  private final AtomicInteger state = new AtomicInteger(IDLE);
+  private final Pool pool;
+  private final Account account;
 
-  /** A request is to be let in once the client takes answers. */
-  private final AtomicInteger owed = new AtomicInteger();
+  /** Guards the fields below. A response throws if an interceptor has ended the call. */
+  private final SynchronizationContext serial =
+      new SynchronizationContext(
+          (_, closed) ->
+              LOG.log(
+                  System.Logger.Level.DEBUG,
+                  "response to a keep-alive stream that has ended",
+                  closed));
+
+  private final Deque<Pending> pending = new ArrayDeque<>(1);
+  private int taken;
+  private boolean requested = true;
+  private boolean halfClosed;
+  private volatile boolean ended;
 
   /** Renews one lease. */
   @FunctionalInterface
@@ -31,62 +54,104 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest>, Co
     void renew(LeaseKeepAliveRequest request, Completion<LeaseKeepAliveResponse> completion);
   }
 
-  KeepAliveStream(ServerCallStreamObserver<LeaseKeepAliveResponse> answers, Renewal renewal) {
-    this.answers = answers;
+  KeepAliveStream(
+      ServerCallStreamObserver<LeaseKeepAliveResponse> responses,
+      Renewal renewal,
+      Pool pool,
+      Account account) {
+    this.responses = responses;
     this.renewal = renewal;
-    answers.disableAutoRequest();
-    answers.setOnReadyHandler(this::letIn);
-    // Without a handler a late answer to a cancelled call would throw.
-    answers.setOnCancelHandler(() -> state.set(ENDED));
-    answers.request(1);
-  }
-
-  private void letIn() {
-    if (answers.isReady() && owed.getAndSet(0) > 0) {
-      answers.request(1);
-    }
+    this.pool = pool;
+    this.account = account;
+    responses.disableAutoRequest();
+    responses.setOnReadyHandler(() -> serial.execute(this::advance));
+    responses.setOnCancelHandler(() -> serial.execute(this::end));
+    responses.setOnCloseHandler(() -> serial.execute(this::end));
+    responses.request(1);
   }
 
   @Override
   public void onNext(LeaseKeepAliveRequest request) {
-    if (state.compareAndSet(IDLE, RENEWING)) {
-      renewal.renew(request, this);
-    }
-  }
-
-  @Override
-  public void done(LeaseKeepAliveResponse answer) {
-    if (state.get() == ENDED) {
+    if (ended) {
       return;
     }
-    answers.onNext(answer);
-    if (!state.compareAndSet(RENEWING, IDLE)) {
-      if (state.compareAndSet(RENEWING_LAST, ENDED)) {
-        answers.onCompleted();
-      }
-      return;
-    }
-    owed.set(1);
-    letIn();
+    Pending next = new Pending();
+    renewal.renew(request, next);
+    serial.execute(
+        () -> {
+          requested = false;
+          pending.add(next);
+          advance();
+        });
   }
 
-  @Override
-  public void failed(StatusRuntimeException reason) {
-    if (state.getAndSet(ENDED) != ENDED) {
-      answers.onError(reason);
-    }
-  }
-
-  /** The client sends no more; what is under way is still answered. */
+  /** The client sends no more, but gets the responses that are still due. */
   @Override
   public void onCompleted() {
-    if (!state.compareAndSet(RENEWING, RENEWING_LAST) && state.compareAndSet(IDLE, ENDED)) {
-      answers.onCompleted();
-    }
+    serial.execute(
+        () -> {
+          halfClosed = true;
+          advance();
+        });
   }
 
   @Override
   public void onError(Throwable cancelled) {
-    state.set(ENDED);
+    serial.execute(this::end);
+  }
+
+  private void advance() {
+    while (!ended && !pending.isEmpty() && pending.element().outcome != null) {
+      pending.remove().outcome.run();
+    }
+    if (ended) {
+      return;
+    }
+    keep(Math.max(0, pending.size() - (requested ? 0 : 1)));
+    if (halfClosed && pending.isEmpty()) {
+      end();
+      responses.onCompleted();
+    } else if (!requested && responses.isReady() && (pending.isEmpty() || takeRoom())) {
+      requested = true;
+      responses.request(1);
+    }
+  }
+
+  private boolean takeRoom() {
+    boolean room = pending.size() < WINDOW && pool.tryTake(account, 1);
+    taken += room ? 1 : 0;
+    return room;
+  }
+
+  private void keep(int needed) {
+    if (taken > needed) {
+      pool.release(account, taken - needed);
+      taken = needed;
+    }
+  }
+
+  private void end() {
+    ended = true;
+    keep(0);
+  }
+
+  private final class Pending implements Completion<LeaseKeepAliveResponse> {
+    private volatile Runnable outcome;
+
+    @Override
+    public void done(LeaseKeepAliveResponse response) {
+      outcome = () -> responses.onNext(response);
+      serial.execute(KeepAliveStream.this::advance);
+    }
+
+    @Override
+    public void failed(StatusRuntimeException reason) {
+      outcome =
+          () -> {
+            end();
+            responses.onError(reason);
+          };
+      serial.execute(KeepAliveStream.this::advance);
+    }
   }
 }

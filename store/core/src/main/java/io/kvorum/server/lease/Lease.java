@@ -1,5 +1,6 @@
 package io.kvorum.server.lease;
 
+import io.kvorum.server.share.Account;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -20,6 +21,13 @@ final class Lease {
   private final long ttlSeconds;
   private final AtomicLong deadline = new AtomicLong();
   private volatile long remainingSeconds;
+
+  /** Whom the lease counts for on this member. {@link LeaseOwners} sets it. */
+  volatile Account owner;
+
+  /** The user that the log names for the grant, or empty. Raft thread only. */
+  String user = "";
+
   private volatile boolean gone;
   private volatile boolean checkpointing;
 

@@ -192,7 +192,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
   @Override
   public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(StreamObserver<LeaseKeepAliveResponse> answer) {
-    return new KeepAliveStream((ServerCallStreamObserver<LeaseKeepAliveResponse>) answer, this::renew);
+    return new KeepAliveStream((ServerCallStreamObserver<LeaseKeepAliveResponse>) answer, this::renew, lessor.owners().renewals(), lessor.owners().ledger().current());
   }
 
   private void renew(LeaseKeepAliveRequest request, Completion<LeaseKeepAliveResponse> completion) {

@@ -13,7 +13,9 @@ import io.kvorum.server.apply.LeaseState;
 import io.kvorum.server.metrics.Histogram;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
+import io.kvorum.server.share.Ledger;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -24,6 +26,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 
 /**
  * The leases of this member: the replicated facts, changed by the raft thread through {@link LeaseState}, and, while this member is the primary lessor, their
@@ -58,6 +61,7 @@ public final class Lessor implements LeaseState, MetricSource {
   private final Histogram ttls = Histogram.ofAmounts(1, TTL_BOUNDS);
   private final LongSupplier nanoClock;
   private final long origin;
+  private final LeaseOwners owners;
   private volatile long leadTerm;
   private volatile long primaryTerm;
   private volatile boolean suspended;
@@ -69,8 +73,17 @@ public final class Lessor implements LeaseState, MetricSource {
 
   /** @param nanoClock monotonic nanoseconds; steps of the wall clock must not show in it */
   public Lessor(LongSupplier nanoClock) {
+    this(nanoClock, new LeaseOwners(new Ledger(), () -> Long.MAX_VALUE));
+  }
+
+  public Lessor(LongSupplier nanoClock, LeaseOwners owners) {
+    this.owners = owners;
     this.nanoClock = nanoClock;
     this.origin = nanoClock.getAsLong();
+  }
+
+  LeaseOwners owners() {
+    return owners;
   }
 
   /** Nanoseconds since this lessor was made: small numbers, so that the longest TTL can be added. */
@@ -90,6 +103,11 @@ public final class Lessor implements LeaseState, MetricSource {
 
   @Override
   public EtcdError grant(LeaseGrantRequest request) {
+    return grant(request, "");
+  }
+
+  @Override
+  public EtcdError grant(LeaseGrantRequest request, String user) {
     if (request.getTTL() > MAX_TTL_SECONDS) {
       return EtcdError.LEASE_TTL_TOO_LARGE;
     }
@@ -99,7 +117,7 @@ public final class Lessor implements LeaseState, MetricSource {
     Lease lease = new Lease(request.getID(), request.getTTL(), 0);
     long now = now();
     lease.start(now, Lease.deadlineAfter(now, lease.ttlSeconds()));
-    add(lease);
+    add(lease, user);
     grants.increment();
     ttls.record(lease.ttlSeconds());
     if (leadTerm != 0) {
@@ -108,7 +126,8 @@ public final class Lessor implements LeaseState, MetricSource {
     return null;
   }
 
-  private void add(Lease lease) {
+  private void add(Lease lease, String user) {
+    owners.added(lease, user);
     leases.put(lease.id(), lease);
     byId.add(lease);
   }
@@ -137,6 +156,7 @@ public final class Lessor implements LeaseState, MetricSource {
     Lease lease = leases.remove(id);
     if (lease != null) {
       revocations.increment();
+      owners.removed(lease);
       lease.end();
       byId.revoked();
     }
@@ -202,6 +222,7 @@ public final class Lessor implements LeaseState, MetricSource {
     Lease lease = leases.get(id);
     if (lease != null) {
       lease.attach(key);
+      owners.attached(lease);
     }
   }
 
@@ -218,7 +239,7 @@ public final class Lessor implements LeaseState, MetricSource {
         .forEach(
             lease ->
                 checkpoint.addLeases(
-                    StoredLease.newBuilder().setId(lease.id()).setTtl(lease.ttlSeconds()).setRemainingTtl(lease.remainingSeconds())));
+                    StoredLease.newBuilder().setId(lease.id()).setTtl(lease.ttlSeconds()).setRemainingTtl(lease.remainingSeconds()).setUser(lease.user)));
   }
 
   @Override
@@ -229,11 +250,12 @@ public final class Lessor implements LeaseState, MetricSource {
   @Override
   public void restore(MachineState checkpoint) {
     List<Lease> before = new ArrayList<>(leases.values());
+    before.forEach(owners::removed);
     leases.clear();
     byId = new SortedLeases();
     granted.clear();
     for (StoredLease stored : checkpoint.getLeasesList()) {
-      add(new Lease(stored.getId(), stored.getTtl(), stored.getRemainingTtl()));
+      add(new Lease(stored.getId(), stored.getTtl(), stored.getRemainingTtl()), stored.getUser());
     }
     before.forEach(Lease::abandon);
   }
@@ -315,9 +337,9 @@ public final class Lessor implements LeaseState, MetricSource {
       long left = lease.remainingSeconds() > 0 ? lease.remainingSeconds() : lease.ttlSeconds();
       lease.start(now, Lease.deadlineAfter(from, left));
     }
-    if (all.size() >= SPREAD_FROM) {
-      spread(all, now);
-    }
+    // With shares, one client's pile of leases does not postpone the expiry of another's.
+    Collection<List<Lease>> groups = owners.ledger().isEnforced() ? all.stream().collect(Collectors.groupingBy(lease -> lease.owner)).values() : List.of(all);
+    groups.stream().filter(group -> group.size() >= SPREAD_FROM).forEach(group -> spread(group, now));
     if (leadTerm == term) {
       primaryTerm = term;
     }

@@ -33,7 +33,7 @@ public final class LocalLeases implements LeaseLeader, MetricSource {
   /** How long the renewal of a known lease waits for that. */
   static final long RENEWAL_WAIT_MILLIS = 200;
 
-  /** After one renewal has waited in vain, the others do not wait for this long: a keep-alive stream renews its leases one after the other. */
+  /** After one renewal has waited in vain, the others do not wait for this long: a keep-alive stream has only so many renewals in progress. */
   private static final long NO_WAIT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private static final long APPLY_POLL_MILLIS = 5;

@@ -6,6 +6,8 @@ import io.kvorum.protocol.etcdserverpb.LeaseRevokeResponse;
 import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.Proposals;
+import io.kvorum.server.share.Account;
+import io.kvorum.server.share.RoundRobin;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.Executor;
@@ -26,6 +28,10 @@ final class Revocations {
   private final Proposals proposals;
   private final Executor executor;
   private final LeaseTimes deadlines = new LeaseTimes(Lease::deadline);
+
+  /** Leases that have expired and wait for their turn. Owners take turns, so that a pile of leaked leases does not keep a dead lock holder's key alive. */
+  private final RoundRobin<Account, Lease> overdue = new RoundRobin<>();
+
   private final Deque<Lease> waiting = new ArrayDeque<>();
   private final LongAdder expired = new LongAdder();
   private int inFlight;
@@ -43,6 +49,7 @@ final class Revocations {
   /** Forgets everything for a new term; answers of earlier proposals no longer count. */
   void begin(long newTerm) {
     deadlines.clear();
+    overdue.clear();
     waiting.clear();
     inFlight = 0;
     term = newTerm;
@@ -69,12 +76,17 @@ final class Revocations {
   /** Takes up what is due, as far as there is room. */
   void check() {
     long now = lessor.now();
-    int room = MAX_PER_CHECK - waiting.size();
-    for (Lease lease : deadlines.due(now, room)) {
+    for (Lease lease : deadlines.due(now, Integer.MAX_VALUE)) {
       if (lease.expire(now)) {
-        waiting.add(lease);
+        overdue.add(lease.owner, lease);
       } else {
         deadlines.add(lease);
+      }
+    }
+    while (waiting.size() < MAX_PER_CHECK && !overdue.isEmpty()) {
+      Lease lease = overdue.remove();
+      if (!lease.gone()) {
+        waiting.add(lease);
       }
     }
     pump();

@@ -101,6 +101,9 @@ final class SortedLeases {
     write(StoredLease.ID_FIELD_NUMBER, lease.id(), out);
     write(StoredLease.TTL_FIELD_NUMBER, lease.ttlSeconds(), out);
     write(StoredLease.REMAINING_TTL_FIELD_NUMBER, lease.remainingSeconds(), out);
+    if (!lease.user.isEmpty()) {
+      out.writeString(StoredLease.USER_FIELD_NUMBER, lease.user);
+    }
   }
 
   private static void write(int field, long value, CodedOutputStream out) throws IOException {
@@ -119,7 +122,10 @@ final class SortedLeases {
   private static int messageBytes(Lease lease) {
     return bytes(StoredLease.ID_FIELD_NUMBER, lease.id())
         + bytes(StoredLease.TTL_FIELD_NUMBER, lease.ttlSeconds())
-        + bytes(StoredLease.REMAINING_TTL_FIELD_NUMBER, lease.remainingSeconds());
+        + bytes(StoredLease.REMAINING_TTL_FIELD_NUMBER, lease.remainingSeconds())
+        + (lease.user.isEmpty()
+            ? 0
+            : CodedOutputStream.computeStringSize(StoredLease.USER_FIELD_NUMBER, lease.user));
   }
 
   private static int bytes(int field, long value) {

@@ -18,6 +18,7 @@ import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveResponse;
 import io.kvorum.protocol.etcdserverpb.MemberPromoteRequest;
 import io.kvorum.protocol.etcdserverpb.MemberPromoteResponse;
+import io.kvorum.protocol.internal.Demands;
 import io.kvorum.protocol.internal.KeepLogRequest;
 import io.kvorum.protocol.internal.LeaseRenewals;
 import io.kvorum.protocol.internal.LeaseRenewed;
@@ -76,6 +77,11 @@ public final class PeerCalls implements LeaseForwarder, PromoteForwarder, PeerHa
   /** Asks a member for its load. */
   public void load(long member, MemberLoadRequest request, Completion<MemberLoad> completion) {
     call(member, PeerLoadGrpc.getReportMethod(), request, completion);
+  }
+
+  /** Tells a member which clients need the cluster. A lost message is not repeated. */
+  public void shareDemand(long member, Demands demands) {
+    call(member, PeerLoadGrpc.getShareDemandMethod(), demands, Completion.ignored());
   }
 
   /** Tells a member how far a chain of backups is; whether it heard it nobody knows. */

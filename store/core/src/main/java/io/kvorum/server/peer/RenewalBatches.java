@@ -20,7 +20,7 @@ import java.util.concurrent.RejectedExecutionException;
  * thread runs share one call. A renewal never waits for a batch to fill, or for the response to
  * another renewal.
  *
- * <p>Each keepalive stream has at most one renewal waiting here, and a call carries at most {@value
+ * <p>The keepalive streams bound the renewals that wait here, and a call carries at most {@value
  * RenewalBatchResponder#RENEWALS_MAX}.
  */
 final class RenewalBatches {

@@ -63,6 +63,11 @@ public final class HeapQuota implements Proposals {
     return storeBytes + LEASE_BYTES * leases;
   }
 
+  /** Returns how many leases fit beside the store's data. */
+  public static long leaseCapacity(long limitBytes, long storeBytes) {
+    return Math.max(0, limitBytes - storeBytes) / LEASE_BYTES;
+  }
+
   @Override
   public <T> void propose(LogRequest.Builder request, Completion<T> completion) {
     long usedBytes = usedBytes(storeBytes.getAsLong(), leases.getAsInt());

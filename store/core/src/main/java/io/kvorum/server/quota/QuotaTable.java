@@ -70,6 +70,18 @@ public final class QuotaTable {
     return covering;
   }
 
+  /** Returns the prefixes of the quotas that are directly inside a quota of this table. */
+  List<ByteString> children(ByteString prefix) {
+    int parent = Arrays.binarySearch(prefixes, prefix, KEY_ORDER);
+    List<ByteString> children = new ArrayList<>();
+    for (int i = parent + 1; i < prefixes.length && prefixes[i].startsWith(prefix); i++) {
+      if (parents[i] == parent) {
+        children.add(prefixes[i]);
+      }
+    }
+    return children;
+  }
+
   /** Every prefix of a key is also a prefix of the last entry that sorts at or before the key. */
   private int innermost(ByteString key, int floor) {
     int i = floor;

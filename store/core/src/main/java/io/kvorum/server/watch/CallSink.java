@@ -6,11 +6,18 @@ import io.grpc.Status;
 import io.kvorum.protocol.etcdserverpb.WatchRequest;
 import io.kvorum.server.base.MemoryShares;
 import io.kvorum.server.front.OutboundBudget;
+import io.kvorum.server.share.Resource;
 
 /** Calls made by the watch thread alone. An interceptor may end the call at any time; what is sent after that goes nowhere. */
 final class CallSink implements WatchSink {
   private static final System.Logger LOG = System.getLogger(WatchService.class.getName());
 
+  /** Each stream buffers some events that no budget counts, so a client's further streams get smaller buffers. */
+  private static final int FULL_BUFFER_STREAMS = 256;
+
+  private static final int SMALL_BUFFER_BYTES = 2 << 10;
+
+  private final long uncountedBytes;
   private final ServerCall<WatchRequest, WatchMessage> call;
   private final WatchMemory memory;
 
@@ -23,6 +30,11 @@ final class CallSink implements WatchSink {
     this.call = call;
     this.memory = memory;
     this.connection = call.getAttributes().get(OutboundBudget.CONNECTION);
+    boolean many = connection != null && memory.ledger().isEnforced() && memory.ledger().accountOf(call).held(Resource.STREAMS) > FULL_BUFFER_STREAMS;
+    this.uncountedBytes = many ? SMALL_BUFFER_BYTES : OutboundBudget.SMALL_BYTES;
+    if (many) {
+      call.setOnReadyThreshold(SMALL_BUFFER_BYTES);
+    }
   }
 
   @Override
@@ -35,13 +47,13 @@ final class CallSink implements WatchSink {
   @Override
   public boolean reserve(long bytes) {
     release();
-    if (bytes <= OutboundBudget.SMALL_BYTES) {
+    if (bytes <= uncountedBytes) {
       return true;
     }
     if (connection == null) {
       return memory.reserveLocal(this, bytes);
     }
-    held = connection.tryHoldEvents(bytes);
+    held = connection.tryHoldEvents(call, bytes);
     return held != null;
   }
 

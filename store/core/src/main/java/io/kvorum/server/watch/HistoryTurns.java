@@ -1,6 +1,7 @@
 package io.kvorum.server.watch;
 
 import io.kvorum.server.base.TimeShare;
+import io.kvorum.server.share.Client;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
@@ -11,7 +12,7 @@ import java.util.Map;
  * has one entry for each client that read history in the last seconds.
  */
 final class HistoryTurns {
-  private final Map<Object, TimeShare> shares = new HashMap<>();
+  private final Map<Client, TimeShare> shares = new HashMap<>();
   private long restNanos = Long.MAX_VALUE;
 
   /** Returns the client whose turn it is, or null if all rest or cannot take events. */

@@ -2,15 +2,16 @@ package io.kvorum.server.watch;
 
 import io.grpc.Context;
 import io.kvorum.protocol.v1.LoadClient;
+import io.kvorum.server.share.Client;
 
-/** The client behind a watch stream. Only the watch thread calls it. */
+/** The client behind a watch stream. Once the stream is open, only the watch thread calls it. */
 public interface WatchClient {
   /** A client that nobody accounts for. */
   WatchClient UNKNOWN =
       new WatchClient() {
         @Override
-        public Object identity() {
-          return "";
+        public Client identity() {
+          return Client.NOBODY;
         }
 
         @Override
@@ -31,7 +32,7 @@ public interface WatchClient {
   Context.Key<WatchClient> CURRENT = Context.keyWithDefault("watch client", UNKNOWN);
 
   /** Returns a value that is equal for all streams of the same client. */
-  Object identity();
+  Client identity();
 
   LoadClient describe();
 

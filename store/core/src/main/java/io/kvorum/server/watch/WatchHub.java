@@ -13,6 +13,7 @@ import io.kvorum.server.base.Limits;
 import io.kvorum.server.base.MemoryShares;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
+import io.kvorum.server.share.Ledger;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -70,8 +71,13 @@ public final class WatchHub implements ChangeListener, MetricSource, AutoCloseab
    * @param random spreads progress notifications
    */
   public WatchHub(MvccStore store, LongFunction<ResponseHeader> headers, Limits limits, LongSupplier nanoClock, RandomGenerator random) {
+    this(new Ledger(), store, headers, limits, nanoClock, random);
+  }
+
+  /** As the other constructor, with the ledger in which watchers and backlogs count. */
+  public WatchHub(Ledger ledger, MvccStore store, LongFunction<ResponseHeader> headers, Limits limits, LongSupplier nanoClock, RandomGenerator random) {
     this.nanoClock = nanoClock;
-    this.memory = new WatchMemory(MemoryShares.ofProcess(), nanoClock);
+    this.memory = new WatchMemory(ledger, MemoryShares.ofProcess(), nanoClock);
     this.times = new WatchTimes(nanoClock);
     this.bounds = WatchBounds.standard((long) limits.maxRequestBytes() + FRAGMENT_OVERHEAD_BYTES);
     long intervalNanos = TimeUnit.MILLISECONDS.toNanos(limits.watchProgressMillis());

@@ -1,6 +1,11 @@
 package io.kvorum.server.watch;
 
+import io.grpc.Status;
 import io.kvorum.server.base.MemoryShares;
+import io.kvorum.server.share.Account;
+import io.kvorum.server.share.Ledger;
+import io.kvorum.server.share.Pool;
+import io.kvorum.server.share.Resource;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -31,16 +36,29 @@ final class WatchMemory {
   private final Set<WatchStream> waiting = new LinkedHashSet<>();
   private final Map<Object, LocalResponse> localResponses = new LinkedHashMap<>();
   private final LongSupplier nanoClock;
+  private final Ledger ledger;
+  private final Pool backlogs;
+  private final Pool watchers;
   private long localBytes;
-  private long backlogBytes;
-  private long watcherBytes;
   private long retriedNanos;
 
   private record LocalResponse(long bytes, long sinceNanos) {}
 
   WatchMemory(MemoryShares shares, LongSupplier nanoClock) {
+    this(new Ledger(), shares, nanoClock);
+  }
+
+  WatchMemory(Ledger ledger, MemoryShares shares, LongSupplier nanoClock) {
+    this.ledger = ledger;
+    this.backlogs = ledger.pool(Resource.WATCH_BACKLOG, shares.watchQueueBytes());
+    this.watchers = ledger.pool(Resource.WATCHERS, shares.watcherBytes());
     this.shares = shares;
     this.nanoClock = nanoClock;
+  }
+
+  /** Any thread may use the ledger. */
+  Ledger ledger() {
+    return ledger;
   }
 
   MemoryShares shares() {
@@ -71,31 +89,38 @@ final class WatchMemory {
     localBytes -= response == null ? 0 : response.bytes();
   }
 
-  boolean hasRoomForBacklog(long bytes) {
-    return backlogBytes + bytes <= shares.watchQueueBytes();
+  boolean hasRoomForBacklog(Account account, long bytes) {
+    return backlogs.admits(account, bytes);
   }
 
   /**
    * Whether responses that could not be rejected have grown the backlogs far beyond their limit.
    */
   boolean isOverdrawn() {
-    return backlogBytes > shares.responseHeapBytes();
+    return backlogs.total() > shares.responseHeapBytes();
   }
 
-  void backlogChanged(long byBytes) {
-    backlogBytes += byBytes;
+  void backlogChanged(Account account, long byBytes) {
+    backlogs.take(account, byBytes);
   }
 
-  boolean hasRoomForWatcher(long keyBytes) {
-    return watcherBytes + WATCHER_OVERHEAD_BYTES + keyBytes <= shares.watcherBytes();
+  /** Returns why the client may not have another watcher, or OK. */
+  Status roomForWatcher(Account account, long keyBytes) {
+    return watchers.admits(account, WATCHER_OVERHEAD_BYTES + keyBytes)
+        ? Status.OK
+        : watchers.refusal(
+            account,
+            Status.RESOURCE_EXHAUSTED.withDescription(
+                "kvorum: too many watchers for this server's memory; cancel some, use another"
+                    + " endpoint, or raise the heap size"));
   }
 
   void added(Watcher watcher) {
-    watcherBytes += bytesOf(watcher);
+    watchers.take(watcher.stream.account, bytesOf(watcher));
   }
 
   void removed(Watcher watcher) {
-    watcherBytes -= bytesOf(watcher);
+    watchers.release(watcher.stream.account, bytesOf(watcher));
   }
 
   private static long bytesOf(Watcher watcher) {

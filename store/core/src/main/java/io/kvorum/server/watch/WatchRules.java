@@ -28,10 +28,7 @@ final class WatchRules {
     if (request.getWatchId() != 0 && stream.watcher(request.getWatchId()) != null) {
       return "mvcc: duplicate watch ID provided on the WatchStream";
     }
-    if (!stream.hasRoomForWatcher((long) request.getKey().size() + request.getRangeEnd().size())) {
-      return "rpc error: code = ResourceExhausted desc = kvorum: too many watchers for this server's memory; cancel some, use another endpoint, or raise the heap size";
-    }
-    return null;
+    return WatchService.refusal(stream.roomForWatcher((long) request.getKey().size() + request.getRangeEnd().size()));
   }
 
   /** The watcher that is asked for; takes an id of the stream when the request gives none. */

@@ -1,6 +1,7 @@
 package io.kvorum.server.watch;
 
 import io.grpc.Status;
+import io.kvorum.server.share.Account;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -17,6 +18,7 @@ final class WatchStream {
   static final int REQUEST_WINDOW = 16;
 
   final WatchClient client;
+  final Account account;
 
   private final WatchSink sink;
   private final WatchBounds bounds;
@@ -48,6 +50,7 @@ final class WatchStream {
 
   WatchStream(WatchSink sink, WatchBounds bounds, WatchMemory memory, WatchClient client) {
     this.client = client;
+    this.account = memory.ledger().account(client.identity());
     this.memory = memory;
     this.sink = sink;
     this.bounds = bounds;
@@ -73,8 +76,8 @@ final class WatchStream {
     }
   }
 
-  boolean hasRoomForWatcher(long keyBytes) {
-    return memory.hasRoomForWatcher(keyBytes);
+  Status roomForWatcher(long keyBytes) {
+    return memory.roomForWatcher(account, keyBytes);
   }
 
   /** The smallest id not in use from a counter that only rises. */
@@ -160,7 +163,7 @@ final class WatchStream {
   }
 
   private void countBacklog() {
-    memory.backlogChanged(backlog.bytes() - countedBytes);
+    memory.backlogChanged(account, backlog.bytes() - countedBytes);
     countedBytes = backlog.bytes();
   }
 
@@ -184,7 +187,7 @@ final class WatchStream {
   }
 
   private boolean hasRoom(int responses, long bytes) {
-    if (fragmenting != null || !memory.hasRoomForBacklog(bytes)) {
+    if (fragmenting != null || !memory.hasRoomForBacklog(account, bytes)) {
       return false;
     }
     return backlog.isEmpty() || (backlog.size() + responses <= bounds.streamResponses() && backlog.bytes() + bytes <= bounds.streamBytes());

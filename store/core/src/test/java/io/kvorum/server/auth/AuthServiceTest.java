@@ -53,6 +53,7 @@ import io.kvorum.server.base.Kernel;
 import io.kvorum.server.base.Limits;
 import io.kvorum.server.kv.KvService;
 import io.kvorum.server.kv.RevisionWaits;
+import io.kvorum.server.share.Ledger;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -111,7 +112,7 @@ class AuthServiceTest {
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .directExecutor()
             .addService(ServerInterceptors.intercept(new KvService(clients, access, new RevisionWaits(timer, timer, 100), timer).bind(), interceptor))
-            .addService(ServerInterceptors.intercept(new AuthService(clients, log, access, state, workers, 4), interceptor))
+            .addService(ServerInterceptors.intercept(new AuthService(clients, log, access, state, new PasswordQueue(new Ledger(), workers), 4), interceptor))
             .addService(ServerInterceptors.intercept(cluster, interceptor))
             .addService(ServerInterceptors.intercept(new MaintenanceGrpc.MaintenanceImplBase() {}, interceptor))
             .build()

@@ -2,6 +2,7 @@ package io.kvorum.server.auth;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.server.share.Ledger;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -9,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class SimpleTokensTest {
   private final AtomicLong clock = new AtomicLong(Long.MAX_VALUE - 5);
-  private final SimpleTokens tokens = new SimpleTokens(clock::get, 300, new Random(1), 0, 16);
+  private final SimpleTokens tokens = new SimpleTokens(new Ledger(), clock::get, 300, new Random(1), 0, 16);
 
   private static String token(int index) {
     return "abcdefghijklmnop." + (index + 1);
@@ -69,8 +70,21 @@ class SimpleTokensTest {
   }
 
   @Test
+  void a_user_that_logs_in_for_each_request_ends_only_its_own_tokens() {
+    tokens.issued("shop", token(0));
+    for (int i = 1; i < 100; i++) {
+      passSeconds(1);
+      tokens.issued("buggy", token(i));
+    }
+
+    assertThat(tokens.resolve(token(0), 1)).isEqualTo(Caller.of("shop", 1));
+    assertThat(tokens.resolve(token(1), 1)).isEqualTo(Caller.INVALID);
+    assertThat(tokens.size()).isLessThanOrEqualTo(16);
+  }
+
+  @Test
   void the_log_ins_of_a_former_process_are_over_when_its_log_is_read_again() {
-    SimpleTokens restarted = new SimpleTokens(clock::get, 300, new Random(1), 2, 16);
+    SimpleTokens restarted = new SimpleTokens(new Ledger(), clock::get, 300, new Random(1), 2, 16);
     restarted.issued("bob", token(1));
     restarted.issued("eve", token(2));
     assertThat(restarted.resolve(token(1), 1)).isEqualTo(Caller.INVALID);

@@ -13,6 +13,7 @@ import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.RangeStreamResponse;
 import io.kvorum.server.front.LocalPort;
+import io.kvorum.server.share.Ledger;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +46,8 @@ class OpenCallLimiterTest {
           }
         };
     try (LocalPort port = new LocalPort("open-calls")) {
-      port.start(List.of(service.bindService()), List.of(new OpenCallLimiter(4)), null);
+      OpenCallLimiter open = new OpenCallLimiter(new Ledger(), 4);
+      port.start(List.of(service.bindService()), List.of(open.streams(), open.calls()), null);
       KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(port.channel());
       var first = openStream(port);
       for (int i = 0; i < 3; i++) {

@@ -10,7 +10,6 @@ import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveResponse;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.internal.LogRequest;
-import io.kvorum.protocol.internal.LogRequestHeader;
 import io.kvorum.protocol.internal.MemberContext;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryType;
@@ -30,6 +29,7 @@ import io.kvorum.server.base.Kernel;
 import io.kvorum.server.base.Limits;
 import io.kvorum.server.base.LinearizableReads;
 import io.kvorum.server.base.Proposals;
+import io.kvorum.server.share.Ledger;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -44,7 +44,8 @@ final class LeaseRig implements Proposals, WaitingCalls, LinearizableReads {
 
   final ModelStore store = new ModelStore();
   volatile long nanos = 77_000_000_000L;
-  final Lessor lessor = new Lessor(() -> nanos);
+  final Ledger ledger = new Ledger();
+  final Lessor lessor = new Lessor(() -> nanos, new LeaseOwners(ledger, () -> 4_000));
   final Machine machine = new Machine(new Machine.Parts(store, lessor, new ModelMembers(), new Alarms(), new AuthState()), this, List.of());
   volatile RaftStatus status = status(Role.FOLLOWER, 1, 0, 0, 0);
   final Kernel kernel = new Kernel(0xc, 0xa, store, () -> status, this, this, LIMITS);
@@ -123,7 +124,7 @@ final class LeaseRig implements Proposals, WaitingCalls, LinearizableReads {
       return;
     }
     waiting.put(nextId, completion);
-    LogRequest entry = request.setHeader(LogRequestHeader.newBuilder().setId(nextId++)).build();
+    LogRequest entry = request.setHeader(request.getHeader().toBuilder().setId(nextId++)).build();
     if (holdProposals) {
       held.add(entry);
     } else {

@@ -30,6 +30,8 @@ import io.kvorum.server.auth.AuthState;
 import io.kvorum.server.base.Completion;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Executors;
@@ -59,9 +61,14 @@ class LeaseServiceTest {
     final AtomicInteger calls = new AtomicInteger();
     volatile int failures;
 
+    /** The responses of the distant leader 8, which the test delivers. */
+    final BlockingQueue<Runnable> delayed = new LinkedBlockingQueue<>();
+
     private <A> void answer(long leader, Completion<A> completion, A answer) {
       if (calls.getAndIncrement() < failures) {
         completion.failed(Status.UNAVAILABLE.withDescription("connection refused").asRuntimeException());
+      } else if (leader == 8) {
+        delayed.add(() -> completion.done(answer));
       } else if (leader == 9) {
         completion.done(answer);
       }
@@ -246,6 +253,29 @@ class LeaseServiceTest {
     assertThat(hear()).isInstanceOfSatisfying(LeaseKeepAliveResponse.class, r -> assertThat(r.getTTL()).isZero());
     assertThat(hear()).isInstanceOfSatisfying(LeaseKeepAliveResponse.class, r -> assertThat(r.getTTL()).isEqualTo(60));
     assertThat(hear()).isEqualTo(END);
+  }
+
+  @Test
+  void theRenewalsOfAStreamShareOneRoundTripToADistantLeaderAndKeepTheirOrder() throws Exception {
+    rig.follow(2, 8);
+    StreamObserver<LeaseKeepAliveRequest> requests = keepAlive();
+    for (int id = 0; id <= KeepAliveStream.WINDOW; id++) {
+      requests.onNext(renewal(id));
+    }
+    requests.onCompleted();
+    List<Runnable> responses = new ArrayList<>();
+    while (responses.size() < KeepAliveStream.WINDOW) {
+      responses.add(remote.delayed.poll(20, TimeUnit.SECONDS));
+      assertThat(responses).doesNotContainNull();
+    }
+    assertThat(remote.delayed.poll(200, TimeUnit.MILLISECONDS)).isNull();
+    responses.reversed().forEach(Runnable::run);
+    remote.delayed.poll(20, TimeUnit.SECONDS).run();
+    for (long id = 0; id <= KeepAliveStream.WINDOW; id++) {
+      assertThat(((LeaseKeepAliveResponse) hear()).getID()).isEqualTo(id);
+    }
+    assertThat(hear()).isEqualTo(END);
+    assertThat(rig.lessor.owners().renewals().total()).isZero();
   }
 
   @Test

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.protocol.v1.LaggingWatcher;
 import io.kvorum.protocol.v1.LoadClient;
+import io.kvorum.server.share.Client;
 import org.junit.jupiter.api.Test;
 
 /** The rig's clock stands still, so only the bytes that were sent use up a client's share. */
@@ -23,8 +24,8 @@ class HistoryTurnsTest {
     }
 
     @Override
-    public Object identity() {
-      return name;
+    public Client identity() {
+      return Client.ofUser(name);
     }
 
     @Override

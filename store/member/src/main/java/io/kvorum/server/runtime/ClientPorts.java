@@ -7,6 +7,7 @@ import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.config.Urls;
 import io.kvorum.server.front.AcceptGate;
 import io.kvorum.server.front.AccessRules;
+import io.kvorum.server.front.ConnectionShares;
 import io.kvorum.server.front.DescriptorBudget;
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.front.GrpcPort;
@@ -23,6 +24,7 @@ import io.kvorum.server.front.PortTls;
 import io.kvorum.server.front.Redirects;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.CallMeter;
+import io.kvorum.server.share.Ledger;
 import io.kvorum.server.tls.IncomingTls;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -67,7 +69,7 @@ final class ClientPorts implements AutoCloseable {
   record Content(
       List<ServerServiceDefinition> services, List<ServerInterceptor> interceptors, CallMeter meter, OutboundBudget outbound, InboundBudget inbound, LocalPort local, HttpHandler gateway,
       HealthEndpoints health, ServerMetrics metrics,
-      Supplier<String> clusterVersion, AcceptGate entrance) {}
+      Supplier<String> clusterVersion, AcceptGate entrance, Ledger ledger, ConnectionShares.Scheduling scheduling) {}
 
   /**
    * Listens on all of them, or on none. Clients are let in with {@link Content#entrance}.
@@ -104,7 +106,7 @@ final class ClientPorts implements AutoCloseable {
     HttpHandler client = new AccessRules(config.http().cors(), config.http().hostWhitelist(), all);
     boolean split = !config.listen().clientHttpUrls().isEmpty();
     DescriptorBudget descriptors = DescriptorBudget.ofThisProcess();
-    EventLoops held = loops.behind(content.entrance()).limitedBy(descriptors.clientPorts());
+    EventLoops held = loops.behind(content.entrance()).limitedBy(descriptors.clientPorts(content.ledger(), content.scheduling()));
     EventLoops forMetrics = loops.limitedBy(descriptors.metricsPorts());
     List<ServerInterceptor> interceptors = new ArrayList<>(content.interceptors());
     HeaderTrace.of(System.getenv(), System.err::println).ifPresent(interceptors::add);

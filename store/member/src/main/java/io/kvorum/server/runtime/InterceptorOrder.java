@@ -40,8 +40,11 @@ enum InterceptorOrder {
    */
   CALL_RULES,
 
-  /** Authentication is the last check, and gives the services the identity of the caller. */
+  /** Authentication gives the services the identity of the caller. */
   ACCESS,
+
+  /** A stream counts for its user, who is known only after the wait for a new token. */
+  OPEN_STREAMS,
 
   /** The history id belongs to a service's response. This interceptor refuses nothing. */
   HISTORY_HEADER;

@@ -49,15 +49,13 @@ record LoadControl(LoadInterceptor interceptor, Admission admission, LoadService
           AdmissionConfig config = current.get().admission();
           slow.warnAfter(current.get().maintenance().warningUnaryRequestDuration());
           admission.configure(config);
-          inbound.takeTurns(config.fairShares());
           replica.watches().shareHistory(config.fairShares());
         };
     configure.run();
     current.listen(configure);
-    LoadInterceptor interceptor = new LoadInterceptor(access, table, slow, admission);
-    return new LoadControl(
-        interceptor,
-        admission,
+    LoadInterceptor interceptor =
+        new LoadInterceptor(access, replica.ledger(), table, slow, admission);
+    LoadService service =
         new LoadService(
             kernel,
             access,
@@ -65,6 +63,15 @@ record LoadControl(LoadInterceptor interceptor, Admission admission, LoadService
             peers,
             replica.watches(),
             interceptor,
-            threads.programs()));
+            threads.programs());
+    var _ =
+        threads
+            .timer()
+            .scheduleWithFixedDelay(
+                service::shareDemand,
+                Admission.DEMAND_MILLIS,
+                Admission.DEMAND_MILLIS,
+                TimeUnit.MILLISECONDS);
+    return new LoadControl(interceptor, admission, service);
   }
 }

@@ -136,9 +136,9 @@ final class Member implements AutoCloseable {
     this.network = network;
     this.threads = opened.threads;
     this.telemetry = opened.telemetry;
-    SimpleTokens simple = new SimpleTokens(System::nanoTime, config.auth().tokenTtlSeconds(), new SecureRandom(), opened.log.last().index());
+    SimpleTokens simple = new SimpleTokens(opened.ledger, System::nanoTime, config.auth().tokenTtlSeconds(), new SecureRandom(), opened.log.last().index());
     Tokens tokens = tokens(config, simple);
-    this.replica = Replica.open(genesis, opened.store, simple, limits, config.maintenance().warningApplyDuration(), threads, random, telemetry.listeners());
+    this.replica = Replica.open(genesis, opened.store, opened.ledger, simple, limits, config.maintenance().warningApplyDuration(), threads, random, telemetry.listeners());
     opened.ledger.enforceWhen(() -> current.get().admission().fairShares() || !replica.machine().quotas().table().isEmpty(), replica.auth()::isAdministrator);
     replica.members().listen(view -> directory.noteFeatureLevel(view.featureLevel()));
     current.listen(() -> replica.meter().warnAfter(current.get().maintenance().warningApplyDuration()));

@@ -11,12 +11,16 @@ import io.kvorum.server.auth.AuthState;
 import io.kvorum.server.auth.SimpleTokens;
 import io.kvorum.server.base.Kernel;
 import io.kvorum.server.base.Limits;
+import io.kvorum.server.base.MemoryShares;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.Members;
 import io.kvorum.server.kv.RevisionWaits;
+import io.kvorum.server.lease.LeaseOwners;
 import io.kvorum.server.lease.Lessor;
 import io.kvorum.server.migrate.FrozenState;
+import io.kvorum.server.propose.HeapQuota;
 import io.kvorum.server.propose.PendingCalls;
+import io.kvorum.server.share.Ledger;
 import io.kvorum.server.watch.WatchHub;
 import java.time.Duration;
 import java.util.List;
@@ -33,6 +37,7 @@ import java.util.stream.Stream;
  * @param waits reads that wait for a revision
  * @param machine what the log is applied to
  * @param meter counts what is applied and read
+ * @param ledger what each client holds on this member
  * @param kernel set once consensus is there; headers of watch answers need it
  */
 record Replica(
@@ -48,6 +53,7 @@ record Replica(
     WatchHub watches,
     Machine machine,
     ApplyMeter meter,
+    Ledger ledger,
     AtomicReference<Kernel> kernel) {
   private static final long FUTURE_READ_MILLIS = 1_000;
 
@@ -57,9 +63,10 @@ record Replica(
    * @param slowApply requests that take longer are logged
    * @param more listeners beside those that every member has
    */
-  static Replica open(Genesis genesis, MvccStore store, SimpleTokens tokens, Limits limits, Duration slowApply, Threads threads, RandomGenerator random, List<ChangeListener> more) {
+  static Replica open(Genesis genesis, MvccStore store, Ledger ledger, SimpleTokens tokens, Limits limits, Duration slowApply, Threads threads, RandomGenerator random, List<ChangeListener> more) {
     Members members = new Members(genesis);
-    Lessor lessor = new Lessor(System::nanoTime);
+    long dataBytes = MemoryShares.ofProcess().dataBytes();
+    Lessor lessor = new Lessor(System::nanoTime, new LeaseOwners(ledger, () -> HeapQuota.leaseCapacity(dataBytes, store.heapBytes())));
     Alarms alarms = new Alarms();
     AuthState auth = new AuthState(tokens);
     StandbyState standby = new StandbyState();
@@ -67,9 +74,9 @@ record Replica(
     PendingCalls calls = new PendingCalls(genesis.memberId(), System.currentTimeMillis(), System::nanoTime, limits, meter.requests());
     RevisionWaits waits = new RevisionWaits(threads.timer(), threads.readers(), FUTURE_READ_MILLIS);
     AtomicReference<Kernel> kernel = new AtomicReference<>();
-    WatchHub watches = new WatchHub(store, revision -> kernel.get().header(revision), limits, System::nanoTime, random);
+    WatchHub watches = new WatchHub(ledger, store, revision -> kernel.get().header(revision), limits, System::nanoTime, random);
     Machine machine = new Machine(new Machine.Parts(store, lessor, members, alarms, auth, standby), calls, Stream.concat(Stream.of(watches, waits), more.stream()).toList(), meter);
-    return new Replica(store, members, lessor, alarms, auth, standby, tokens, calls, waits, watches, machine, meter, kernel);
+    return new Replica(store, members, lessor, alarms, auth, standby, tokens, calls, waits, watches, machine, meter, ledger, kernel);
   }
 
   /** Everything as of one position in the log; only where that position cannot move: on the raft thread. */

@@ -16,12 +16,14 @@ import io.kvorum.server.auth.AccessInterceptor;
 import io.kvorum.server.auth.AuthService;
 import io.kvorum.server.auth.ClientProposals;
 import io.kvorum.server.auth.OwnProposals;
+import io.kvorum.server.auth.PasswordQueue;
 import io.kvorum.server.auth.Tokens;
 import io.kvorum.server.backup.service.BackupService;
 import io.kvorum.server.backup.service.ChainMarks;
 import io.kvorum.server.backup.service.MemberState;
 import io.kvorum.server.base.Kernel;
 import io.kvorum.server.base.MemoryShares;
+import io.kvorum.server.base.Proposals;
 import io.kvorum.server.cluster.ClusterService;
 import io.kvorum.server.cluster.MembershipProposals;
 import io.kvorum.server.cluster.Promotion;
@@ -42,6 +44,7 @@ import io.kvorum.server.kv.LeaderlessStreams;
 import io.kvorum.server.kv.OpenCallLimiter;
 import io.kvorum.server.lease.LeaseKeeper;
 import io.kvorum.server.lease.LeaseService;
+import io.kvorum.server.lease.LeaseShares;
 import io.kvorum.server.lease.LeasesService;
 import io.kvorum.server.lease.LocalLeases;
 import io.kvorum.server.maintenance.ContentHash;
@@ -54,6 +57,7 @@ import io.kvorum.server.metrics.ProcessMetrics;
 import io.kvorum.server.peer.PeerCalls;
 import io.kvorum.server.peer.PeerTransport;
 import io.kvorum.server.propose.HeapQuota;
+import io.kvorum.server.quota.StorageShares;
 import io.kvorum.server.recipe.ElectionService;
 import io.kvorum.server.recipe.LockService;
 import io.kvorum.server.standby.LagMeter;
@@ -116,7 +120,7 @@ final class Services {
   final ContentHash hash;
   final StandbySupervisor standby;
   final LoadControl load;
-  private final InboundBudget inbound = new InboundBudget(Math.max(INBOUND_BYTES_LEAST, Runtime.getRuntime().maxMemory() / INBOUND_SHARE), System::nanoTime);
+  private final InboundBudget inbound;
 
   private BackupService backups;
   private Reloader reloader;
@@ -129,12 +133,13 @@ final class Services {
     this.current = current;
     this.config = current.get();
     this.kernel = kernel;
+    this.inbound = new InboundBudget(replica.ledger(), Math.max(INBOUND_BYTES_LEAST, Runtime.getRuntime().maxMemory() / INBOUND_SHARE), System::nanoTime);
     this.access = new Access(replica.auth(), tokens);
     HeapQuota heapQuota = new HeapQuota(kernel.proposals(), kernel.store()::heapBytes, replica.lessor()::size, MemoryShares.ofProcess().dataBytes(), System::nanoTime);
     LocalCluster local = new LocalCluster(kernel.with(new OwnProposals(heapQuota)), replica.standby(), replica.lessor(), replica.auth(), replica.members(), new LagMeter(System.nanoTime()), downloads);
     this.standby = new StandbySupervisor(local, () -> current.get().standby(), threads.timer());
     current.listen(standby::reload);
-    this.clients = kernel.with(new ClientProposals(telemetry.ofClients(new StandbyProposals(heapQuota, standby)), access));
+    this.clients = kernel.with(new ClientProposals(telemetry.ofClients(new StandbyProposals(withinShares(heapQuota, replica), standby)), access));
     this.replica = replica;
     this.threads = threads;
     this.calls = new PeerCalls(transport, kernel.limits());
@@ -146,6 +151,15 @@ final class Services {
     this.hash = new ContentHash(kernel, threads.workers());
     this.load = LoadControl.start(current, kernel, access, replica, calls, threads, inbound);
     threads.timer().scheduleWithFixedDelay(tokens::sweep, SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  private Proposals withinShares(Proposals log, Replica state) {
+    long dataBytes = MemoryShares.ofProcess().dataBytes();
+    StorageShares.Capacity capacity =
+        new StorageShares.Capacity(
+            () -> kernel.limits().quotaBytes(), () -> dataBytes - HeapQuota.usedBytes(0, state.lessor().size()), () -> state.members().view().members().size());
+    Proposals storage = new StorageShares(log, state.ledger(), kernel.store(), state.machine().quotas()::table, access::mayWrite, capacity);
+    return new LeaseShares(storage, state.lessor(), () -> current.get().admission().leaseKeysMax());
   }
 
   /**
@@ -176,7 +190,7 @@ final class Services {
             new ClusterService(
                     clients, replica.members(), rules, changes, promotion, () -> current.get().cluster().maxLearners(), () -> System.currentTimeMillis() / 1000)
                 .bindService(),
-            new AuthService(clients, kernel.proposals(), access, replica.auth(), threads.passwords(), config.auth().bcryptCost()).bindService(),
+            new AuthService(clients, kernel.proposals(), access, replica.auth(), new PasswordQueue(replica.ledger(), threads.passwords()), config.auth().bcryptCost()).bindService(),
             new MaintenanceService(
                     clients, replica.members(), replica.alarms(), node, hash, snapshots(node), () -> current.get().maintenance().configuredQuotaBytes(), grpcHealth)
                 .bindService(),
@@ -201,7 +215,7 @@ final class Services {
             member, meter, new MaintenanceTimes(meter, snapshotDurations), callRules, health, replica.auth(), replica.alarms(), replica.meter(), replica.lessor(), replica.watches(),
             leases, localLeases, promotion, new StandbyMetrics(standby::status),
             new CertificateExpiry(own.certificates), new ProcessMetrics()));
-    OutboundBudget outbound = new OutboundBudget(Math.max(OUTBOUND_BYTES_LEAST, Runtime.getRuntime().maxMemory() / OUTBOUND_SHARE), MemoryShares.ofProcess().networkBufferBytes(), System::nanoTime);
+    OutboundBudget outbound = new OutboundBudget(replica.ledger(), Math.max(OUTBOUND_BYTES_LEAST, Runtime.getRuntime().maxMemory() / OUTBOUND_SHARE), MemoryShares.ofProcess().networkBufferBytes(), System::nanoTime);
     all.add(outbound);
     all.add(new UsageMetrics(kernel.store(), replica.machine().quotas(), () -> current.get().usageMetricsPrefixes()));
     all.add(inbound);
@@ -210,7 +224,7 @@ final class Services {
     ServerMetrics metrics = new ServerMetrics(all, node::status);
     return new ClientPorts.Content(
         services, interceptors(node, callRules), meter, outbound, inbound, local, new Gateway(local::channel, threads.programs(), kernel.limits().maxMessageBytes()), health, metrics,
-        () -> replica.members().view().clusterVersion(), entrance);
+        () -> replica.members().view().clusterVersion(), entrance, replica.ledger(), load.admission());
   }
 
   private List<ServerInterceptor> interceptors(RaftNode node, CallRules callRules) {
@@ -219,7 +233,9 @@ final class Services {
     Map<InterceptorOrder, ServerInterceptor> all = new EnumMap<>(InterceptorOrder.class);
     telemetry.addInterceptors(all, permissions);
     all.put(InterceptorOrder.LOAD, load.interceptor());
-    all.put(InterceptorOrder.OPEN_CALLS, new OpenCallLimiter(MemoryShares.ofProcess().openCalls()));
+    OpenCallLimiter open = new OpenCallLimiter(replica.ledger(), MemoryShares.ofProcess().openCalls());
+    all.put(InterceptorOrder.OPEN_CALLS, open.calls());
+    all.put(InterceptorOrder.OPEN_STREAMS, open.streams());
     all.put(InterceptorOrder.RESPONSE_MEMORY, new AnswerLimits());
     all.put(InterceptorOrder.STANDBY, new StandbyInterceptor(standby));
     all.put(InterceptorOrder.CALL_RULES, callRules);

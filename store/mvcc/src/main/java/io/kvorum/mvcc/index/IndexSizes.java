@@ -22,6 +22,34 @@ final class IndexSizes implements KeySizes {
   }
 
   @Override
+  public long heapBytes(byte[] from, byte[] to) {
+    return IndexView.isEmptyRange(from, to) ? 0 : heapBytes(view.root(), from, to);
+  }
+
+  static long heapBytes(Node node, byte[] from, byte[] to) {
+    return switch (node) {
+      case Leaf leaf -> {
+        int first = from == null ? 0 : leaf.lowerBound(from);
+        int end = to == null ? leaf.size() : leaf.lowerBound(to);
+        long packed =
+            end - first == leaf.size()
+                ? leaf.heapBytes()
+                : leaf.heapBytes() * (end - first) / leaf.size();
+        yield packed + leaf.spilledBytes(first, end);
+      }
+      case Inner inner -> {
+        int first = from == null ? 0 : inner.childFor(from);
+        int last = to == null ? inner.size() - 1 : inner.childFor(to);
+        long sum = 0;
+        for (int i = first; i <= last; i++) {
+          sum += heapBytes(inner.child(i), i == first ? from : null, i == last ? to : null);
+        }
+        yield sum;
+      }
+    };
+  }
+
+  @Override
   public byte[] lastKey(byte[] from, byte[] to) {
     byte[] key = keyBefore(view.root(), to);
     return key == null || (from != null && Arrays.compareUnsigned(key, from) < 0) ? null : key;

@@ -55,20 +55,7 @@ public final class IndexView {
 
   /** Estimates the heap that the index takes; visits every leaf. */
   public long heapBytes() {
-    return heapBytes(root);
-  }
-
-  private static long heapBytes(Node node) {
-    return switch (node) {
-      case Leaf leaf -> leaf.heapBytes() + leaf.spilledBytes();
-      case Inner inner -> {
-        long sum = 0;
-        for (int i = 0; i < inner.size(); i++) {
-          sum += heapBytes(inner.child(i));
-        }
-        yield sum;
-      }
-    };
+    return IndexSizes.heapBytes(root, null, null);
   }
 
   public Scan scan(byte[] from, byte[] to) {

@@ -112,8 +112,13 @@ final class Leaf extends Node {
 
   /** Estimates the heap of the spilled revisions. */
   long spilledBytes() {
+    return spilledBytes(0, size());
+  }
+
+  /** The same for the keys from one position to before another. */
+  long spilledBytes(int first, int end) {
     long bytes = 0;
-    for (int i = 0; spill != null && i < spill.length; i++) {
+    for (int i = first; spill != null && i < end; i++) {
       bytes += spill[i] == null ? 0 : (long) SPILLED_REVISION_BYTES * spill[i].size();
     }
     return bytes;

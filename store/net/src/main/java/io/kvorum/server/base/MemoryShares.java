@@ -42,6 +42,11 @@ public record MemoryShares(long heapBytes) {
     return heapBytes / 4 / 4_096;
   }
 
+  /** How many connections clients may share, at about 16 KiB each in a third of the heap. */
+  public long connections() {
+    return heapBytes / 3 / 16_384;
+  }
+
   /**
    * Heap for changes that wait for the watch thread. The backlogs of slow clients get the same
    * amount again.

@@ -67,7 +67,7 @@ public record CallOrigin(String protocol, String address, String partOf, String 
     headers.put(KEY, text.getBytes(StandardCharsets.UTF_8));
   }
 
-  private static String address(SocketAddress remote) {
+  static String address(SocketAddress remote) {
     return switch (remote) {
       case null -> "";
       case InetSocketAddress inet ->

@@ -1,6 +1,8 @@
 package io.kvorum.server.front;
 
 import io.grpc.Attributes;
+import io.grpc.Status;
+import io.kvorum.server.share.Account;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -8,23 +10,26 @@ import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.ChannelPromise;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.concurrent.Executor;
+import java.util.Objects;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 
 /**
  * One gRPC connection of a client port, which can give up its event loop for the other connections.
  *
  * <p>Netty reads a busy connection again through the task queue, and runs dozens of such tasks
- * before it polls other sockets. With fair shares, a connection that has used {@link #TURN_NANOS}
- * therefore stops reading until the loop has polled. It must be the first handler of the pipeline,
- * because the TLS and HTTP/2 handlers ask for more whenever autoRead is off.
+ * before it polls other sockets. A connection that has used its {@link EventLoopTurn} therefore
+ * stops reading until the loop has polled. With fair shares, all connections of a client share that
+ * turn. This must be the first handler of the pipeline, because the TLS and HTTP/2 handlers ask for
+ * more whenever autoRead is off.
  *
- * <p>Without fair shares a turn is {@link #LONG_TURN_NANOS}, and reads are sliced only after one
- * has taken that long. This keeps a flood of small frames from stalling the loop for seconds.
+ * <p>A turn is {@link #TURN_NANOS} while other clients need the member. Otherwise it is {@link
+ * #LONG_TURN_NANOS}, and reads are sliced only after one has taken that long. This keeps a flood of
+ * small frames from stalling the loop for seconds.
  *
- * <p>With fair shares, writes take turns too. After {@link #TURN_BYTES}, the channel counts as not
- * writable until the loop has polled, which makes HTTP/2 hold back the rest of a large response.
+ * <p>During short turns, writes take turns too. After {@link #TURN_BYTES}, the channel counts as
+ * not writable until the loop has polled, which makes HTTP/2 hold back the rest of a large
+ * response.
  *
  * <p>All methods except {@link #eventLoop} run on the event loop.
  */
@@ -45,23 +50,39 @@ public final class ClientConnection extends ChannelDuplexHandler {
   /** The bit of Netty's user-defined writability that this class owns. */
   private static final int WRITABILITY = 1;
 
-  private final BooleanSupplier takesTurns;
+  /** Null on a port without shares. */
+  private ConnectionShares.Owner owner;
+
+  private EventLoopTurn ownTurn;
 
   /** The rest of the read in which a pause began. It is bounded by the socket's buffer. */
   private final Deque<ByteBuf> unread = new ArrayDeque<>(1);
 
   private ChannelHandlerContext context;
   private int sliceBytes = WHOLE_READ_BYTES;
-  private long usedNanos;
   private boolean paused;
   private long writtenBytes;
   private Object attachment;
 
-  ClientConnection(BooleanSupplier takesTurns) {
-    this.takesTurns = takesTurns;
+  ClientConnection() {}
+
+  /** Counts the connection for a client, unless it has one. Returns why that failed, or OK. */
+  public Status identify(Account client) {
+    return owner == null ? Status.OK : owner.identify(client);
   }
 
-  public Executor eventLoop() {
+  /** Notes that the connection is about to say whose it is. */
+  public void loginBegins() {
+    if (owner != null) {
+      owner.loginBegins();
+    }
+  }
+
+  private boolean mustYield() {
+    return owner != null && owner.mustYield();
+  }
+
+  public ScheduledExecutorService eventLoop() {
     return context.executor();
   }
 
@@ -81,7 +102,6 @@ public final class ClientConnection extends ChannelDuplexHandler {
       return;
     }
     paused = true;
-    usedNanos = 0;
     context.channel().config().setAutoRead(false);
     var _ = context.executor().schedule(this::resume, nanos, TimeUnit.NANOSECONDS);
   }
@@ -98,7 +118,16 @@ public final class ClientConnection extends ChannelDuplexHandler {
   }
 
   private void deliver() {
-    boolean fair = takesTurns.getAsBoolean();
+    boolean fair = mustYield();
+    EventLoopTurn turn =
+        owner == null ? ownTurn : Objects.requireNonNullElse(owner.sharedTurn(), ownTurn);
+    if (paused) {
+      context.channel().config().setAutoRead(false);
+    } else if (turn.isOver()) {
+      // Most connections send nothing more meanwhile, so the system calls for autoRead can wait.
+      paused = true;
+      turn.await(this::resume);
+    }
     while (!paused && !unread.isEmpty()) {
       ByteBuf first = unread.getFirst();
       int most = fair ? SLICE_BYTES : sliceBytes;
@@ -108,10 +137,11 @@ public final class ClientConnection extends ChannelDuplexHandler {
       long tookNanos = System.nanoTime() - began;
       sliceBytes =
           tookNanos > LONG_TURN_NANOS ? SLICE_BYTES : Math.min(2 * sliceBytes, WHOLE_READ_BYTES);
-      usedNanos += tookNanos;
-      if (usedNanos > (fair ? TURN_NANOS : LONG_TURN_NANOS)) {
-        // Any delay will do: scheduled tasks run only after the next poll.
-        pause(1);
+      turn.charge(began + tookNanos, tookNanos, fair ? TURN_NANOS : LONG_TURN_NANOS);
+      if (turn.isOver() && !paused) {
+        paused = true;
+        context.channel().config().setAutoRead(false);
+        turn.await(this::resume);
       }
     }
   }
@@ -119,6 +149,8 @@ public final class ClientConnection extends ChannelDuplexHandler {
   @Override
   public void handlerAdded(ChannelHandlerContext added) {
     context = added;
+    owner = ConnectionShares.ownerOf(added.channel());
+    ownTurn = new EventLoopTurn(added.executor());
   }
 
   @Override
@@ -141,11 +173,11 @@ public final class ClientConnection extends ChannelDuplexHandler {
 
   @Override
   public void write(ChannelHandlerContext from, Object message, ChannelPromise promise) {
-    if (takesTurns.getAsBoolean()
-        && writtenBytes < TURN_BYTES
-        && message instanceof ByteBuf bytes) {
+    if (writtenBytes < TURN_BYTES && message instanceof ByteBuf bytes) {
       writtenBytes += bytes.readableBytes();
-      if (writtenBytes >= TURN_BYTES) {
+      if (writtenBytes >= TURN_BYTES && !mustYield()) {
+        writtenBytes = 0;
+      } else if (writtenBytes >= TURN_BYTES) {
         setWritable(false);
         var _ = from.executor().schedule(this::resumeWriting, 1, TimeUnit.NANOSECONDS);
       }
@@ -168,7 +200,7 @@ public final class ClientConnection extends ChannelDuplexHandler {
 
   @Override
   public void read(ChannelHandlerContext from) {
-    if (!paused) {
+    if (!paused || from.channel().config().isAutoRead()) {
       from.read();
     }
   }

@@ -5,8 +5,10 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelInitializer;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * Bounds the open connections of a group of ports. At the limit the ports stop accepting, as etcd's
@@ -20,6 +22,7 @@ public final class ConnectionLimit {
   private final long connectionsMax;
   private final long descriptorLimit;
   private final Set<Channel> paused = new HashSet<>();
+  private final Consumer<Channel> registered;
   private long open;
   private boolean warned;
 
@@ -30,6 +33,13 @@ public final class ConnectionLimit {
    * @param descriptorLimit the limit of the process, for the warning
    */
   ConnectionLimit(String ports, long connectionsMax, long descriptorLimit) {
+    this(ports, connectionsMax, descriptorLimit, _ -> {});
+  }
+
+  /** Creates a limit that passes each connection to {@code registered}, on its event loop. */
+  ConnectionLimit(
+      String ports, long connectionsMax, long descriptorLimit, Consumer<Channel> registered) {
+    this.registered = registered;
     this.ports = ports;
     this.connectionsMax = connectionsMax;
     this.descriptorLimit = descriptorLimit;
@@ -42,9 +52,17 @@ public final class ConnectionLimit {
       public void channelRead(ChannelHandlerContext context, Object accepted) {
         opened(context.channel());
         var _ = ((Channel) accepted).closeFuture().addListener(_ -> closed());
+        ((Channel) accepted).pipeline().addLast(new Registration());
         context.fireChannelRead(accepted);
       }
     };
+  }
+
+  private final class Registration extends ChannelInitializer<Channel> {
+    @Override
+    protected void initChannel(Channel connection) {
+      registered.accept(connection);
+    }
   }
 
   private synchronized void opened(Channel listener) {

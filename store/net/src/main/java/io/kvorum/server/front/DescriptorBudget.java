@@ -1,6 +1,8 @@
 package io.kvorum.server.front;
 
+import io.kvorum.server.base.MemoryShares;
 import io.kvorum.server.metrics.ProcessMetrics;
+import io.kvorum.server.share.Ledger;
 
 /**
  * Divides the free file descriptors of a process, so that clients cannot use up those needed for
@@ -24,6 +26,13 @@ public record DescriptorBudget(long limit, long open) {
   /** A new limit, for all client ports together. */
   public ConnectionLimit clientPorts() {
     return new ConnectionLimit("client", clients(), limit);
+  }
+
+  /** A new limit, for all client ports together, that also gives each client its share. */
+  public ConnectionLimit clientPorts(Ledger ledger, ConnectionShares.Scheduling scheduling) {
+    long capacity = Math.min(clients(), MemoryShares.ofProcess().connections());
+    return new ConnectionLimit(
+        "client", clients(), limit, new ConnectionShares(ledger, capacity, scheduling)::opened);
   }
 
   /** A new limit, for all peer ports together. */

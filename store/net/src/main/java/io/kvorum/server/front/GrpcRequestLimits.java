@@ -178,7 +178,7 @@ final class GrpcRequestLimits extends Http2FrameListenerDecorator {
       } else if (budget.take(remaining)) {
         held = remaining;
       } else {
-        refuse(markers.refuseOverBudget());
+        refuse(markers.refuseOverBudget(budget.refusal()));
       }
     }
 

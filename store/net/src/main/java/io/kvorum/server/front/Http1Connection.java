@@ -74,11 +74,12 @@ final class Http1Connection extends ChannelDuplexHandler {
       ChannelPipeline pipeline, HttpHandler handler, int maxBodyBytes, boolean secure, OutboundBudget outbound, InboundBudget inbound, InboundBudget headers) {
     pipeline.addLast(new IdleStateHandler(0, 0, IDLE_SECONDS, TimeUnit.SECONDS));
     HeaderLimits.installCodec(pipeline, headers);
+    InboundBudget requests = inbound == null ? null : inbound.forConnection(pipeline.channel());
     if (inbound != null) {
-      pipeline.addLast(new BodyLimits(inbound));
+      pipeline.addLast(new BodyLimits(requests));
     }
     pipeline.addLast(new HttpObjectAggregator(maxBodyBytes));
-    pipeline.addLast(new Http1Connection(handler, maxBodyBytes, secure, outbound == null ? null : outbound.connect(pipeline.channel()), inbound));
+    pipeline.addLast(new Http1Connection(handler, maxBodyBytes, secure, outbound == null ? null : outbound.connect(pipeline.channel()), requests));
   }
 
   @Override

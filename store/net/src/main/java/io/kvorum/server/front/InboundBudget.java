@@ -1,17 +1,26 @@
 package io.kvorum.server.front;
 
+import io.grpc.Status;
+import io.kvorum.client.EtcdError;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
+import io.kvorum.server.share.Account;
+import io.kvorum.server.share.Ledger;
+import io.kvorum.server.share.Pool;
+import io.kvorum.server.share.Resource;
+import io.netty.channel.Channel;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Limits the total size of the requests that are being received or processed on all connections. A
  * request counts with its announced length until its call closes. A request that exceeds the budget
  * is rejected with {@code too many requests}, unless it is the only one. Small requests are not
- * counted, because the call itself costs as much. Thread-safe.
+ * counted, because the call itself costs as much. Each connection takes through a {@link
+ * #forConnection view}, which charges its owner. Thread-safe.
  */
 public final class InboundBudget implements MetricSource {
   static final int SMALL_BYTES = 4 << 10;
@@ -22,43 +31,61 @@ public final class InboundBudget implements MetricSource {
    */
   static final long UPSTREAM_LIMIT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  private final long totalBytes;
-  private final LongSupplier nanoTime;
-  private final AtomicLong held = new AtomicLong();
-  private final LongAdder refused = new LongAdder();
+  private final Shared shared;
+  private final Supplier<Account> owner;
 
-  private volatile UpstreamLimit upstreamLimit;
-  private volatile boolean takesTurns;
+  // What was taken through this view, and for whom.
+  private Account account;
+  private long heldHere;
 
   private record UpstreamLimit(int messageBytes, long at) {}
 
+  private record Shared(
+      Pool pool,
+      LongSupplier nanoTime,
+      LongAdder refused,
+      AtomicReference<UpstreamLimit> upstreamLimit) {}
+
+  /** Creates a budget that does not tell clients apart. */
   public InboundBudget(long totalBytes, LongSupplier nanoTime) {
-    this.totalBytes = totalBytes;
-    this.nanoTime = nanoTime;
+    this(new Ledger(), totalBytes, nanoTime);
+  }
+
+  public InboundBudget(Ledger ledger, long totalBytes, LongSupplier nanoTime) {
+    this(
+        new Shared(
+            ledger.pool(Resource.REQUEST_MEMORY, totalBytes),
+            nanoTime,
+            new LongAdder(),
+            new AtomicReference<>()),
+        ledger::nobody);
+  }
+
+  private InboundBudget(Shared shared, Supplier<Account> owner) {
+    this.shared = shared;
+    this.owner = owner;
+    this.account = owner.get();
+  }
+
+  /** Returns a view of the same memory that charges the connection's owner. */
+  InboundBudget forConnection(Channel connection) {
+    ConnectionShares.Owner known = ConnectionShares.ownerOf(connection);
+    return known == null ? this : new InboundBudget(shared, known::account);
   }
 
   public long totalBytes() {
-    return totalBytes;
-  }
-
-  /** Sets whether busy connections give way to others; see {@link ClientConnection}. */
-  public void takeTurns(boolean enabled) {
-    takesTurns = enabled;
-  }
-
-  boolean takesTurns() {
-    return takesTurns;
+    return shared.pool.capacity();
   }
 
   /** Rejects larger requests for one minute, because the upstream server would reject them. */
   public void refuseAbove(int messageBytes) {
-    upstreamLimit = new UpstreamLimit(messageBytes, nanoTime.getAsLong());
+    shared.upstreamLimit.set(new UpstreamLimit(messageBytes, shared.nanoTime.getAsLong()));
   }
 
   /** Returns the current maximum request size, given the port's own maximum. */
   int largest(int maxMessageBytes) {
-    UpstreamLimit now = upstreamLimit;
-    return now == null || nanoTime.getAsLong() - now.at > UPSTREAM_LIMIT_NANOS
+    UpstreamLimit now = shared.upstreamLimit.get();
+    return now == null || shared.nanoTime.getAsLong() - now.at > UPSTREAM_LIMIT_NANOS
         ? maxMessageBytes
         : Math.min(now.messageBytes, maxMessageBytes);
   }
@@ -69,22 +96,36 @@ public final class InboundBudget implements MetricSource {
   }
 
   /** Tries to reserve more bytes for a request that already holds {@code ownBytes}. */
-  boolean takeMore(long ownBytes, long bytes) {
-    long now = held.addAndGet(bytes);
-    if (now <= totalBytes || now == ownBytes + bytes) {
-      return true;
+  synchronized boolean takeMore(long ownBytes, long bytes) {
+    Pool pool = shared.pool;
+    Account now = owner.get();
+    if (now != account) {
+      pool.release(account, heldHere);
+      pool.take(now, heldHere);
+      account = now;
     }
-    held.addAndGet(-bytes);
-    refused.increment();
-    return false;
+    if (pool.total() == ownBytes) {
+      pool.take(account, bytes);
+    } else if (!pool.tryTake(account, bytes)) {
+      shared.refused.increment();
+      return false;
+    }
+    heldHere += bytes;
+    return true;
   }
 
-  void release(long bytes) {
-    held.addAndGet(-bytes);
+  synchronized void release(long bytes) {
+    heldHere -= bytes;
+    shared.pool.release(account, bytes);
+  }
+
+  /** Returns the error for a request that found no room. */
+  Status refusal() {
+    return shared.pool.refusal(owner.get(), EtcdError.TOO_MANY_REQUESTS.status());
   }
 
   long heldBytes() {
-    return held.get();
+    return shared.pool.total();
   }
 
   @Override
@@ -92,10 +133,10 @@ public final class InboundBudget implements MetricSource {
     out.gauge(
         "kvorum_client_requests_held_bytes",
         "Bytes of large client requests that are being received or processed.",
-        held.get());
+        heldBytes());
     out.counter(
         "kvorum_client_requests_refused_total",
         "Client requests refused because too many bytes of large requests were in progress.",
-        refused.sum());
+        shared.refused.sum());
   }
 }

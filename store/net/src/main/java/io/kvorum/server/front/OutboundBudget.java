@@ -1,9 +1,16 @@
 package io.kvorum.server.front;
 
 import io.grpc.Attributes;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import io.kvorum.client.EtcdError;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
+import io.kvorum.server.share.Account;
+import io.kvorum.server.share.Ledger;
+import io.kvorum.server.share.Pool;
+import io.kvorum.server.share.Resource;
 import io.netty.channel.Channel;
 import java.util.LinkedHashSet;
 import java.util.Set;
@@ -13,6 +20,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Bounds the bytes of answers that their readers have not taken. An answer is encoded as a whole and waits in the buffers of its connection, so a reader that takes
@@ -23,6 +31,7 @@ import java.util.function.LongSupplier;
  *       reader has taken some; each answer that was begun before still comes.
  *   <li>All together hold no more than a given total: an answer to a read that does not fit is refused, unless it is the only one; small ones have a quarter more.
  *   <li>Watch responses are counted apart, so that a large fan-out does not make reads fail. They have half of that total, or are the only one, and wait when there is no room.
+ *   <li>While shares are enforced, each client has its {@link Pool share} of both. A client that holds nothing may also have one response above its share, while three quarters are free.
  *   <li>Nothing takes the sum of both above the ceiling, not even the response to a write, and no response is larger than two thirds of it.
  *   <li>When one is refused, connections that are too slow are closed: those whose oldest large answer has waited ten seconds, and a second for each mebibyte they hold.
  * </ul>
@@ -43,8 +52,12 @@ public final class OutboundBudget implements MetricSource {
 
   private final long totalBytes;
   private final long ceilingBytes;
-  private final AtomicLong heldByWatches = new AtomicLong();
+  private final Ledger ledger;
+  private final Pool responses;
+  private final Pool events;
   private final LongSupplier nanoTime;
+
+  /** The true size of all responses and events, for the ceiling. */
   private final AtomicLong held = new AtomicLong();
   private final AtomicLong looked;
   private final LongAdder refused = new LongAdder();
@@ -57,6 +70,13 @@ public final class OutboundBudget implements MetricSource {
   }
 
   public OutboundBudget(long totalBytes, long ceilingBytes, LongSupplier nanoTime) {
+    this(new Ledger(), totalBytes, ceilingBytes, nanoTime);
+  }
+
+  public OutboundBudget(Ledger ledger, long totalBytes, long ceilingBytes, LongSupplier nanoTime) {
+    this.ledger = ledger;
+    this.responses = ledger.pool(Resource.RESPONSE_MEMORY, totalBytes);
+    this.events = ledger.pool(Resource.EVENT_MEMORY, totalBytes / 2);
     this.ceilingBytes = ceilingBytes;
     this.totalBytes = totalBytes;
     this.nanoTime = nanoTime;
@@ -65,15 +85,11 @@ public final class OutboundBudget implements MetricSource {
 
   /** For a new connection, until it closes. */
   Connection connect(Channel channel) {
+    ConnectionShares.Owner owner = ConnectionShares.ownerOf(channel);
     Connection connection =
-        connect(String.valueOf(channel.remoteAddress()), () -> channel.eventLoop().execute(() -> channel.pipeline().firstContext().close()));
-    channel.closeFuture().addListener(done -> connections.remove(connection));
-    return connection;
-  }
-
-  Connection connect(String remote, Runnable close) {
-    Connection connection = new Connection(remote, close);
+        new Connection(String.valueOf(channel.remoteAddress()), owner == null ? ledger::nobody : owner::account, () -> channel.eventLoop().execute(() -> channel.pipeline().firstContext().close()));
     connections.add(connection);
+    channel.closeFuture().addListener(done -> connections.remove(connection));
     return connection;
   }
 
@@ -81,15 +97,32 @@ public final class OutboundBudget implements MetricSource {
     return held.get();
   }
 
-  /** Adds bytes to one of the two counters, if they are within its limit or alone in it, and within the ceiling. */
-  private boolean take(AtomicLong counter, long bytes, long limit) {
-    long now = counter.addAndGet(bytes);
-    if ((now <= limit || now == bytes) && (bytes <= SMALL_BYTES || held.get() + heldByWatches.get() <= ceilingBytes)) {
-      return true;
+  /**
+   * Takes room for a response, and returns the bytes that count for its client, or -1. A response above the share counts as a full share, so that the others keep theirs.
+   *
+   * @param written whether the response belongs to a write, which only the ceiling refuses
+   */
+  private synchronized long take(Pool pool, Resource resource, Account account, long bytes, boolean written) {
+    if (bytes > SMALL_BYTES && held.get() + bytes > ceilingBytes) {
+      return -1;
     }
-    counter.addAndGet(-bytes);
-    closeSlow();
-    return false;
+    long counted = bytes;
+    boolean exempt;
+    if (ledger.isEnforced()) {
+      long room = Math.max(0, pool.limit(account) - account.held(resource));
+      exempt = written || (account.held(resource) == 0 && pool.total() <= pool.capacity() / 4);
+      // Small responses keep their extra room, so that a client can go on while it reads a large one.
+      exempt |= bytes <= SMALL_BYTES && pool == responses && held.get() + bytes <= totalBytes + totalBytes / 4;
+      counted = exempt ? Math.min(bytes, room) : bytes;
+    } else {
+      exempt = written || pool.total() == 0 || (bytes <= SMALL_BYTES && pool.total() + bytes <= totalBytes + totalBytes / 4);
+    }
+    if (!exempt && !pool.admits(account, bytes)) {
+      return -1;
+    }
+    pool.take(account, counted);
+    held.addAndGet(bytes);
+    return counted;
   }
 
   private void closeSlow() {
@@ -109,7 +142,7 @@ public final class OutboundBudget implements MetricSource {
 
   @Override
   public void collect(MetricsText out) {
-    out.gauge("kvorum_client_answers_held_bytes", "Bytes of responses that clients have not read yet.", held.get() + heldByWatches.get());
+    out.gauge("kvorum_client_answers_held_bytes", "Bytes of responses that clients have not read yet.", held.get());
     out.counter("kvorum_client_answers_refused_total", "Responses refused because clients had left too many bytes unread.", refused.sum());
     out.counter("kvorum_client_slow_connections_closed_total", "Connections closed because the client read its responses too slowly.", closed.sum());
   }
@@ -117,6 +150,7 @@ public final class OutboundBudget implements MetricSource {
   /** What one connection's reader has not taken. Any thread. */
   public final class Connection {
     private final String remote;
+    private final Supplier<Account> owner;
     private final Runnable close;
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicLong eventBytes = new AtomicLong();
@@ -124,7 +158,8 @@ public final class OutboundBudget implements MetricSource {
     private final LinkedHashSet<Runnable> waiting = new LinkedHashSet<>();
     private boolean draining;
 
-    private Connection(String remote, Runnable close) {
+    private Connection(String remote, Supplier<Account> owner, Runnable close) {
+      this.owner = owner;
       this.remote = remote;
       this.close = close;
     }
@@ -152,31 +187,46 @@ public final class OutboundBudget implements MetricSource {
       return Math.min(Integer.MAX_VALUE, ceilingBytes / 3 * 2);
     }
 
-    /** Holds the bytes of the response to a write; null only when they would pass the ceiling. */
-    public Held hold(long size) {
-      return holdResponse(size, Long.MAX_VALUE);
+    /** Holds the bytes of an answer for the connection's owner; null when there is no room. */
+    Held tryHold(long size) {
+      return holdResponse(owner.get(), size, false);
     }
 
-    /** Holds the bytes of an answer; null when there is no room in all. */
-    public Held tryHold(long size) {
-      return holdResponse(size, size <= SMALL_BYTES ? totalBytes + totalBytes / 4 : totalBytes);
+    /** Holds the bytes of a call's response; null when there is no room. The response to a write has room up to the ceiling. */
+    public Held tryHold(ServerCall<?, ?> call, long size, boolean written) {
+      return holdResponse(ledger.accountOf(call), size, written);
+    }
+
+    /** Whether the call's client has used up its share, and the unread responses are close to the ceiling. Its writes with large responses must then not begin. */
+    public boolean isAtShare(ServerCall<?, ?> call) {
+      return held.get() > ceilingBytes / 4 * 3 && ledger.isEnforced() && !responses.admits(ledger.accountOf(call), 1);
+    }
+
+    /** The error for a call whose response has no room. */
+    public Status refusal(ServerCall<?, ?> call) {
+      return responses.refusal(ledger.accountOf(call), EtcdError.TOO_MANY_REQUESTS.status());
     }
 
     /** Holds the bytes of a watch response; null when it has to wait. They do not hold up the connection's other calls. */
-    public Held tryHoldEvents(long size) {
-      return take(heldByWatches, size, totalBytes / 2) ? holding(size, heldByWatches, eventBytes) : null;
+    public Held tryHoldEvents(ServerCall<?, ?> call, long size) {
+      Account account = ledger.accountOf(call);
+      return holding(size, events, account, take(events, Resource.EVENT_MEMORY, account, size, false), eventBytes);
     }
 
-    private Held holdResponse(long size, long limit) {
-      if (take(held, size, limit)) {
-        return holding(size, held, bytes);
+    private Held holdResponse(Account account, long size, boolean written) {
+      Held answer = holding(size, responses, account, take(responses, Resource.RESPONSE_MEMORY, account, size, written), bytes);
+      if (answer == null) {
+        refused.increment();
       }
-      refused.increment();
-      return null;
+      return answer;
     }
 
-    private Held holding(long size, AtomicLong ofAll, AtomicLong ofConnection) {
-      Held answer = new Held(this, size, nanoTime.getAsLong(), ofAll, ofConnection);
+    private Held holding(long size, Pool pool, Account account, long counted, AtomicLong ofConnection) {
+      if (counted < 0) {
+        closeSlow();
+        return null;
+      }
+      Held answer = new Held(this, size, nanoTime.getAsLong(), () -> pool.release(account, counted), ofConnection);
       ofConnection.addAndGet(size);
       if (size > SMALL_BYTES) {
         synchronized (this) {
@@ -191,7 +241,8 @@ public final class OutboundBudget implements MetricSource {
     }
 
     private void taken(Held answer) {
-      answer.ofAll.addAndGet(-answer.size);
+      answer.toPool.run();
+      held.addAndGet(-answer.size);
       answer.ofConnection.addAndGet(-answer.size);
       if (answer.size > SMALL_BYTES) {
         synchronized (this) {
@@ -232,12 +283,12 @@ public final class OutboundBudget implements MetricSource {
     private final Connection connection;
     private final long size;
     private final long since;
-    private final AtomicLong ofAll;
+    private final Runnable toPool;
     private final AtomicLong ofConnection;
     private final AtomicBoolean released = new AtomicBoolean();
 
-    private Held(Connection connection, long size, long since, AtomicLong ofAll, AtomicLong ofConnection) {
-      this.ofAll = ofAll;
+    private Held(Connection connection, long size, long since, Runnable toPool, AtomicLong ofConnection) {
+      this.toPool = toPool;
       this.ofConnection = ofConnection;
       this.connection = connection;
       this.size = size;

@@ -205,15 +205,16 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
       if (secured != null) {
         attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, secured.engine().getSession());
       }
+      InboundBudget requests = inbound == null ? null : inbound.forConnection(context.channel());
       if (inbound != null) {
-        ClientConnection connection = new ClientConnection(inbound::takesTurns);
+        ClientConnection connection = new ClientConnection();
         context.pipeline().addFirst(connection);
         attributes.set(ClientConnection.KEY, connection);
-        grpc.decoder().frameListener(GrpcRequestLimits.before(grpc.decoder().frameListener(), grpc.connection(), inbound, bounds.maxMessageBytes(), refusals));
+        grpc.decoder().frameListener(GrpcRequestLimits.before(grpc.decoder().frameListener(), grpc.connection(), requests, bounds.maxMessageBytes(), refusals));
       }
       if (http != null) {
         // Before all that reads streams as calls.
-        Http2Requests.install(grpc, allowed ? http : REFUSING, bounds.maxBodyBytes(), secured != null, answers, inbound);
+        Http2Requests.install(grpc, allowed ? http : REFUSING, bounds.maxBodyBytes(), secured != null, answers, requests);
       }
       Http2HeaderLimits.install(grpc, headers);
       context.pipeline().addAfter(context.name(), null, InternalProtocolNegotiators.grpcNegotiationHandler(grpc));

@@ -5,6 +5,7 @@ import io.kvorum.client.EtcdError;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.UUID;
 
@@ -38,8 +39,11 @@ final class RejectionMarkers {
     return message(length, largest);
   }
 
-  ByteBuf refuseOverBudget() {
-    return message(0, OVER_BUDGET);
+  /** Returns the marker for a request without room. The error's text must be short. */
+  ByteBuf refuseOverBudget(Status error) {
+    byte[] text = error.getDescription().getBytes(StandardCharsets.UTF_8);
+    return message(text.length, OVER_BUDGET)
+        .setBytes(GrpcRequestLimits.PREFIX_BYTES + MESSAGE_BYTES - text.length, text);
   }
 
   private ByteBuf message(int length, int largest) {
@@ -64,9 +68,13 @@ final class RejectionMarkers {
     ByteBuffer rest = ByteBuffer.wrap(message).position(secret.length);
     int length = rest.getInt();
     int largest = rest.getInt();
-    return largest == OVER_BUDGET
+    if (largest != OVER_BUDGET) {
+      return tooLarge(length, largest);
+    }
+    String text = new String(message, MESSAGE_BYTES - length, length, StandardCharsets.UTF_8);
+    return text.equals(EtcdError.TOO_MANY_REQUESTS.text())
         ? EtcdError.TOO_MANY_REQUESTS.status()
-        : tooLarge(length, largest);
+        : Status.RESOURCE_EXHAUSTED.withDescription(text);
   }
 
   /** Returns the error for an oversized request, with the text of grpc-go. */

@@ -19,7 +19,8 @@ public record Client(String user, String address) {
     if (colon < 0) {
       return new Client("", remote);
     }
-    return new Client("", remote.startsWith("[") ? remote.substring(1, colon - 1) : remote.substring(0, colon));
+    return new Client(
+        "", remote.startsWith("[") ? remote.substring(1, colon - 1) : remote.substring(0, colon));
   }
 
   public LoadClient toProto() {
@@ -31,7 +32,8 @@ public record Client(String user, String address) {
     if (user.isEmpty()) {
       return address.isEmpty() ? "this client" : "the address " + address;
     }
-    String name = user.length() > NAMED_CHARS_MAX ? user.substring(0, NAMED_CHARS_MAX) + "..." : user;
+    String name =
+        user.length() > NAMED_CHARS_MAX ? user.substring(0, NAMED_CHARS_MAX) + "..." : user;
     return "the user \"" + name.replaceAll("\\p{Cc}", "?") + "\"";
   }
 }

@@ -64,7 +64,12 @@ public final class Ledger {
   /** Creates the only pool of a resource. */
   public Pool pool(Resource resource, LongSupplier capacity) {
     Pool pool = new Pool(this, resource, capacity);
-    report(resource, () -> accounts.values().stream().filter(account -> account.held(resource) + account.refused(resource) > 0).map(pool::holding));
+    report(
+        resource,
+        () ->
+            accounts.values().stream()
+                .filter(account -> account.held(resource) + account.refused(resource) > 0)
+                .map(pool::holding));
     return pool;
   }
 

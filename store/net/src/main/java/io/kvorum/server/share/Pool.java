@@ -100,6 +100,9 @@ public final class Pool {
   }
 
   Holding holding(Account account) {
-    return resource.holding(account.held(resource), limit(account), account.refused(resource)).setClient(account.client().toProto()).build();
+    return resource
+        .holding(account.held(resource), limit(account), account.refused(resource))
+        .setClient(account.client().toProto())
+        .build();
   }
 }

@@ -2,8 +2,10 @@ package io.kvorum.server.front;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.server.share.Ledger;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
@@ -15,17 +17,25 @@ class ClientConnectionTest {
   private int reads;
   private int deliveredBytes;
 
+  private static EmbeddedChannel connect(boolean fair, ChannelHandler... handlers) {
+    EmbeddedChannel channel = new EmbeddedChannel();
+    new ConnectionShares(new Ledger(), 100, new ConnectionSharesTest.Fixed(fair)).opened(channel);
+    channel.pipeline().addLast(handlers);
+    return channel;
+  }
+
   /** Reads once on a connection that needs more than its turn, and then asks for more. */
   private EmbeddedChannel readSlowly(boolean takesTurns, ByteBuf bytes) {
     EmbeddedChannel channel =
-        new EmbeddedChannel(
+        connect(
+            takesTurns,
             new ChannelOutboundHandlerAdapter() {
               @Override
               public void read(ChannelHandlerContext context) {
                 reads++;
               }
             },
-            new ClientConnection(() -> takesTurns),
+            new ClientConnection(),
             new ChannelInboundHandlerAdapter() {
               @Override
               public void channelRead(ChannelHandlerContext context, Object message) {
@@ -60,7 +70,7 @@ class ClientConnectionTest {
 
   @Test
   void aConnectionThatHasWrittenItsTurnIsWritableAgainOnlyAfterAScheduledTask() {
-    EmbeddedChannel channel = new EmbeddedChannel(new ClientConnection(() -> true));
+    EmbeddedChannel channel = connect(true, new ClientConnection());
     channel.freezeTime();
     channel.writeOutbound(Unpooled.wrappedBuffer(new byte[ClientConnection.TURN_BYTES]));
     assertThat(channel.isWritable()).isFalse();

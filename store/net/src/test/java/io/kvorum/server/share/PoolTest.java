@@ -27,8 +27,14 @@ class PoolTest {
   @Test
   void theErrorAndTheReportNameTheClientAndItsLimit() {
     Account buggy = leak("buggy");
-    assertThat(ledger.holdings()).containsExactly(Resource.STREAMS.holding(3_072, 3_072, 1_928).setClient(buggy.client().toProto()).build());
-    assertThat(pool.refusal(buggy).getDescription()).startsWith("kvorum: share exceeded: the user \"buggy\" may hold at most 3072 streams;");
+    assertThat(ledger.holdings())
+        .containsExactly(
+            Resource.STREAMS
+                .holding(3_072, 3_072, 1_928)
+                .setClient(buggy.client().toProto())
+                .build());
+    assertThat(pool.refusal(buggy).getDescription())
+        .startsWith("kvorum: share exceeded: the user \"buggy\" may hold at most 3072 streams;");
   }
 
   @Test
@@ -52,17 +58,21 @@ class PoolTest {
   void aClientIsNeverRefusedWhileALargerOneIsAdmitted() {
     long seed = Long.getLong("kvorum.seed", 1);
     Random random = new Random(seed);
-    List<Account> all = IntStream.range(0, 6).mapToObj(i -> ledger.account(Client.ofUser("user" + i))).toList();
+    List<Account> all =
+        IntStream.range(0, 6).mapToObj(i -> ledger.account(Client.ofUser("user" + i))).toList();
     for (int step = 0; step < 50_000; step++) {
       Account one = all.get(random.nextInt(1 + random.nextInt(all.size())));
       long held = one.held(Resource.STREAMS);
       if (random.nextInt(2_000) == 0) {
         pool.release(one, held);
       } else if (!pool.tryTake(one, 1)) {
-        assertThat(all).as("seed %d", seed).noneMatch(other -> other.held(Resource.STREAMS) >= held && pool.admits(other, 1));
+        assertThat(all)
+            .as("seed %d", seed)
+            .noneMatch(other -> other.held(Resource.STREAMS) >= held && pool.admits(other, 1));
       }
     }
     assertThat(ledger.holdings()).anyMatch(holding -> holding.getRefused() > 0);
-    assertThat(pool.total()).isEqualTo(all.stream().mapToLong(one -> one.held(Resource.STREAMS)).sum());
+    assertThat(pool.total())
+        .isEqualTo(all.stream().mapToLong(one -> one.held(Resource.STREAMS)).sum());
   }
 }

@@ -1,13 +1,17 @@
 package io.kvorum.server.load;
 
-import io.kvorum.server.share.Client;
+import io.kvorum.protocol.internal.ClientDemand;
+import io.kvorum.protocol.internal.Demands;
 import io.kvorum.server.config.AdmissionConfig;
+import io.kvorum.server.front.ConnectionShares;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
+import io.kvorum.server.share.Client;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
@@ -15,7 +19,11 @@ import java.util.concurrent.atomic.LongAdder;
  * Runs a {@link FairQueue} with a lock and a timer. While fair shares and rate limits are off, no
  * request comes here. Thread-safe.
  */
-public final class Admission implements MetricSource {
+public final class Admission implements MetricSource, ConnectionShares.Scheduling {
+  /** How often a member tells the others about its active clients. */
+  public static final long DEMAND_MILLIS = 200;
+
+  private static final int DELAYED_REFUSALS_MAX = 1_024;
   private static final int WAITING_REQUESTS_MAX = 4_096;
   private static final long TICK_MILLIS = 2;
 
@@ -29,6 +37,7 @@ public final class Admission implements MetricSource {
   private final ScheduledExecutorService timer;
   private final LongAdder queued = new LongAdder();
   private final LongAdder refused = new LongAdder();
+  private final Semaphore delayedRefusals = new Semaphore(DELAYED_REFUSALS_MAX);
   private volatile AdmissionConfig config = AdmissionConfig.OFF;
   private boolean ticking;
 
@@ -73,8 +82,58 @@ public final class Admission implements MetricSource {
     return now.fairShares() || !now.userRates().isEmpty();
   }
 
-  boolean hasFairShares() {
+  @Override
+  public boolean hasFairShares() {
     return config.fairShares();
+  }
+
+  @Override
+  public boolean mustYield(Client client) {
+    return config.fairShares() && !queue.isAlone(client, System.nanoTime());
+  }
+
+  /** Returns this member's clients that will still be active at the next report. */
+  Demands demands() {
+    long now = System.nanoTime();
+    Demands.Builder all = Demands.newBuilder();
+    for (Demand.Need need : queue.local.longest()) {
+      if (need.until() - now > TimeUnit.MILLISECONDS.toNanos(DEMAND_MILLIS)) {
+        all.addClients(
+            ClientDemand.newBuilder()
+                .setClient(need.client().toProto())
+                .setNanos(need.until() - now));
+      }
+    }
+    return all.build();
+  }
+
+  /** Takes another member's {@link #demands}. */
+  synchronized void addDemands(Demands demands) {
+    for (ClientDemand demand : demands.getClientsList()) {
+      queue.remote.extend(
+          new Client(demand.getClient().getUser(), demand.getClient().getAddress()),
+          System.nanoTime() + Math.min(demand.getNanos(), FairQueue.ACTIVE_NANOS_MAX));
+    }
+  }
+
+  /** Sends an error, and does so late if the client keeps being refused while others are active. */
+  void sendRefusal(Client client, long requestBytes, ScheduledExecutorService loop, Runnable send) {
+    long nanos;
+    synchronized (this) {
+      nanos = queue.refusalDelayNanos(client, requestBytes, System.nanoTime());
+    }
+    if (nanos == 0 || !delayedRefusals.tryAcquire()) {
+      send.run();
+      return;
+    }
+    var _ =
+        loop.schedule(
+            () -> {
+              delayedRefusals.release();
+              send.run();
+            },
+            nanos,
+            TimeUnit.NANOSECONDS);
   }
 
   synchronized int sharePercent(Client client) {
@@ -102,10 +161,10 @@ public final class Admission implements MetricSource {
     return starts;
   }
 
-  void finish(Ticket ticket, long costBytes) {
+  void finish(Ticket ticket, long costBytes, boolean served) {
     List<Ticket> decided;
     synchronized (this) {
-      queue.finish(ticket, costBytes, System.nanoTime());
+      queue.finish(ticket, costBytes, served, System.nanoTime());
       decided = queue.takeDecided();
     }
     announce(decided);

@@ -1,8 +1,8 @@
 package io.kvorum.server.load;
 
-import io.kvorum.server.share.Client;
 import com.google.protobuf.ByteString;
 import io.kvorum.server.base.TimeShare;
+import io.kvorum.server.share.Client;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -16,11 +16,13 @@ import java.util.concurrent.TimeUnit;
  * requests. Only {@link FairQueue} uses this class.
  */
 final class ClientQueue {
-  private static final int RANGE_SIZES_MAX = 128;
+  private static final int RESPONSE_SIZES_MAX = 128;
+  private static final long LEARNED_BYTES_MIN = 4 << 10;
   private static final long BURST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   final Client client;
   final TimeShare share;
+  final TimeShare refusals;
 
   /** All waiting tickets, oldest first. */
   final SequencedSet<Ticket> waiting = new LinkedHashSet<>();
@@ -31,17 +33,25 @@ final class ClientQueue {
   int runningLarge;
   long lastUsedAt;
 
+  /** Until then, other clients must leave time for this one. */
+  long neededUntil;
+
   private final SequencedMap<ByteString, SequencedSet<Ticket>> small = new LinkedHashMap<>();
   private final SequencedMap<ByteString, SequencedSet<Ticket>> large = new LinkedHashMap<>();
 
-  /** The recent cost of ranges, by the hash of their prefix. A collision only misjudges a size. */
-  private final SequencedMap<Integer, Long> rangeBytes = new LinkedHashMap<>();
+  /**
+   * The recent cost of responses, by the hash of their prefix and kind. A collision only misjudges
+   * a size.
+   */
+  private final SequencedMap<Integer, Long> responseBytes = new LinkedHashMap<>();
 
   private long rateReadyAt;
 
   ClientQueue(Client client, long now) {
     this.client = client;
     this.share = new TimeShare(now);
+    this.refusals = new TimeShare(now);
+    this.neededUntil = now;
     this.rateReadyAt = now - BURST_NANOS;
   }
 
@@ -88,17 +98,24 @@ final class ClientQueue {
     return isLarge ? large : small;
   }
 
-  /** Returns the expected cost of a range in bytes, or the default for an unknown prefix. */
-  long expectedBytes(ByteString prefix, long unknown) {
-    return rangeBytes.getOrDefault(prefix.hashCode(), unknown);
+  /** Returns the expected cost of a response in bytes, or the default for an unknown prefix. */
+  long expectedBytes(Ticket ticket, long unknown) {
+    return responseBytes.isEmpty() ? unknown : responseBytes.getOrDefault(slot(ticket), unknown);
   }
 
-  /** The estimate rises at once and falls slowly, so that a few small ranges do not reset it. */
-  void learn(ByteString prefix, long bytes) {
-    long before = expectedBytes(prefix, 0);
-    rangeBytes.putLast(prefix.hashCode(), Math.max(bytes, before - before / 8));
-    if (rangeBytes.size() > RANGE_SIZES_MAX) {
-      rangeBytes.pollFirstEntry();
+  private static int slot(Ticket ticket) {
+    return 31 * ticket.prefix.hashCode() + ticket.kind.name().hashCode();
+  }
+
+  /** The estimate rises at once and falls slowly, so that a few small responses do not reset it. */
+  void learn(Ticket ticket, long bytes) {
+    long before = expectedBytes(ticket, 0);
+    if (ticket.kind != Ticket.Kind.RANGE && Math.max(before, bytes) < LEARNED_BYTES_MIN) {
+      return;
+    }
+    responseBytes.putLast(slot(ticket), Math.max(bytes, before - before / 8));
+    if (responseBytes.size() > RESPONSE_SIZES_MAX) {
+      responseBytes.pollFirstEntry();
     }
   }
 

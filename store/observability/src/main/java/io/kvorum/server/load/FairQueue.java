@@ -1,9 +1,10 @@
 package io.kvorum.server.load;
 
-import io.kvorum.server.share.Client;
+import io.kvorum.server.base.TimeShare;
 import io.kvorum.server.config.AdmissionConfig;
 import io.kvorum.server.load.Ticket.Kind;
 import io.kvorum.server.load.Ticket.State;
+import io.kvorum.server.share.Client;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -16,8 +17,10 @@ import java.util.concurrent.TimeUnit;
  * Decides when each request starts. It has no threads and no clock, and is not thread-safe.
  *
  * <ol>
- *   <li>A request is large if it, or the recent ranges of its client and prefix, have at least
+ *   <li>A request is large if it, or the recent responses for its client and prefix, have at least
  *       {@link #LARGE_BYTES}.
+ *   <li>A client is active for a short time after each small request that succeeded, on any member.
+ *       These times add up, so steady traffic is always active, and a probe hardly ever.
  *   <li>Each client has a window of small requests in progress. The window is narrow while another
  *       client is active.
  *   <li>Large requests share a few lanes, and the client that has used the least time goes next.
@@ -34,7 +37,8 @@ final class FairQueue {
   static final long LARGE_BYTES = 64 << 10;
   static final int SHARED_WINDOW = 64;
   static final long SHARED_WINDOW_BYTES = 256 << 10;
-  static final long ACTIVE_NANOS = TimeUnit.SECONDS.toNanos(10);
+  static final long ACTIVE_NANOS_EACH = TimeUnit.MILLISECONDS.toNanos(50);
+  static final long ACTIVE_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
   static final long RUNNING_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
   static final int CLIENTS_MAX = 4_096;
 
@@ -42,6 +46,12 @@ final class FairQueue {
   private static final int ALONE_FACTOR = 16;
 
   private static final int ALONE_LANE_FACTOR = 4;
+
+  // At a share of 10 %, these allow 100 small refusals or 2 MB of refused requests in a second.
+  private static final long REFUSAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+  private static final long REFUSAL_NANOS_PER_BYTE = 50;
+  private static final long REFUSAL_DELAY_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+
   private static final long FORGET_NANOS = TimeUnit.MINUTES.toNanos(5);
 
   /**
@@ -65,15 +75,16 @@ final class FairQueue {
   private int runningLarge;
   private int waiting;
 
-  // The latest request, and the latest one of any other client.
-  private Client latest;
-  private long latestAt;
-  private long otherAt;
+  /** The active clients of this member. */
+  final Demand local;
+
+  /** The active clients of the other members, which share the Raft log with this one. */
+  final Demand remote;
 
   FairQueue(Bounds bounds, long now) {
     this.bounds = bounds;
-    this.latestAt = now - ACTIVE_NANOS;
-    this.otherAt = latestAt;
+    this.local = new Demand(now);
+    this.remote = new Demand(now);
   }
 
   void configure(AdmissionConfig next, long now) {
@@ -84,15 +95,11 @@ final class FairQueue {
   /** Afterwards, the ticket runs, waits or is refused. Only one that waits is decided later. */
   void submit(Ticket ticket, long now) {
     ClientQueue queue = queueOf(ticket.client, now);
-    if (!queue.client.equals(latest)) {
-      otherAt = latestAt;
-      latest = queue.client;
-    }
-    latestAt = now;
     expireRunning(now);
     ticket.owner = queue;
     ticket.arrivedAt = now;
-    ticket.large = config.fairShares() && expectedBytes(ticket) >= LARGE_BYTES;
+    ticket.expectedBytes = expectedBytes(ticket);
+    ticket.large = config.fairShares() && ticket.expectedBytes >= LARGE_BYTES;
     boolean first = queue.waiting.isEmpty() || (!ticket.large && rate(queue) == 0);
     if (first && !ticket.large && queue.next(false) == null && mayStart(ticket, now)) {
       start(ticket, now);
@@ -111,8 +118,8 @@ final class FairQueue {
 
   private static long expectedBytes(Ticket ticket) {
     return switch (ticket.kind) {
-      case POINT -> ticket.bytes;
-      case RANGE -> ticket.bytes + ticket.owner.expectedBytes(ticket.prefix, LARGE_BYTES);
+      case POINT, GET -> ticket.bytes + ticket.owner.expectedBytes(ticket, 0);
+      case RANGE -> ticket.bytes + ticket.owner.expectedBytes(ticket, LARGE_BYTES);
       case PIECE -> LARGE_BYTES;
     };
   }
@@ -161,16 +168,19 @@ final class FairQueue {
    * Ends a ticket in any state.
    *
    * @param costBytes the size of the request and its response
+   * @param served whether the request succeeded
    */
-  void finish(Ticket ticket, long costBytes, long now) {
+  void finish(Ticket ticket, long costBytes, boolean served, long now) {
     if (ticket.state == State.WAITING) {
       dequeue(ticket);
     } else if (ticket.state == State.RUNNING) {
       release(ticket);
-      if (ticket.kind == Kind.RANGE) {
-        ticket.owner.learn(ticket.prefix, costBytes);
+      if (ticket.kind != Kind.PIECE) {
+        ticket.owner.learn(ticket, costBytes - ticket.bytes);
       }
-      if (config.fairShares() && costBytes >= LARGE_BYTES) {
+      if (served && costBytes < LARGE_BYTES && ticket.kind != Kind.PIECE) {
+        markActive(ticket.owner, now);
+      } else if (costBytes >= LARGE_BYTES && competes(ticket.owner, now)) {
         // Sending takes about a nanosecond for each byte, after the request has ended here.
         long workNanos = (ticket.large ? now - ticket.startedAt : 0) + costBytes;
         ticket.owner.share.charge(now, workNanos, sharePercent(ticket.owner.client, now));
@@ -181,6 +191,30 @@ final class FairQueue {
       }
     }
     ticket.state = State.DONE;
+  }
+
+  private void markActive(ClientQueue queue, long now) {
+    long left = Math.max(0, queue.neededUntil - now);
+    if (left + ACTIVE_NANOS_EACH <= ACTIVE_NANOS_MAX) {
+      queue.neededUntil = now + left + ACTIVE_NANOS_EACH;
+      local.extend(queue.client, queue.neededUntil);
+    }
+  }
+
+  /** Time that nobody else wanted is free, or a client would have to rest for it later. */
+  private boolean competes(ClientQueue queue, long now) {
+    return config.fairShares()
+        && (!isAlone(queue.client, now) || backlogged.size() > (queue.waiting.isEmpty() ? 0 : 1));
+  }
+
+  /**
+   * Counts a refused request, and returns how long its error waits, which slows a loop of retries.
+   */
+  long refusalDelayNanos(Client client, long requestBytes, long now) {
+    TimeShare refusals = queueOf(client, now).refusals;
+    refusals.charge(
+        now, REFUSAL_NANOS + requestBytes * REFUSAL_NANOS_PER_BYTE, sharePercent(client, now));
+    return Math.clamp(refusals.restNanos(now), 0, REFUSAL_DELAY_NANOS_MAX);
   }
 
   /** Ends a ticket unless it runs: its work goes on although its client has gone. */
@@ -227,7 +261,7 @@ final class FairQueue {
       Ticket stuck = running.getFirst();
       release(stuck);
       stuck.state = State.DONE;
-      if (stuck.large && config.fairShares()) {
+      if (stuck.large && competes(stuck.owner, now)) {
         stuck.owner.share.charge(now, RUNNING_NANOS_MAX, sharePercent(stuck.owner.client, now));
       }
     }
@@ -312,7 +346,7 @@ final class FairQueue {
       ticket.owner.runningLarge += sign;
     } else {
       ticket.owner.runningSmall += sign;
-      ticket.owner.runningSmallBytes += sign * ticket.bytes;
+      ticket.owner.runningSmallBytes += sign * ticket.expectedBytes;
     }
   }
 
@@ -337,8 +371,9 @@ final class FairQueue {
     return config.rateOf(queue.client.user());
   }
 
-  private boolean isAlone(Client client, long now) {
-    return now - (client.equals(latest) ? otherAt : latestAt) >= ACTIVE_NANOS;
+  /** Whether no other client is active. Unlike the other methods, any thread may call this. */
+  boolean isAlone(Client client, long now) {
+    return !local.hasOtherThan(client, now) && !remote.hasOtherThan(client, now);
   }
 
   /** The share of time that the client may use at the moment. */

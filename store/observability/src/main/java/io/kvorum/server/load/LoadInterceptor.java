@@ -6,10 +6,13 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.Status;
 import io.kvorum.server.auth.Access;
 import io.kvorum.server.auth.AccessInterceptor;
 import io.kvorum.server.front.CallOrigin;
 import io.kvorum.server.front.ClientConnection;
+import io.kvorum.server.share.Account;
+import io.kvorum.server.share.Ledger;
 import io.kvorum.server.watch.WatchClient;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,13 +25,16 @@ public final class LoadInterceptor implements ServerInterceptor {
   final LoadTable table;
   final SlowRequests slow;
   final Admission admission;
+  final Ledger ledger;
 
   private final Access access;
 
   /** Bounded, because unknown methods never reach an interceptor. */
   private final Map<String, MeteredMethod> methods = new ConcurrentHashMap<>();
 
-  public LoadInterceptor(Access access, LoadTable table, SlowRequests slow, Admission admission) {
+  public LoadInterceptor(
+      Access access, Ledger ledger, LoadTable table, SlowRequests slow, Admission admission) {
+    this.ledger = ledger;
     this.access = access;
     this.table = table;
     this.slow = slow;
@@ -43,41 +49,71 @@ public final class LoadInterceptor implements ServerInterceptor {
       method = MeteredMethod.of(call.getMethodDescriptor());
       methods.put(method.fullName(), method);
     }
-    MeteredCall<Q, R> metered =
-        new MeteredCall<>(
-            this,
-            call,
-            method,
-            origin(call, headers),
-            access.enabled() ? AccessInterceptor.token(headers) : null);
-    if (method.queues() && admission.isEnabled()) {
-      QueuedCall<Q, R> queued = new QueuedCall<>(metered, admission);
-      return metered.listener(queued.listener(next.startCall(queued, headers)));
-    }
-    if (method.isWatch()) {
-      Context context =
-          Context.current().withValue(WatchClient.CURRENT, new MeteredWatch(this, metered));
-      return metered.listener(Contexts.interceptCall(context, metered, headers, next));
-    }
-    return metered.listener(next.startCall(metered, headers));
-  }
-
-  /** Returns the caller as far as the connection tells. */
-  private static Caller origin(ServerCall<?, ?> call, Metadata headers) {
     ClientConnection connection = call.getAttributes().get(ClientConnection.KEY);
-    Caller caller = connection == null ? null : (Caller) connection.attachment();
-    if (caller == null) {
-      caller = Caller.of(CallOrigin.of(call, headers));
-      if (connection != null) {
-        connection.attach(caller);
+    Caller last = connection == null ? null : (Caller) connection.attachment();
+    if (last == null) {
+      last = Caller.of(ledger, CallOrigin.of(call, headers), call.getAttributes());
+    }
+    String token =
+        access.enabled() && method.role() != MeteredMethod.Role.LOGIN
+            ? AccessInterceptor.token(headers)
+            : null;
+    String user = userOf(token);
+    Caller caller = last.as(ledger, user);
+    String unknownToken = user.isEmpty() ? token : null;
+    MeteredCall<Q, R> metered = new MeteredCall<>(this, call, method, caller, unknownToken);
+    if (connection != null) {
+      connection.attach(caller);
+      Status room = unknownToken == null ? identify(connection, caller, method) : Status.OK;
+      if (!room.isOk()) {
+        metered.close(room, new Metadata());
+        return metered.listener(new ServerCall.Listener<>() {});
       }
     }
-    return caller;
+    if (method.queues() && admission.isEnabled()) {
+      QueuedCall<Q, R> queued = new QueuedCall<>(metered, admission);
+      return metered.listener(queued.listener(start(metered, queued, headers, next)));
+    }
+    return metered.listener(start(metered, metered, headers, next));
   }
 
-  /** Returns the user of a valid token, and otherwise the origin. The token may be null. */
-  Caller caller(Caller origin, String token) {
-    String user = access.userOf(token);
-    return user.isEmpty() ? origin : origin.as(user);
+  /** Counts a connection for its client, as soon as a call shows who that is. */
+  private Status identify(ClientConnection connection, Caller caller, MeteredMethod method) {
+    if (method.role() == MeteredMethod.Role.LOGIN) {
+      connection.loginBegins();
+      return Status.OK;
+    }
+    boolean unknown = access.enabled() && caller.client().user().isEmpty();
+    return unknown || method.role() == MeteredMethod.Role.HEALTH
+        ? Status.OK
+        : connection.identify(caller.account());
+  }
+
+  /** Only some methods get a context, because each one slows its call. */
+  private <Q, R> ServerCall.Listener<Q> start(
+      MeteredCall<Q, R> metered,
+      ServerCall<Q, R> call,
+      Metadata headers,
+      ServerCallHandler<Q, R> next) {
+    return switch (metered.method().role()) {
+      case WATCH ->
+          Contexts.interceptCall(
+              Context.current().withValue(WatchClient.CURRENT, new MeteredWatch(this, metered)),
+              call,
+              headers,
+              next);
+      case LEASE, LOGIN ->
+          Contexts.interceptCall(
+              Context.current().withValue(Account.CURRENT, () -> metered.caller().account()),
+              call,
+              headers,
+              next);
+      case HEALTH, OTHER -> next.startCall(call, headers);
+    };
+  }
+
+  /** Returns the user of a valid token, and otherwise the empty name. The token may be null. */
+  String userOf(String token) {
+    return access.userOf(token);
   }
 }

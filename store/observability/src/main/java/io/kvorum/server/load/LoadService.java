@@ -6,6 +6,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.client.EtcdError;
+import io.kvorum.protocol.internal.Demands;
 import io.kvorum.protocol.internal.MemberLoad;
 import io.kvorum.protocol.internal.MemberLoadRequest;
 import io.kvorum.protocol.internal.PeerLoadGrpc;
@@ -90,7 +91,27 @@ public final class LoadService implements BindableService {
           public void report(MemberLoadRequest request, StreamObserver<MemberLoad> observer) {
             answer(request, observer, () -> ownLoad(request));
           }
+
+          @Override
+          public void shareDemand(Demands demands, StreamObserver<Demands> observer) {
+            meter.admission.addDemands(demands);
+            observer.onNext(Demands.getDefaultInstance());
+            observer.onCompleted();
+          }
         });
+  }
+
+  /**
+   * Tells the other members about the active clients. Call it every {@link
+   * Admission#DEMAND_MILLIS}.
+   */
+  public void shareDemand() {
+    Demands demands = meter.admission.demands();
+    if (meter.admission.hasFairShares() && demands.getClientsCount() > 0) {
+      members.view().members().keySet().stream()
+          .filter(id -> id != kernel.memberId())
+          .forEach(id -> peers.shareDemand(id, demands));
+    }
   }
 
   private void serveTop(TopRequest request, StreamObserver<TopResponse> observer) {
@@ -203,6 +224,17 @@ public final class LoadService implements BindableService {
         .table
         .report(ask.getWindowSeconds(), ask.getUser())
         .addAllSlowRequests(meter.slow.newest(ask.getUser(), ask.getLimit()))
+        .addAllHoldings(
+            meter
+                .ledger
+                .holdings()
+                .filter(
+                    holding ->
+                        ask.getUser().isEmpty()
+                            || holding.getClient().getUser().equals(ask.getUser()))
+                .sorted(LoadSummary.FULLEST_FIRST)
+                .limit(ask.getLimit())
+                .toList())
         .addAllLaggingWatchers(
             // The rates matter most when the watch thread is too busy to answer.
             watches

@@ -3,6 +3,7 @@ package io.kvorum.server.load;
 import com.google.protobuf.ByteString;
 import io.kvorum.protocol.internal.LoadCounts;
 import io.kvorum.protocol.internal.MemberLoad;
+import io.kvorum.protocol.v1.Holding;
 import io.kvorum.protocol.v1.LaggingWatcher;
 import io.kvorum.protocol.v1.LoadClient;
 import io.kvorum.protocol.v1.LoadRow;
@@ -17,6 +18,10 @@ import java.util.Map;
 
 /** Merges the counts of several members into the rates of a {@link TopResponse}. */
 final class LoadSummary {
+  static final Comparator<Holding> FULLEST_FIRST =
+      Comparator.comparingDouble(
+          holding -> -(double) holding.getHeld() / Math.max(1, holding.getLimit()));
+
   private static final LoadClient NO_CLIENT = LoadClient.getDefaultInstance();
 
   private final Rates total = new Rates();
@@ -25,6 +30,7 @@ final class LoadSummary {
   private final Map<Group, Rates> prefixes = new LinkedHashMap<>();
   private final Map<Group, Rates> rows = new LinkedHashMap<>();
   private final List<LaggingWatcher> lagging = new ArrayList<>();
+  private final List<Holding> holdings = new ArrayList<>();
   private final List<SlowRequest> slow = new ArrayList<>();
 
   private record Group(LoadClient client, String method, ByteString prefix, boolean other) {}
@@ -44,6 +50,8 @@ final class LoadSummary {
     }
     load.getLaggingWatchersList()
         .forEach(watcher -> lagging.add(watcher.toBuilder().setMemberId(memberId).build()));
+    load.getHoldingsList()
+        .forEach(holding -> holdings.add(holding.toBuilder().setMemberId(memberId).build()));
     load.getSlowRequestsList()
         .forEach(request -> slow.add(request.toBuilder().setMemberId(memberId).build()));
   }
@@ -67,6 +75,7 @@ final class LoadSummary {
         .addAllPrefixes(largest(prefixes, order, limit))
         .addAllRows(largest(rows, order, limit))
         .addAllLaggingWatchers(lagging.stream().limit(limit).toList())
+        .addAllHoldings(holdings.stream().sorted(FULLEST_FIRST).limit(limit).toList())
         .addAllSlowRequests(slow.stream().limit(limit).toList());
   }
 

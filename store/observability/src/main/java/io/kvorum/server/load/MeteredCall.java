@@ -1,6 +1,7 @@
 package io.kvorum.server.load;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -9,6 +10,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.kvorum.protocol.v1.SlowRequest;
+import io.kvorum.server.front.ClientConnection;
 
 /**
  * Counts one call. A unary call is counted once, when it ends. That happens on its event loop, and
@@ -16,14 +18,14 @@ import io.kvorum.protocol.v1.SlowRequest;
  */
 final class MeteredCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   private final LoadInterceptor load;
-  private final Caller origin;
-  private final String token;
   private final MeteredMethod method;
   private final long began = System.nanoTime();
 
   // The transport orders the accesses to these fields, unless the client cancels the call. The
   // counts of a cancelled call may therefore lack a response that was just being sent.
   private Caller caller;
+  private String unknownToken;
+  private boolean closing;
   private RowKey row;
   private RequestSummary request = RequestSummary.NONE;
   private long requestBytes;
@@ -37,12 +39,12 @@ final class MeteredCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
       LoadInterceptor load,
       ServerCall<Q, R> call,
       MeteredMethod method,
-      Caller origin,
-      String token) {
+      Caller caller,
+      String unknownToken) {
     super(call);
     this.load = load;
-    this.origin = origin;
-    this.token = token;
+    this.caller = caller;
+    this.unknownToken = unknownToken;
     this.method = method;
   }
 
@@ -50,12 +52,24 @@ final class MeteredCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     return method;
   }
 
-  /** Not to be asked before the first request: until then, a new token may still be unknown. */
+  /** A token from another member may become known here at any time before the first request. */
   Caller caller() {
-    if (caller == null) {
-      caller = load.caller(origin, token);
+    String user = unknownToken == null ? "" : load.userOf(unknownToken);
+    if (!user.isEmpty()) {
+      Caller known = caller.as(load.ledger, user);
+      caller = known;
+      unknownToken = null;
+      ClientConnection connection = known.attributes().get(ClientConnection.KEY);
+      if (connection != null) {
+        connection.eventLoop().execute(() -> connection.identify(known.account()));
+      }
     }
     return caller;
+  }
+
+  @Override
+  public Attributes getAttributes() {
+    return caller().attributes();
   }
 
   RowKey row() {
@@ -80,6 +94,9 @@ final class MeteredCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
 
   @Override
   public void sendMessage(R response) {
+    if (closing) {
+      return;
+    }
     long bytes = RequestSummary.bytes(response);
     responseBytes += bytes;
     count += RequestSummary.count(response);
@@ -91,8 +108,29 @@ final class MeteredCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
 
   @Override
   public void close(Status status, Metadata trailers) {
+    if (closing) {
+      return;
+    }
     code = status.getCode();
-    super.close(status, trailers);
+    ClientConnection connection =
+        isRefusal(code) ? getAttributes().get(ClientConnection.KEY) : null;
+    if (connection != null && load.admission.mustYield(caller.client())) {
+      closing = true;
+      load.admission.sendRefusal(
+          caller.client(),
+          requestBytes,
+          connection.eventLoop(),
+          () -> super.close(status, trailers));
+    } else {
+      super.close(status, trailers);
+    }
+  }
+
+  private static boolean isRefusal(Status.Code code) {
+    return switch (code) {
+      case RESOURCE_EXHAUSTED, PERMISSION_DENIED, UNAUTHENTICATED, INVALID_ARGUMENT -> true;
+      default -> false;
+    };
   }
 
   ServerCall.Listener<Q> listener(ServerCall.Listener<Q> service) {
@@ -127,6 +165,7 @@ final class MeteredCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     RequestSummary summary = RequestSummary.of(message);
     requestBytes = RequestSummary.bytes(message);
     row = new RowKey(caller().client(), method.name(), KeyPrefix.of(summary.key()));
+    unknownToken = null;
     if (method.timed()) {
       request = summary;
     }

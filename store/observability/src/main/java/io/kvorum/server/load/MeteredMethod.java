@@ -10,8 +10,22 @@ import java.util.Set;
  * @param timed whether the duration of a call says something about the member
  * @param queues whether a call may have to wait. Lease keep-alives, health checks and
  *     administration never do.
+ * @param role what else the interceptor must do for a call
  */
-record MeteredMethod(String fullName, String name, boolean unary, boolean timed, boolean queues) {
+record MeteredMethod(
+    String fullName, String name, boolean unary, boolean timed, boolean queues, Role role) {
+  enum Role {
+    /** Its events are counted by watcher. */
+    WATCH,
+    /** Its service needs the caller's account in the context. */
+    LEASE,
+    /** As {@link #LEASE}, but its connection has no known client yet. */
+    LOGIN,
+    /** It works also on a connection beyond its client's share. */
+    HEALTH,
+    OTHER
+  }
+
   private static final Set<String> WAIT_FOR_CLIENTS = Set.of("Lock/Lock", "Election/Campaign");
 
   static MeteredMethod of(MethodDescriptor<?, ?> method) {
@@ -24,10 +38,13 @@ record MeteredMethod(String fullName, String name, boolean unary, boolean timed,
         name,
         unary,
         kv || (unary && !WAIT_FOR_CLIENTS.contains(name)),
-        kv || (unary && (name.startsWith("Lease/") || name.startsWith("Leases/"))));
-  }
-
-  boolean isWatch() {
-    return name.equals("Watch/Watch");
+        kv || (unary && (name.startsWith("Lease/") || name.startsWith("Leases/"))),
+        switch (name) {
+          case "Watch/Watch" -> Role.WATCH;
+          case "Lease/LeaseGrant", "Lease/LeaseKeepAlive", "Leases/PutWithLease" -> Role.LEASE;
+          case "Auth/Authenticate" -> Role.LOGIN;
+          case "Health/Check", "Health/Watch" -> Role.HEALTH;
+          default -> Role.OTHER;
+        });
   }
 }

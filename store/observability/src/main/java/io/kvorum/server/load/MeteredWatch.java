@@ -1,8 +1,8 @@
 package io.kvorum.server.load;
 
-import io.kvorum.server.share.Client;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.protocol.v1.LoadClient;
+import io.kvorum.server.share.Client;
 import io.kvorum.server.watch.WatchClient;
 import java.util.Arrays;
 

@@ -35,6 +35,9 @@ final class QueuedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements
   /** What it costs to visit a key that is not sent, in bytes of a response. */
   private static final long VISITED_KEY_BYTES = 128;
 
+  /** What an operation of a transaction costs beside its size, in the same unit. */
+  private static final long OPERATION_BYTES = 1_024;
+
   // A client that repeats a refused large request at once would keep the event loop reading.
   private static final long PAUSE_NANOS_PER_BYTE = 20;
   private static final long PAUSE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(50);
@@ -56,6 +59,7 @@ final class QueuedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements
   private long costBytes;
   private volatile boolean hasTurn;
   private volatile boolean ended;
+  private volatile boolean served;
 
   QueuedCall(MeteredCall<Q, R> call, Admission admission) {
     super(call);
@@ -78,7 +82,7 @@ final class QueuedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements
         if (ended) {
           super.onHalfClose();
         } else {
-          submit(kind, call.requestBytes());
+          submit(kind, Math.max(call.requestBytes(), Math.min(costBytes, FairQueue.LARGE_BYTES)));
         }
       }
 
@@ -106,8 +110,15 @@ final class QueuedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements
 
   private void classify(Q request) {
     visitsKeys = visitsKeys(request);
-    kind = visitsKeys || listsKeys(request) ? Ticket.Kind.RANGE : Ticket.Kind.POINT;
+    if (visitsKeys || listsKeys(request)) {
+      kind = Ticket.Kind.RANGE;
+    } else if (request instanceof RangeRequest) {
+      kind = Ticket.Kind.GET;
+    }
     costBytes = call.requestBytes();
+    if (request instanceof TxnRequest txn) {
+      costBytes += OPERATION_BYTES * Math.max(txn.getSuccessCount(), txn.getFailureCount());
+    }
   }
 
   /** Whether the work grows with the keys of a range, even if the response is small. */
@@ -227,7 +238,7 @@ final class QueuedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements
   private void finish() {
     Ticket ticket = current.getAndSet(null);
     if (ticket != null) {
-      admission.finish(ticket, costBytes);
+      admission.finish(ticket, costBytes, served);
     }
   }
 
@@ -253,6 +264,7 @@ final class QueuedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements
 
   @Override
   public void close(Status status, Metadata trailers) {
+    served = status.isOk();
     ended = true;
     try {
       super.close(status, trailers);

@@ -1,7 +1,7 @@
 package io.kvorum.server.load;
 
-import io.kvorum.server.share.Client;
 import com.google.protobuf.ByteString;
+import io.kvorum.server.share.Client;
 
 /**
  * What a row of load is about.

@@ -1,14 +1,16 @@
 package io.kvorum.server.load;
 
-import io.kvorum.server.share.Client;
 import com.google.protobuf.ByteString;
+import io.kvorum.server.share.Client;
 
 /** One request, or one piece of a streamed range, in a {@link FairQueue}. */
 final class Ticket {
   /** What a request tells about its cost before it runs. */
   enum Kind {
-    /** It touches a few keys, so its own size decides. */
+    /** It writes a few keys. Its response is small unless earlier ones were not. */
     POINT,
+    /** It reads a few keys. Their values are small unless earlier ones were not. */
+    GET,
     /** It reads or deletes a range, whose size only earlier requests can tell. */
     RANGE,
     /** It continues a streamed range. It is large, is never refused, and has paid its rate. */
@@ -38,6 +40,7 @@ final class Ticket {
   // These belong to the queue.
   State state = State.NEW;
   ClientQueue owner;
+  long expectedBytes;
   boolean large;
   boolean waited;
   boolean refused;

@@ -1,16 +1,18 @@
 package io.kvorum.server.load;
 
-import io.kvorum.server.share.Client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.server.config.AdmissionConfig;
 import io.kvorum.server.load.Ticket.Kind;
 import io.kvorum.server.load.Ticket.State;
+import io.kvorum.server.share.Client;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.IntConsumer;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class FairQueueTest {
@@ -45,6 +47,12 @@ class FairQueueTest {
     return submit(user, "/a/", Kind.POINT, 10);
   }
 
+  private void serve(String user) {
+    Ticket quiet = get(user);
+    assertThat(quiet.state).isEqualTo(State.RUNNING);
+    queue.finish(quiet, 10, true, now);
+  }
+
   private Ticket list(String user, String prefix) {
     return submit(user, prefix, Kind.RANGE, 10);
   }
@@ -55,19 +63,15 @@ class FairQueueTest {
   }
 
   /** Floods lists that take a millisecond each, and returns how many ran in ten seconds. */
-  private int listsInTenSeconds(boolean withQuietClient) {
+  private int listsInTenSeconds(IntConsumer eachMillisecond) {
     Ticket list = list("flood", "/a/");
     int done = 0;
     for (int i = 0; i < 10_000; i++) {
-      if (withQuietClient) {
-        Ticket quiet = get("quiet");
-        assertThat(quiet.state).isEqualTo(State.RUNNING);
-        queue.finish(quiet, 10, now);
-      }
+      eachMillisecond.accept(i);
       boolean runs = list.state == State.RUNNING;
       pass(MILLISECOND);
       if (runs) {
-        queue.finish(list, FairQueue.LARGE_BYTES, now);
+        queue.finish(list, FairQueue.LARGE_BYTES, true, now);
         list = list("flood", "/a/");
         done++;
       }
@@ -77,63 +81,110 @@ class FairQueueTest {
 
   @Test
   void aFloodGetsItsShareOfTheTimeWhileAnotherClientIsActive() {
-    assertThat(listsInTenSeconds(true)).isBetween(900, 1_100);
+    assertThat(listsInTenSeconds(_ -> serve("quiet"))).isBetween(900, 1_100);
   }
 
   @Test
   void aClientThatIsAloneDoesNotRest() {
-    assertThat(listsInTenSeconds(false)).isEqualTo(10_000);
+    assertThat(listsInTenSeconds(_ -> {})).isEqualTo(10_000);
+  }
+
+  @Test
+  void refusedRequestsSlowNobody() {
+    assertThat(listsInTenSeconds(_ -> queue.finish(get("probe"), 10, false, now)))
+        .isEqualTo(10_000);
+  }
+
+  @Test
+  void aProbeEverySecondSlowsNobody() {
+    assertThat(
+            listsInTenSeconds(
+                millis -> {
+                  if (millis % 1_000 == 0) {
+                    serve("probe");
+                  }
+                }))
+        .isEqualTo(10_000);
+  }
+
+  @Test
+  void onlyAnotherClientOnAnotherMemberSlowsAFlood() {
+    assertThat(listsInTenSeconds(_ -> queue.remote.extend(Client.ofUser("flood"), now + SECOND)))
+        .isEqualTo(10_000);
+    pass(10 * SECOND);
+    assertThat(listsInTenSeconds(_ -> queue.remote.extend(Client.ofUser("shop"), now + SECOND)))
+        .isBetween(900, 1_100);
+  }
+
+  @Test
+  void getsAreLargeAfterALargeResponseButThePutsOfTheirPrefixAreNot() {
+    queue.finish(submit("flood", "/a/", Kind.GET, 10), MEBIBYTE, true, now);
+    assertThat(submit("flood", "/a/", Kind.GET, 10).large).isTrue();
+    assertThat(submit("flood", "/b/", Kind.GET, 10).large).isFalse();
+    assertThat(submit("flood", "/a/", Kind.POINT, 10).large).isFalse();
+  }
+
+  @Test
+  void onlyRepeatedRefusalsAreDelayed() {
+    serve("quiet");
+    long[] delays =
+        LongStream.range(0, 1_000)
+            .map(_ -> queue.refusalDelayNanos(Client.ofUser("flood"), 10, now))
+            .toArray();
+    assertThat(delays[90]).isZero();
+    assertThat(delays[999]).isEqualTo(SECOND);
+    assertThat(queue.refusalDelayNanos(Client.ofUser("quiet"), 10, now)).isZero();
   }
 
   @Test
   void aQuietClientsListOvertakesAFlood() {
-    queue.finish(get("quiet"), 10, now);
+    serve("other");
     Ticket running = list("flood", "/a/");
     Ticket next = list("flood", "/a/");
     Ticket quiet = list("quiet", "/q/");
     pass(MILLISECOND);
-    queue.finish(running, MEBIBYTE, now);
+    queue.finish(running, MEBIBYTE, true, now);
     assertThat(queue.takeDecided()).containsExactly(quiet);
     assertThat(next.state).isEqualTo(State.WAITING);
   }
 
   @Test
   void oneClientsSmallRequestsAndOtherPrefixesDoNotWaitBehindItsFlood() {
-    get("other");
+    serve("other");
     List<Ticket> flood = new ArrayList<>();
     for (int i = 0; i < 50; i++) {
       flood.add(list("apiserver", "/registry/widgets/"));
     }
     assertThat(get("apiserver").state).isEqualTo(State.RUNNING);
     Ticket pods = list("apiserver", "/registry/pods/");
-    queue.finish(flood.get(0), MEBIBYTE, now);
-    queue.finish(flood.get(1), MEBIBYTE, now);
+    queue.finish(flood.get(0), MEBIBYTE, true, now);
+    queue.finish(flood.get(1), MEBIBYTE, true, now);
     assertThat(pods.state).isEqualTo(State.RUNNING);
   }
 
   @Test
   void rangesThatTurnOutSmallDoNotWaitForALane() {
-    queue.finish(list("quiet", "/q/"), 100, now);
+    queue.finish(list("quiet", "/q/"), 100, true, now);
     assertThat(list("flood", "/a/").state).isEqualTo(State.RUNNING);
     assertThat(list("quiet", "/q/").state).isEqualTo(State.RUNNING);
   }
 
   @Test
   void smallRequestsBeyondTheWindowWaitForEarlierOnes() {
-    get("quiet");
+    serve("quiet");
     Ticket first = get("flood");
     for (int i = 1; i < FairQueue.SHARED_WINDOW; i++) {
       assertThat(get("flood").state).isEqualTo(State.RUNNING);
     }
     Ticket beyond = get("flood");
     assertThat(beyond.state).isEqualTo(State.WAITING);
-    queue.finish(first, 10, now);
+    queue.finish(first, 10, true, now);
     assertThat(queue.takeDecided()).containsExactly(beyond);
   }
 
   @Test
   void aFullQueueRefusesOnlyItsBusiestPrefix() {
-    get("other");
+    serve("other");
     List<Ticket> flood = new ArrayList<>();
     for (int i = 0; i < 101; i++) {
       flood.add(list("apiserver", "/registry/widgets/"));
@@ -147,7 +198,7 @@ class FairQueueTest {
 
   @Test
   void waitingBytesAreBounded() {
-    get("other");
+    serve("other");
     for (int i = 0; i < 9; i++) {
       assertThat(submit("flood", "/a/", Kind.POINT, MEBIBYTE).refused).isFalse();
     }
@@ -156,7 +207,7 @@ class FairQueueTest {
 
   @Test
   void aStuckRequestFreesItsLane() {
-    get("quiet");
+    serve("other");
     list("stuck", "/a/");
     Ticket quiet = list("quiet", "/q/");
     pass(FairQueue.RUNNING_NANOS_MAX);
@@ -182,7 +233,7 @@ class FairQueueTest {
 
   @Test
   void turningLimitsOffStartsWhatWaits() {
-    get("quiet");
+    serve("quiet");
     list("flood", "/a/");
     Ticket waiting = list("flood", "/a/");
     queue.configure(AdmissionConfig.OFF, now);
@@ -207,14 +258,15 @@ class FairQueueTest {
     for (int step = 0; step < 12_000; step++) {
       int action = step < 10_000 ? random.nextInt(10) : 9;
       if (action < 4) {
-        Kind kind = List.of(Kind.values()).get(random.nextInt(3));
+        Kind kind = List.of(Kind.values()).get(random.nextInt(Kind.values().length));
         long bytes = kind == Kind.PIECE ? 0 : 1L << random.nextInt(21);
         Ticket ticket = submit("user" + random.nextInt(4), "/" + random.nextInt(3), kind, bytes);
         if (!ticket.refused) {
           (ticket.waited ? waiting : running).add(ticket);
         }
       } else if (action < 8 && !running.isEmpty()) {
-        queue.finish(running.remove(random.nextInt(running.size())), 1L << random.nextInt(22), now);
+        queue.finish(
+            running.remove(random.nextInt(running.size())), 1L << random.nextInt(22), true, now);
       } else if (action == 8 && !waiting.isEmpty()) {
         queue.cancel(waiting.remove(random.nextInt(waiting.size())));
       } else {

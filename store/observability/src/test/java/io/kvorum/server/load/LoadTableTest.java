@@ -1,6 +1,5 @@
 package io.kvorum.server.load;
 
-import io.kvorum.server.share.Client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
@@ -10,6 +9,7 @@ import io.kvorum.protocol.internal.MemberLoad;
 import io.kvorum.protocol.v1.LoadRow;
 import io.kvorum.protocol.v1.TopRequest;
 import io.kvorum.protocol.v1.TopResponse;
+import io.kvorum.server.share.Client;
 import org.junit.jupiter.api.Test;
 
 class LoadTableTest {

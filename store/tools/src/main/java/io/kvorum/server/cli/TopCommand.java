@@ -18,8 +18,8 @@ import picocli.CommandLine.Option;
     name = "top",
     description = {
       "Shows which clients load the cluster, with which methods and on which prefixes.",
-      "It also lists watchers that lag and recent slow requests. The exit code is 1 if the load"
-          + " of a member is missing."
+      "It also lists watchers that lag, recent slow requests, and who holds shared resources."
+          + " The exit code is 1 if the load of a member is missing."
     })
 public final class TopCommand extends ClientCommand {
   private static final Duration REFRESH = Duration.ofSeconds(2);

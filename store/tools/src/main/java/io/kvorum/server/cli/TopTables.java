@@ -1,6 +1,7 @@
 package io.kvorum.server.cli;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.protocol.v1.Holding;
 import io.kvorum.protocol.v1.LaggingWatcher;
 import io.kvorum.protocol.v1.LoadClient;
 import io.kvorum.protocol.v1.LoadRow;
@@ -53,6 +54,33 @@ final class TopTables {
     if (top.getSlowRequestsCount() > 0) {
       printSlowRequests();
     }
+    if (top.getHoldingsCount() > 0) {
+      printHoldings();
+    }
+  }
+
+  private void printHoldings() throws IOException {
+    Table table = new Table(3, List.of("HELD", "LIMIT", "REFUSED", "RESOURCE", "MEMBER", "HOLDER"));
+    for (Holding holding : top.getHoldingsList()) {
+      table.add(
+          List.of(
+              amount(holding.getHeld(), holding),
+              amount(holding.getLimit(), holding),
+              Long.toString(holding.getRefused()),
+              text(holding.getResourceBytes()),
+              member(holding.getMemberId()),
+              holding.hasClient() ? client(holding.getClient()) : cell(holding.getPrefix())));
+    }
+    printer.line("\nShared resources:");
+    table.print(printer);
+  }
+
+  private static String amount(long amount, Holding holding) {
+    return switch (holding.getUnit()) {
+      case "" -> Long.toString(amount);
+      case "bytes" -> Progress.size((double) amount);
+      default -> amount + " " + text(holding.getUnitBytes());
+    };
   }
 
   private void printRows(Grouping by) throws IOException {

@@ -1,0 +1,256 @@
+package io.kvorum.server.quota;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.client.EtcdError;
+import io.kvorum.mvcc.KeySizes;
+import io.kvorum.mvcc.KeySpan;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.ReadView;
+import io.kvorum.mvcc.StoreClosedException;
+import io.kvorum.protocol.etcdserverpb.PutRequest;
+import io.kvorum.protocol.etcdserverpb.ResponseHeader;
+import io.kvorum.protocol.internal.LogRequest;
+import io.kvorum.protocol.internal.MemberContext;
+import io.kvorum.protocol.v1.Holding;
+import io.kvorum.protocol.v1.Quota;
+import io.kvorum.raft.MembershipChange;
+import io.kvorum.server.apply.PutCost;
+import io.kvorum.server.base.Completion;
+import io.kvorum.server.base.Proposals;
+import io.kvorum.server.share.Ledger;
+import io.kvorum.server.share.Pool;
+import io.kvorum.server.share.Resource;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiFunction;
+import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.function.ToLongBiFunction;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+
+/**
+ * Refuses puts below a prefix with a quota before its history raises NOSPACE for everybody, or its
+ * part of the key index fills the heap. The limit is a {@link Pool#share share}, and a key counts
+ * for the innermost quota that covers it.
+ *
+ * <p>Members compact at different times, so this is decided before a request is proposed. A member
+ * cannot see what the others have in progress, and assumes that each has as much as itself.
+ */
+public final class StorageShares implements Proposals {
+  /**
+   * A prefix's part of the index is measured again when the index has changed by 1/256 of its
+   * capacity.
+   */
+  private static final int INDEX_DRIFT_DIVISOR = 256;
+
+  private final Proposals log;
+  private final MvccStore store;
+  private final Supplier<QuotaTable> quotas;
+  private final Predicate<PutRequest> permitted;
+  private final Capacity capacity;
+
+  /** It has at most one entry for each quota. */
+  private final Map<ByteString, Prefix> prefixes = new ConcurrentHashMap<>();
+
+  /**
+   * What the prefixes share.
+   *
+   * @param backendBytes the quota of the database, or at most 0 for none
+   * @param indexBytes the heap that the leases leave for the key index
+   * @param members how many members take writes
+   */
+  public record Capacity(LongSupplier backendBytes, LongSupplier indexBytes, IntSupplier members) {}
+
+  private record IndexSample(long prefixBytes, long storeBytes, long compactRevision) {}
+
+  private static final class Prefix {
+    final ByteString name;
+    final AtomicLong pendingBytes = new AtomicLong();
+    final LongAdder historyRefusals = new LongAdder();
+    final LongAdder indexRefusals = new LongAdder();
+    volatile IndexSample index;
+
+    Prefix(ByteString name) {
+      this.name = name;
+    }
+  }
+
+  /**
+   * {@code permitted} says whether the current caller may write a key. Other puts count for nobody.
+   */
+  public StorageShares(
+      Proposals log,
+      Ledger ledger,
+      MvccStore store,
+      Supplier<QuotaTable> quotas,
+      Predicate<PutRequest> permitted,
+      Capacity capacity) {
+    this.log = log;
+    this.store = store;
+    this.quotas = quotas;
+    this.permitted = permitted;
+    this.capacity = capacity;
+    ledger.report(Resource.HISTORY, () -> holdings(this::history));
+    ledger.report(Resource.KEY_INDEX, () -> holdings(this::index));
+  }
+
+  @Override
+  public <T> void propose(LogRequest.Builder request, Completion<T> completion) {
+    QuotaTable table = quotas.get();
+    Map<Prefix, Long> costs = table.isEmpty() ? Map.of() : costs(table, request);
+    if (costs.isEmpty()) {
+      log.propose(request, completion);
+      return;
+    }
+    for (Map.Entry<Prefix, Long> cost : costs.entrySet()) {
+      Status room = room(table, cost.getKey(), cost.getValue());
+      if (!room.isOk()) {
+        completion.failed(room.asRuntimeException());
+        return;
+      }
+    }
+    costs.forEach((prefix, bytes) -> prefix.pendingBytes.addAndGet(bytes));
+    log.propose(request, new Pending<>(costs, completion));
+  }
+
+  private record Pending<T>(Map<Prefix, Long> costs, Completion<T> completion)
+      implements Completion<T> {
+    @Override
+    public void done(T response) {
+      release();
+      completion.done(response);
+    }
+
+    @Override
+    public void failed(StatusRuntimeException reason) {
+      release();
+      completion.failed(reason);
+    }
+
+    private void release() {
+      costs.forEach((prefix, bytes) -> prefix.pendingBytes.addAndGet(-bytes));
+    }
+  }
+
+  private Map<Prefix, Long> costs(QuotaTable table, LogRequest.Builder request) {
+    Map<Prefix, Long> costs = new HashMap<>();
+    for (PutRequest put : PutCost.puts(request)) {
+      List<Quota> covering = table.covering(put.getKey());
+      if (!covering.isEmpty() && permitted.test(put)) {
+        costs.merge(prefixOf(table, covering.getFirst()), PutCost.of(put), Long::sum);
+      }
+    }
+    return costs;
+  }
+
+  private Prefix prefixOf(QuotaTable table, Quota quota) {
+    if (prefixes.size() > table.all().size()) {
+      prefixes.keySet().removeIf(name -> !table.has(name));
+    }
+    return prefixes.computeIfAbsent(quota.getPrefix(), Prefix::new);
+  }
+
+  /** No prefix can have reached its share of something that is less than three quarters full. */
+  private Status room(QuotaTable table, Prefix prefix, long cost) {
+    long coming = prefix.pendingBytes.get() * capacity.members.getAsInt() + cost;
+    try {
+      long used = store.sizeBytes();
+      if (used + coming > databaseBytes(used) / 4 * 3) {
+        Holding history = history(table, prefix);
+        // A prefix without any history is not the reason why the database is full.
+        if (history.getHeld() + coming > Math.max(cost, history.getLimit())) {
+          prefix.historyRefusals.increment();
+          return exceeded(Resource.HISTORY, history);
+        }
+      }
+      if (store.heapBytes() > capacity.indexBytes.getAsLong() / 4 * 3) {
+        Holding index = index(table, prefix);
+        if (index.getHeld() > index.getLimit()) {
+          prefix.indexRefusals.increment();
+          return exceeded(Resource.KEY_INDEX, index);
+        }
+      }
+      return Status.OK;
+    } catch (StoreClosedException stopping) {
+      return EtcdError.SERVER_STOPPED.status();
+    }
+  }
+
+  private static Status exceeded(Resource resource, Holding holding) {
+    return resource.exceeded(
+        "the prefix \"" + PrefixText.of(holding.getPrefix()) + "\"", holding.getLimit());
+  }
+
+  /** A write needs disk space twice: in the WAL and in a segment. */
+  private long databaseBytes(long used) {
+    long disk = used + Math.max(0, store.diskSpace().headroomBytes()) / 2;
+    long quota = capacity.backendBytes.getAsLong();
+    return quota > 0 ? Math.min(quota, disk) : disk;
+  }
+
+  private Holding history(QuotaTable table, Prefix prefix) {
+    long held =
+        measure(table, prefix, (sizes, span) -> sizes.of(span.from(), span.to()).historyBytes());
+    long used = store.sizeBytes();
+    long limit = Pool.share(databaseBytes(used), Math.max(0, used - held));
+    return Resource.HISTORY
+        .holding(held, limit, prefix.historyRefusals.sum())
+        .setPrefix(prefix.name)
+        .build();
+  }
+
+  private Holding index(QuotaTable table, Prefix prefix) {
+    long all = capacity.indexBytes.getAsLong();
+    long used = store.heapBytes();
+    long compacted = store.compactRevision();
+    IndexSample sample = prefix.index;
+    if (sample == null
+        || sample.compactRevision != compacted
+        || Math.abs(used - sample.storeBytes) > all / INDEX_DRIFT_DIVISOR) {
+      sample =
+          new IndexSample(
+              measure(table, prefix, (sizes, span) -> sizes.heapBytes(span.from(), span.to())),
+              used,
+              compacted);
+      prefix.index = sample;
+    }
+    long limit = Pool.share(all, Math.max(0, used - sample.prefixBytes));
+    return Resource.KEY_INDEX
+        .holding(sample.prefixBytes, limit, prefix.indexRefusals.sum())
+        .setPrefix(prefix.name)
+        .build();
+  }
+
+  /** Measures a prefix without the quotas inside it. */
+  private long measure(QuotaTable table, Prefix prefix, ToLongBiFunction<KeySizes, KeySpan> size) {
+    try (ReadView view = store.view()) {
+      ToLongFunction<ByteString> below =
+          name -> size.applyAsLong(view.sizes(), KeySpan.ofPrefix(name.toByteArray()));
+      return below.applyAsLong(prefix.name)
+          - table.children(prefix.name).stream().mapToLong(below).sum();
+    }
+  }
+
+  private Stream<Holding> holdings(BiFunction<QuotaTable, Prefix, Holding> holding) {
+    QuotaTable table = quotas.get();
+    return table.all().stream().map(quota -> holding.apply(table, prefixOf(table, quota)));
+  }
+
+  @Override
+  public void proposeMembership(
+      MembershipChange.Kind kind,
+      long memberId,
+      MemberContext.Builder context,
+      Completion<ResponseHeader> completion) {
+    log.proposeMembership(kind, memberId, context, completion);
+  }
+}

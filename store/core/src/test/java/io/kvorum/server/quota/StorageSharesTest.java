@@ -1,0 +1,118 @@
+package io.kvorum.server.quota;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.MvccOptions;
+import io.kvorum.mvcc.store.VersionedStore;
+import io.kvorum.protocol.etcdserverpb.CompactionRequest;
+import io.kvorum.protocol.etcdserverpb.PutRequest;
+import io.kvorum.protocol.etcdserverpb.ResponseHeader;
+import io.kvorum.protocol.internal.LogRequest;
+import io.kvorum.protocol.internal.MemberContext;
+import io.kvorum.protocol.v1.Quota;
+import io.kvorum.raft.MembershipChange;
+import io.kvorum.server.apply.DirectLog;
+import io.kvorum.server.base.Completion;
+import io.kvorum.server.base.Proposals;
+import io.kvorum.server.share.Ledger;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class StorageSharesTest {
+  private final QuotaTable quotas =
+      new QuotaTable(
+          Stream.of("", "buggy/", "shop/")
+              .map(prefix -> Quota.newBuilder().setPrefix(ByteString.copyFromUtf8(prefix)).build())
+              .toList());
+  private DirectLog log;
+  private StorageShares shares;
+
+  @BeforeEach
+  void start(@TempDir Path directory) throws IOException {
+    log =
+        new DirectLog(
+            VersionedStore.open(
+                directory, new MvccOptions(0, true, MvccOptions.DEFAULT.failPoint())));
+    shares = sharesBefore(log);
+  }
+
+  private StorageShares sharesBefore(Proposals next) {
+    return new StorageShares(
+        next,
+        new Ledger(),
+        log.store,
+        () -> quotas,
+        put -> !put.getKey().toStringUtf8().endsWith("denied"),
+        new StorageShares.Capacity(() -> 1_000_000, () -> 100_000, () -> 3));
+  }
+
+  @AfterEach
+  void stop() {
+    log.store.close();
+  }
+
+  private DirectLog.Answer<Object> put(String key, int valueBytes) {
+    DirectLog.Answer<Object> answer = new DirectLog.Answer<>();
+    shares.propose(
+        LogRequest.newBuilder()
+            .setPut(
+                PutRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8(key))
+                    .setValue(ByteString.copyFrom(new byte[valueBytes]))),
+        answer);
+    return answer;
+  }
+
+  @ParameterizedTest
+  @CsvSource({"10000, bytes of history", "1, bytes of key index"})
+  void rewritingOneKeyStopsOnlyItsPrefixUntilACompaction(int valueBytes, String resource)
+      throws Exception {
+    assertThatThrownBy(
+            () -> IntStream.range(0, 5_000).forEach(_ -> put("buggy/state", valueBytes).get()))
+        .hasMessageContainingAll("the prefix \"buggy/\" may hold at most", resource);
+    assertThat(log.store.sizeBytes()).isLessThan(800_000);
+    assertThat(log.store.heapBytes()).isLessThan(80_000);
+    for (int i = 0; i < 5; i++) {
+      assertThat(put("shop/cart", valueBytes).get()).isNotNull();
+      assertThat(put("other", valueBytes).get()).isNotNull();
+    }
+
+    log.call(
+        LogRequest.newBuilder()
+            .setCompaction(CompactionRequest.newBuilder().setRevision(log.store.revision())));
+    log.store.physicalCompaction().get();
+    assertThat(put("buggy/state", valueBytes).get()).isNotNull();
+  }
+
+  @Test
+  void writesInProgressCountForEveryMemberUnlessTheyWillBeDenied() {
+    shares =
+        sharesBefore(
+            new Proposals() {
+              @Override
+              public <T> void propose(LogRequest.Builder request, Completion<T> completion) {}
+
+              @Override
+              public void proposeMembership(
+                  MembershipChange.Kind kind,
+                  long memberId,
+                  MemberContext.Builder context,
+                  Completion<ResponseHeader> completion) {}
+            });
+
+    assertThat(IntStream.range(0, 100).filter(_ -> put("shop/denied", 10_000).isPending()).count())
+        .isEqualTo(100);
+    assertThat(IntStream.range(0, 100).filter(_ -> put("shop/cart", 10_000).isPending()).count())
+        .isEqualTo(25);
+  }
+}

@@ -1,0 +1,81 @@
+package io.kvorum.server.front;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.server.share.Account;
+import io.kvorum.server.share.Client;
+import io.kvorum.server.share.Ledger;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class ConnectionSharesTest {
+  record Fixed(boolean hasFairShares) implements ConnectionShares.Scheduling {
+    @Override
+    public boolean mustYield(Client client) {
+      return hasFairShares;
+    }
+  }
+
+  private final Ledger ledger = new Ledger();
+  private final ConnectionShares shares = new ConnectionShares(ledger, 160, new Fixed(true));
+  private final List<EmbeddedChannel> all = new ArrayList<>();
+
+  ConnectionSharesTest() {
+    ledger.enforceWhen(() -> true, _ -> false);
+  }
+
+  private ConnectionShares.Owner connect() {
+    EmbeddedChannel channel = new EmbeddedChannel(new ChannelInboundHandlerAdapter());
+    channel.freezeTime();
+    shares.opened(channel);
+    all.add(channel);
+    all.forEach(EmbeddedChannel::runPendingTasks);
+    return ConnectionShares.ownerOf(channel);
+  }
+
+  private long openAfter(long seconds) {
+    all.forEach(channel -> channel.advanceTimeBy(seconds, TimeUnit.SECONDS));
+    all.forEach(EmbeddedChannel::runPendingTasks);
+    return all.stream().filter(EmbeddedChannel::isOpen).count();
+  }
+
+  @Test
+  void aUserLogsInFromAnAddressThatLeaksSilentConnections() {
+    IntStream.range(0, 200).forEach(_ -> connect());
+    ConnectionShares.Owner shop = connect();
+    shop.loginBegins();
+    IntStream.range(0, 200).forEach(_ -> connect());
+
+    assertThat(openAfter(0)).isEqualTo(98 + 20);
+    assertThat(shop.identify(ledger.account(Client.ofUser("shop"))).isOk()).isTrue();
+    assertThat(openAfter(ConnectionShares.PROVISIONAL_SECONDS)).isEqualTo(98 + 1);
+    assertThat(all.get(200).isOpen()).isTrue();
+  }
+
+  @Test
+  void aUserAtItsLimitIsToldSoAndHasRoomAgainAfterClosing() {
+    Account buggy = ledger.account(Client.ofUser("buggy"));
+    IntStream.range(0, 98).forEach(_ -> assertThat(connect().identify(buggy).isOk()).isTrue());
+    ConnectionShares.Owner surplus = connect();
+
+    assertThat(surplus.identify(buggy).getDescription())
+        .contains("\"buggy\" may hold at most 98 connections");
+    all.getFirst().finish();
+    assertThat(surplus.identify(buggy).isOk()).isTrue();
+    assertThat(openAfter(ConnectionShares.PROVISIONAL_SECONDS)).isEqualTo(98);
+    all.forEach(EmbeddedChannel::finish);
+    assertThat(ledger.holdings()).allMatch(holding -> holding.getHeld() == 0);
+  }
+
+  @Test
+  void withoutEnforcementNoConnectionIsClosed() {
+    ledger.enforceWhen(() -> false, _ -> false);
+    IntStream.range(0, 200).forEach(_ -> connect());
+    assertThat(openAfter(ConnectionShares.PROVISIONAL_SECONDS)).isEqualTo(200);
+  }
+}
