@@ -20,7 +20,6 @@ import (
 const (
 	costWorkers   = 100
 	costKeys      = 10_000
-	costRounds    = 9
 	warmRequests  = 300_000
 	warmPhasesMax = 4
 	// The unit of the CPU times in /proc/PID/stat.
@@ -28,8 +27,9 @@ const (
 )
 
 type workload struct {
-	name string
-	call func(ctx context.Context, kv pb.KVClient, n int64) error
+	name    string
+	workers int
+	call    func(ctx context.Context, kv pb.KVClient, n int64) error
 }
 
 var smallValue = make([]byte, 256)
@@ -37,11 +37,11 @@ var smallValue = make([]byte, 256)
 func podKey(n int64) []byte { return fmt.Appendf(nil, "/registry/pods/default/pod-%d", n%costKeys) }
 
 var workloads = [2]workload{
-	{"put", func(ctx context.Context, kv pb.KVClient, n int64) error {
+	{"put", costWorkers, func(ctx context.Context, kv pb.KVClient, n int64) error {
 		_, err := kv.Put(ctx, &pb.PutRequest{Key: podKey(n), Value: smallValue})
 		return err
 	}},
-	{"get", func(ctx context.Context, kv pb.KVClient, n int64) error {
+	{"get", costWorkers, func(ctx context.Context, kv pb.KVClient, n int64) error {
 		_, err := kv.Range(ctx, &pb.RangeRequest{Key: podKey(n)})
 		return err
 	}},
@@ -50,10 +50,10 @@ var workloads = [2]workload{
 // drive runs a workload as fast as possible, and returns the number of requests.
 func drive(ctx context.Context, kv pb.KVClient, w workload, duration time.Duration) (int64, error) {
 	var count atomic.Int64
-	failures := make([]error, costWorkers)
+	failures := make([]error, w.workers)
 	end := time.Now().Add(duration)
 	var all sync.WaitGroup
-	for i := range costWorkers {
+	for i := range w.workers {
 		all.Go(func() {
 			for failures[i] == nil && time.Now().Before(end) {
 				failures[i] = w.call(ctx, kv, count.Add(1))
@@ -90,15 +90,16 @@ func cpuTime(cluster *local.Cluster) (time.Duration, error) {
 
 // build is one of the two servers that are compared.
 type build struct {
+	name          string
 	cluster       *local.Cluster
 	kv            pb.KVClient
 	rates, micros []float64
 }
 
-func (b *build) round(ctx context.Context, w workload) error {
+func (b *build) round(ctx context.Context, w workload, duration time.Duration) error {
 	before, errBefore := cpuTime(b.cluster)
 	began := time.Now()
-	count, err := drive(ctx, b.kv, w, *phase/6)
+	count, err := drive(ctx, b.kv, w, duration)
 	took := time.Since(began)
 	after, errAfter := cpuTime(b.cluster)
 	b.rates = append(b.rates, float64(count)/took.Seconds())
@@ -137,7 +138,7 @@ func compareCost(ctx context.Context) error {
 			return err
 		}
 		defer connection.Close()
-		builds[i] = build{cluster: cluster, kv: pb.NewKVClient(connection)}
+		builds[i] = build{name: []string{"old", "new"}[i], cluster: cluster, kv: pb.NewKVClient(connection)}
 		for _, w := range workloads {
 			if err := warmUp(ctx, builds[i].kv, w); err != nil {
 				return err
@@ -145,24 +146,37 @@ func compareCost(ctx context.Context) error {
 		}
 	}
 	for _, w := range workloads {
-		a, b := builds[0], builds[1]
-		for round := range costRounds {
-			first, second := &a, &b
-			if round%2 == 1 {
-				first, second = second, first
-			}
-			if err := errors.Join(first.round(ctx, w), second.round(ctx, w)); err != nil {
-				return err
-			}
+		if _, err := alternate(ctx, builds[0], builds[1], w, *phase/6); err != nil {
+			return err
 		}
-		fmt.Printf("%s: requests/s %s; server CPU per request (µs) %s\n", w.name, change(a.rates, b.rates), change(a.micros, b.micros))
 	}
 	return nil
 }
 
-func change(before, after []float64) string {
-	slices.Sort(before)
-	slices.Sort(after)
-	a, b := before[len(before)/2], after[len(after)/2]
-	return fmt.Sprintf("%.1f old, %.1f new (%+.1f %%)", a, b, 100*(b/a-1))
+// alternate lets two builds take turns and prints the result. It returns b's throughput relative to a's.
+func alternate(ctx context.Context, a, b build, w workload, duration time.Duration) (float64, error) {
+	first, second := &a, &b
+	for range *rounds {
+		if err := errors.Join(first.round(ctx, w, duration), second.round(ctx, w, duration)); err != nil {
+			return 0, err
+		}
+		first, second = second, first
+	}
+	// The speed of a machine drifts, so each round is compared with its neighbour.
+	change := func(measure string, before, after []float64) float64 {
+		var ratios []float64
+		for i := range before {
+			ratios = append(ratios, after[i]/before[i])
+		}
+		percent := func(n int) float64 { return 100 * (quartile(ratios, n) - 1) }
+		fmt.Printf("%s: %s %.1f %s, %.1f %s (%+.1f %%; quartiles %+.1f and %+.1f %%)\n",
+			w.name, measure, quartile(before, 2), a.name, quartile(after, 2), b.name, percent(2), percent(1), percent(3))
+		return quartile(ratios, 2)
+	}
+	change("server CPU per request (µs)", a.micros, b.micros)
+	return change("requests/s", a.rates, b.rates), nil
+}
+
+func quartile(values []float64, n int) float64 {
+	return slices.Sorted(slices.Values(values))[len(values)*n/4]
 }

@@ -2,10 +2,12 @@
 //
 //	go run ./fairness -server DIR/bin/kvorum -etcd DIR/etcd
 //	go run ./fairness -server DIR/bin/kvorum -old OTHER/bin/kvorum
+//	go run ./fairness -server DIR/bin/kvorum -lone
 //
 // The first form exits with 1 if Kvorum's quiet client has more than three times its idle p99, has
 // a failed request, or loses a lease. The second compares the cost of puts and reads with another
-// build, with default flags. It needs Linux, where all of 127.0.0.0/8 is loopback.
+// build, with default flags. The third exits with 1 if fair shares cost a lone client more than 5 %
+// of its throughput. The program needs Linux, where all of 127.0.0.0/8 is loopback.
 package main
 
 import (
@@ -28,9 +30,11 @@ import (
 
 var (
 	server  = flag.String("server", "", "Kvorum's program")
-	flags   = flag.String("flags", "--fair-shares", "Kvorum's flags for the floods, separated by spaces")
+	flags   = flag.String("flags", "--fair-shares", "Kvorum's flags for the floods and -lone, separated by spaces")
 	etcd    = flag.String("etcd", "", "etcd's program, to run the floods on it too")
 	old     = flag.String("old", "", "another build of Kvorum: compare the cost of requests instead of flooding")
+	lone    = flag.Bool("lone", false, "compare a lone client's throughput with and without -flags instead of flooding")
+	rounds  = flag.Int("rounds", 9, "turns of each server with -old and -lone")
 	members = flag.Int("members", 1, "members of each cluster; all clients call the first")
 	phase   = flag.Duration("phase", 4*time.Second, "duration of each measurement")
 	kinds   = flag.String("floods", "lists,puts,watches", "any of lists, puts, watches and resets")
@@ -46,6 +50,10 @@ func main() {
 		err = flood(ctx, kind, address)
 	case *server == "":
 		err = errors.New("-server is required")
+	case *rounds < 1:
+		err = errors.New("-rounds must be at least 1")
+	case *lone:
+		err = compareLone(ctx)
 	case *old != "":
 		err = compareCost(ctx)
 	default:
@@ -83,11 +91,11 @@ func from(source string) *net.Dialer {
 	return &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(source)}}
 }
 
-func connect(source, address string) (*grpc.ClientConn, error) {
-	return grpc.NewClient("passthrough:///"+address,
+func connect(source, address string, options ...grpc.DialOption) (*grpc.ClientConn, error) {
+	return grpc.NewClient("passthrough:///"+address, append(options,
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(1<<30)),
 		grpc.WithContextDialer(func(ctx context.Context, to string) (net.Conn, error) {
 			return from(source).DialContext(ctx, "tcp", to)
-		}))
+		}))...)
 }
