@@ -19,6 +19,7 @@ final class ClusterQueries {
   private final Authorizer authorizer;
   private final ClusterSource source;
   private final StoreConnections connections;
+  private final MetricsSampler sampler;
   private final boolean actions;
   private final Clock clock;
   private final Cache<CacheKey, String> responses =
@@ -36,11 +37,13 @@ final class ClusterQueries {
       Authorizer authorizer,
       ClusterSource source,
       StoreConnections connections,
+      MetricsSampler sampler,
       boolean actions,
       Clock clock) {
     this.authorizer = authorizer;
     this.source = source;
     this.connections = connections;
+    this.sampler = sampler;
     this.actions = actions;
     this.clock = clock;
   }
@@ -52,7 +55,7 @@ final class ClusterQueries {
             .filter(
                 cluster ->
                     authorizer.may(caller, ConsolePermission.VIEW, ClusterSource.ref(cluster)))
-            .map(ClusterView::summary)
+            .map(cluster -> ClusterView.withFullQuotas(ClusterView.summary(cluster), sampler.fullQuotas(ClusterSource.ref(cluster))))
             .sorted(Responses.Summary.ORDER)
             .toList();
     return Json.text(new Responses.Clusters(visible));
@@ -83,7 +86,7 @@ final class ClusterQueries {
         ClusterView.of(
             new ClusterView.Inputs(
                 cluster,
-                connections.state(ref),
+                connections.state(ref), sampler.fullQuotas(ref),
                 key.may().backups() ? source.backups(ref) : List.of(),
                 key.schedules() ? source.schedules(ref) : List.of(),
                 key.may().events() ? source.events(ref) : List.of(),

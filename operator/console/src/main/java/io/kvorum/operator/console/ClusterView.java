@@ -34,6 +34,7 @@ import java.util.stream.Stream;
 final class ClusterView {
   private static final int BACKUPS_MAX = 50;
   private static final int EVENTS_MAX = 100;
+  private static final int PREFIXES_MAX = 3;
 
   private final Inputs inputs;
   private final KvorumClusterStatus status;
@@ -43,11 +44,13 @@ final class ClusterView {
    * The data from which the view is built.
    *
    * @param store the members' latest responses
+   * @param fullQuotas the prefixes whose quotas are full
    * @param events newest first
    */
   record Inputs(
       KvorumCluster cluster,
       StoreState store,
+      List<String> fullQuotas,
       List<KvorumBackup> backups,
       List<KvorumBackupSchedule> schedules,
       List<ClusterEvent> events,
@@ -88,6 +91,32 @@ final class ClusterView {
         status.version() == null ? null : emptyToNull(status.version().cluster()));
   }
 
+  /** Adds full prefix quotas as a problem, after any problem of the whole cluster. */
+  static Responses.Summary withFullQuotas(Responses.Summary summary, List<String> prefixes) {
+    if (prefixes.isEmpty()) {
+      return summary;
+    }
+    String names =
+        prefixes.stream().limit(PREFIXES_MAX).collect(Collectors.joining("\", \"", "\"", "\""))
+            + (prefixes.size() > PREFIXES_MAX ? " and " + (prefixes.size() - PREFIXES_MAX) + " more" : "");
+    String problem =
+        prefixes.size() == 1
+            ? "The quota of the prefix " + names + " is full. Delete keys or raise the quota."
+            : "The quotas of the prefixes " + names + " are full. Delete keys or raise the quotas.";
+    String other = summary.message();
+    return new Responses.Summary(
+        summary.namespace(),
+        summary.name(),
+        summary.phase(),
+        false,
+        summary.writesRefused(),
+        summary.members(),
+        summary.ready(),
+        summary.leader(),
+        other.isEmpty() ? problem : other + (other.endsWith(".") ? " " : ". ") + problem,
+        summary.version());
+  }
+
   /** Returns the details of a cluster. */
   static Responses.Cluster of(Inputs inputs) {
     return new ClusterView(inputs).build();
@@ -96,7 +125,7 @@ final class ClusterView {
   private Responses.Cluster build() {
     Optional<Responses.Quorum> quorum = quorum();
     return new Responses.Cluster(
-        withLiveState(summary(inputs.cluster()), quorum),
+        withFullQuotas(withLiveState(summary(inputs.cluster()), quorum), inputs.fullQuotas()),
         status.members().stream().map(this::member).toList(),
         quorum.orElse(null),
         inputs.store().alarms().stream()

@@ -26,11 +26,12 @@ import java.util.stream.Collectors;
 /**
  * Samples the members' metrics in the background, so that the graphs already cover the last hour
  * when somebody opens them. If there are too many clusters, those that were viewed last are
- * sampled. Thread-safe.
+ * sampled, and the others take turns to be checked for full quotas. Thread-safe.
  */
 final class MetricsSampler implements AutoCloseable {
   private static final Logger LOG = Logger.getLogger(MetricsSampler.class.getName());
   private static final int CLUSTERS_MAX = 32;
+  private static final int OTHERS_PER_ROUND = 16;
 
   /** A process that has just started does not know its clusters yet. */
   private static final long FIRST_DELAY_MILLIS = 3_000;
@@ -40,6 +41,8 @@ final class MetricsSampler implements AutoCloseable {
   private final Clock clock;
   private final Map<ClusterRef, Sampled> sampled = new ConcurrentHashMap<>();
   private final Map<ClusterRef, Instant> viewed = new ConcurrentHashMap<>();
+  private final Map<ClusterRef, FullQuotas> quotas = new ConcurrentHashMap<>();
+  private int nextOther;
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofVirtual().name("console-metrics").factory());
@@ -75,6 +78,12 @@ final class MetricsSampler implements AutoCloseable {
     return (found == null ? new MetricsHistory() : found.history).graphs(now);
   }
 
+  /** Returns the prefixes whose quotas were full when the cluster was last sampled. */
+  List<String> fullQuotas(ClusterRef cluster) {
+    FullQuotas found = quotas.get(cluster);
+    return found == null ? List.of() : found.prefixes();
+  }
+
   private void round() {
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       Map<ClusterRef, KvorumCluster> chosen = choose();
@@ -88,15 +97,35 @@ final class MetricsSampler implements AutoCloseable {
             Sampled target = sampled.computeIfAbsent(ref, absent -> new Sampled());
             threads.execute(() -> sample(cluster, target));
           });
+      checkOthers(threads);
     } catch (RuntimeException e) {
       // An exception would end the schedule.
       LOG.log(Level.WARNING, "the console could not sample the metrics for its graphs", e);
     }
   }
 
+  private void checkOthers(ExecutorService threads) {
+    List<KvorumCluster> others =
+        source.clusters().stream()
+            .filter(cluster -> !sampled.containsKey(ClusterSource.ref(cluster)))
+            .sorted(Comparator.comparing(cluster -> ClusterSource.ref(cluster).toString()))
+            .toList();
+    for (int i = 0; i < Math.min(OTHERS_PER_ROUND, others.size()); i++) {
+      nextOther = (nextOther + 1) % others.size();
+      KvorumCluster cluster = others.get(nextOther);
+      threads.execute(
+          () -> {
+            Sampled once = new Sampled();
+            sample(cluster, once);
+            once.close();
+          });
+    }
+  }
+
   private Map<ClusterRef, KvorumCluster> choose() {
     Map<ClusterRef, KvorumCluster> all = new HashMap<>();
     source.clusters().forEach(cluster -> all.put(ClusterSource.ref(cluster), cluster));
+    quotas.keySet().retainAll(all.keySet());
     viewed.keySet().retainAll(all.keySet());
     Map<ClusterRef, Instant> views = Map.copyOf(viewed);
     return all.keySet().stream()
@@ -111,16 +140,19 @@ final class MetricsSampler implements AutoCloseable {
   private void sample(KvorumCluster cluster, Sampled target) {
     Instant at = clock.instant();
     Map<String, MemberMetrics> members = new HashMap<>();
+    Map<String, String> texts = new HashMap<>();
     List<String> problems = new ArrayList<>();
     try {
       for (Map.Entry<String, Future<String>> member : fetch(cluster, target).entrySet()) {
         try {
           String text = member.getValue().toCompletionStage().toCompletableFuture().get();
           members.put(member.getKey(), MemberMetrics.parse(text));
+          texts.put(member.getKey(), text);
         } catch (ExecutionException e) {
           problems.add(member.getKey() + ": " + e.getCause().getMessage());
         }
       }
+      quotas.computeIfAbsent(ClusterSource.ref(cluster), _ -> new FullQuotas()).update(at, texts);
     } catch (InterruptedException closing) {
       return;
     } catch (RuntimeException e) {
