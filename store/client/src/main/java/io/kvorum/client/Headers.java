@@ -4,6 +4,8 @@ import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
 /** The gRPC metadata that etcd's API uses. */
 public final class Headers {
@@ -15,7 +17,26 @@ public final class Headers {
   public static final Metadata.Key<String> HAS_LEADER =
       Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
+  /** The person for whom a tool says that it calls, in UTF-8. Only Kvorum's audit log reads it. */
+  public static final Metadata.Key<byte[]> ON_BEHALF_OF =
+      Metadata.Key.of("kvorum-on-behalf-of-bin", Metadata.BINARY_BYTE_MARSHALLER);
+
+  /** A longer name could exceed a member's limit on the size of the metadata. */
+  private static final int PERSON_BYTES_MAX = 2_048;
+
   private Headers() {}
+
+  /**
+   * Returns a channel whose calls name a person in the audit log, beside the authenticated user.
+   *
+   * @param person empty to name nobody
+   */
+  public static Channel onBehalfOf(Channel channel, String person) {
+    byte[] name = person.getBytes(StandardCharsets.UTF_8);
+    return person.isEmpty()
+        ? channel
+        : with(channel, ON_BEHALF_OF, Arrays.copyOf(name, Math.min(name.length, PERSON_BYTES_MAX)));
+  }
 
   /**
    * Returns a channel that sends the auth token with each call.
@@ -31,7 +52,7 @@ public final class Headers {
     return with(channel, HAS_LEADER, "true");
   }
 
-  private static Channel with(Channel channel, Metadata.Key<String> key, String value) {
+  private static <T> Channel with(Channel channel, Metadata.Key<T> key, T value) {
     Metadata headers = new Metadata();
     headers.put(key, value);
     return ClientInterceptors.intercept(

@@ -30,4 +30,7 @@ public final class KvorumOperation extends CustomResource<KvorumOperationSpec, K
 
   /** Annotation of a follow operation. With "true", the standby takes the keys and users of a source that it cannot prove to be right. */
   public static final String ACCEPT_SOURCE = Api.GROUP + "/accept-source";
+
+  /** Annotation with the person who requested an operation or a backup in the console. */
+  public static final String REQUESTED_BY = Api.GROUP + "/requested-by";
 }

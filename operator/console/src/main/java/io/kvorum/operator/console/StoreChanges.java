@@ -141,7 +141,7 @@ final class StoreChanges {
     }
   }
 
-  /** The store does not know who uses the console, so this log is the only record of that. */
+  /** This is the only record of the person if the store's audit log is off. */
   private void log(String change) {
     LOG.log(
         Level.INFO,

@@ -5,6 +5,7 @@ import io.grpc.StatusRuntimeException;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.Login;
 import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.store.Requester;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.kvorum.protocol.etcdserverpb.AuthGrpc;
 import io.kvorum.protocol.etcdserverpb.AuthenticateRequest;
@@ -86,7 +87,7 @@ final class StoreGate {
             .setName(body.path("user").asText())
             .setPassword(body.path("password").asText())
             .build();
-    return run(
+    return run(caller, 
         new StoreSession(connections, cluster, Optional.of(Login.NONE)),
         store -> {
           try {
@@ -112,7 +113,7 @@ final class StoreGate {
   }
 
   <T> T read(Caller caller, ApiRequest request, Function<StoreSession, T> read) {
-    return run(reader(caller, request), read);
+    return run(caller, reader(caller, request), read);
   }
 
   /** Changes keys. A caller who changes keys must also be allowed to read them. */
@@ -133,7 +134,7 @@ final class StoreGate {
         options.callersCredentials()
             ? request.storeToken()
             : request.storeToken().or(() -> Optional.of(NO_LOGIN));
-    return run(new StoreSession(connections, cluster, token), change);
+    return run(caller, new StoreSession(connections, cluster, token), change);
   }
 
   private KvorumCluster readable(Caller caller, ApiRequest request) {
@@ -175,14 +176,14 @@ final class StoreGate {
         : ConsolePermission.LOG_IN;
   }
 
-  private <T> T run(StoreSession store, Function<StoreSession, T> calls) {
+  private <T> T run(Caller caller, StoreSession store, Function<StoreSession, T> calls) {
     if (!acquire()) {
       throw new ConsoleException(
           HttpURLConnection.HTTP_UNAVAILABLE,
           "too many keys are being read at the moment; try again");
     }
     try {
-      return calls.apply(store);
+      return Requester.call(caller.name(), () -> calls.apply(store));
     } catch (StatusRuntimeException e) {
       throw store.refusal(e.getStatus());
     } finally {

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ByteString;
+import io.kvorum.operator.store.StoreAdmin.Endpoint;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -28,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -125,6 +128,35 @@ class ConsoleServerTest {
     assertThat(found("clusters/shop/kv", "ann-token").path("events"))
         .as("though somebody else has just seen them")
         .isEmpty();
+  }
+
+  @Test
+  @Tag("integration")
+  void aFullQuotaIsAProblemOnTheListAndOnThePageOfEveryCluster() throws Exception {
+    String metrics =
+        """
+        kvorum_prefix_keys{prefix="app/"} 2
+        kvorum_prefix_quota_keys{prefix="app/"} 2
+        """;
+    HttpServer member =
+        vertx.createHttpServer().requestHandler(request -> request.response().end(metrics));
+    member.listen(0, "127.0.0.1").toCompletionStage().toCompletableFuture().get();
+    source.members = List.of(new Endpoint("kv-0", "http://127.0.0.1:" + member.actualPort()));
+    // These clusters come before shop, which therefore has no graphs.
+    for (int i = 0; i < 32; i++) {
+      source.put("other", "kv" + i, RUNNING);
+    }
+    authorizer.give("ann", shop, ConsolePermission.VIEW);
+    authorizer.give("ann", bank, ConsolePermission.VIEW);
+    serve(false, false);
+
+    while (found("clusters", "ann-token").findValuesAsText("healthy").contains("true")) {
+      Thread.sleep(100);
+    }
+    String problem = "The quota of the prefix \"app/\" is full. Delete keys or raise the quota.";
+    assertThat(found("clusters", "ann-token").findValuesAsText("message"))
+        .containsExactly(problem, problem);
+    assertThat(found("clusters/shop/kv", "ann-token").path("message").asText()).endsWith(problem);
   }
 
   @Test
@@ -417,6 +449,7 @@ class ConsoleServerTest {
       assertThat(status("delete", "ann", PUT, STORE_TOKEN, "expired.1")).isEqualTo(428);
       assertThat(status("put", "ann", PUT, STORE_TOKEN, FakeMember.TOKEN)).isEqualTo(200);
       assertThat(member.served).containsExactly("Txn " + FakeMember.TOKEN);
+      assertThat(member.persons).containsExactly("ann");
     }
   }
 

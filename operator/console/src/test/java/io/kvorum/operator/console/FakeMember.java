@@ -9,6 +9,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ServerCalls;
 import io.kvorum.client.EtcdError;
+import io.kvorum.client.Headers;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
 import io.kvorum.protocol.etcdserverpb.AuthGrpc;
 import io.kvorum.protocol.etcdserverpb.AuthenticateResponse;
@@ -24,6 +25,7 @@ import io.kvorum.protocol.v1.DescribeResponse;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -40,6 +42,9 @@ final class FakeMember implements AutoCloseable {
 
   /** Each accepted Range and Txn, with its token or "root". */
   final List<String> served = new CopyOnWriteArrayList<>();
+
+  /** The person of each accepted call that names one. */
+  final List<String> persons = new CopyOnWriteArrayList<>();
 
   private final boolean auth;
   private final Server server;
@@ -92,6 +97,9 @@ final class FakeMember implements AutoCloseable {
           }
           if (KVGrpc.SERVICE_NAME.equals(method.getServiceName())) {
             served.add(method.getBareMethodName() + " " + token);
+          }
+          if (headers.containsKey(Headers.ON_BEHALF_OF)) {
+            persons.add(new String(headers.get(Headers.ON_BEHALF_OF), StandardCharsets.UTF_8));
           }
           return ServerCalls.<Q, A>asyncUnaryCall(
                   (request, answer) -> {

@@ -16,6 +16,7 @@ import io.kvorum.operator.status.OperationStatuses;
 import io.kvorum.operator.status.Refusal;
 import io.kvorum.operator.status.RefusalConditions;
 import io.kvorum.operator.status.StatusWriter;
+import io.kvorum.operator.store.Requester;
 import io.kvorum.operator.store.StoreAdmin;
 import java.util.HashSet;
 import java.util.List;
@@ -91,7 +92,7 @@ public final class ClusterEngine {
     String failure = "";
     announced = Set.of();
     try {
-      executor.execute(plan.action().get(), seen);
+      Requester.run(requester(plan, seen), () -> executor.execute(plan.action().get(), seen));
     } catch (StoreAdmin.StoreException e) {
       failure = e.getMessage();
     } catch (RefusedException e) {
@@ -105,6 +106,17 @@ public final class ClusterEngine {
       progress.reached("outcome-written");
     }
     return new Outcome(plan, failure.equals(CurrentAction.RUNNING) ? "" : failure, written.getStatus());
+  }
+
+  /** Returns who requested the operation that the plan works on, or an empty name. */
+  private static String requester(Plan plan, Observation seen) {
+    String name = plan.currentAction().map(CurrentAction::operation).orElse("");
+    return seen.operations().stream()
+        .map(KvorumOperation::getMetadata)
+        .filter(operation -> operation.getName().equals(name) && operation.getAnnotations() != null)
+        .map(operation -> operation.getAnnotations().getOrDefault(KvorumOperation.REQUESTED_BY, ""))
+        .findFirst()
+        .orElse("");
   }
 
   private static KvorumClusterStatus status(KvorumCluster cluster) {

@@ -139,7 +139,8 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
 
   @Override
   public void defragment(Endpoint member, String run) throws StoreException {
-    defragmentations.await(member.member() + " " + run, () -> defragmentNow(member));
+    String requester = Requester.name();
+    defragmentations.await(member.member() + " " + run, () -> Requester.run(requester, () -> defragmentNow(member)));
   }
 
   private void defragmentNow(Endpoint member) throws StoreException {
@@ -245,7 +246,7 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
 
   /** One bounded call with this token instead of the operator's, and without a login. */
   <S extends AbstractBlockingStub<S>, T> T callWithToken(Endpoint endpoint, String token, Function<Channel, S> stub, Function<S, T> what) {
-    Channel channel = Headers.withToken(channels.to(endpoint, access.get()), token);
+    Channel channel = Headers.withToken(Requester.addTo(channels.to(endpoint, access.get())), token);
     return what.apply(stub.apply(channel).withDeadlineAfter(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
   }
 
@@ -264,7 +265,7 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
     Duration limit = timeout.apply(now.limits());
     Channel channel = channels.to(endpoint, now);
     AtomicReference<String> token = tokens.computeIfAbsent(endpoint.clientUrl(), url -> new AtomicReference<>(now.token().map(Credentials.Bearer::token).orElse(Login.NONE)));
-    Supplier<S> prepared = () -> stub.apply(Headers.withToken(channel, token.get())).withDeadlineAfter(limit.toMillis(), TimeUnit.MILLISECONDS);
+    Supplier<S> prepared = () -> stub.apply(Headers.withToken(Requester.addTo(channel), token.get())).withDeadlineAfter(limit.toMillis(), TimeUnit.MILLISECONDS);
     try {
       return what.apply(prepared.get());
     } catch (StatusRuntimeException e) {

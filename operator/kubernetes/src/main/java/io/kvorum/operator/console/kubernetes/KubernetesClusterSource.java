@@ -6,7 +6,6 @@ import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.KvorumBackup;
 import io.kvorum.operator.api.KvorumBackupSchedule;
 import io.kvorum.operator.api.KvorumCluster;
@@ -32,9 +31,6 @@ import java.util.List;
  * and cached for a few seconds. Thread-safe.
  */
 public final class KubernetesClusterSource implements ClusterSource {
-  /** The annotation that names the console user who requested an object. */
-  static final String REQUESTED_BY = Api.GROUP + "/requested-by";
-
   private static final Duration CREDENTIALS_TTL = Duration.ofSeconds(10);
   private static final Duration EVENTS_TTL = Duration.ofSeconds(5);
   private static final int CLUSTERS_MAX = 128;
@@ -118,7 +114,7 @@ public final class KubernetesClusterSource implements ClusterSource {
     object.setMetadata(
         new ObjectMetaBuilder(object.getMetadata())
             .withNamespace(cluster.namespace())
-            .addToAnnotations(REQUESTED_BY, caller.name())
+            .addToAnnotations(KvorumOperation.REQUESTED_BY, caller.name())
             .build());
     try {
       installation.client().resource(object).create();

@@ -19,6 +19,7 @@ import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 
 /**
@@ -99,6 +100,7 @@ final class LocalClusterSource implements ClusterSource {
 
   @Override
   public void create(ClusterRef cluster, KvorumOperation operation, Caller caller) {
+    operation.getMetadata().setAnnotations(Map.of(KvorumOperation.REQUESTED_BY, caller.name()));
     operation.getMetadata().setCreationTimestamp(Api.time(clock.instant()));
     try {
       folder.ask(operation);
