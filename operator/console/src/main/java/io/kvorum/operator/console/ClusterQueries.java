@@ -55,7 +55,11 @@ final class ClusterQueries {
             .filter(
                 cluster ->
                     authorizer.may(caller, ConsolePermission.VIEW, ClusterSource.ref(cluster)))
-            .map(cluster -> ClusterView.withFullQuotas(ClusterView.summary(cluster), sampler.fullQuotas(ClusterSource.ref(cluster))))
+            .map(
+                cluster ->
+                    ClusterView.withFullQuotas(
+                        ClusterView.summary(cluster),
+                        sampler.fullQuotas(ClusterSource.ref(cluster))))
             .sorted(Responses.Summary.ORDER)
             .toList();
     return Json.text(new Responses.Clusters(visible));
@@ -86,7 +90,8 @@ final class ClusterQueries {
         ClusterView.of(
             new ClusterView.Inputs(
                 cluster,
-                connections.state(ref), sampler.fullQuotas(ref),
+                connections.state(ref),
+                sampler.fullQuotas(ref),
                 key.may().backups() ? source.backups(ref) : List.of(),
                 key.schedules() ? source.schedules(ref) : List.of(),
                 key.may().events() ? source.events(ref) : List.of(),

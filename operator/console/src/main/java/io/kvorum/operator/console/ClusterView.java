@@ -98,7 +98,9 @@ final class ClusterView {
     }
     String names =
         prefixes.stream().limit(PREFIXES_MAX).collect(Collectors.joining("\", \"", "\"", "\""))
-            + (prefixes.size() > PREFIXES_MAX ? " and " + (prefixes.size() - PREFIXES_MAX) + " more" : "");
+            + (prefixes.size() > PREFIXES_MAX
+                ? " and " + (prefixes.size() - PREFIXES_MAX) + " more"
+                : "");
     String problem =
         prefixes.size() == 1
             ? "The quota of the prefix " + names + " is full. Delete keys or raise the quota."

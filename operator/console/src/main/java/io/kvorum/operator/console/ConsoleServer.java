@@ -122,7 +122,8 @@ public final class ConsoleServer implements AutoCloseable {
     this.source = source;
     this.connections = new StoreConnections(source, clock);
     this.sampler = new MetricsSampler(vertx, source, clock);
-    this.queries = new ClusterQueries(authorizer, source, connections, sampler, settings.actions(), clock);
+    this.queries =
+        new ClusterQueries(authorizer, source, connections, sampler, settings.actions(), clock);
     this.store = new StoreRoutes(new StoreGate(authorizer, queries, connections, settings));
     this.dispatcher = new RequestDispatcher(authorizer);
   }

@@ -88,7 +88,8 @@ final class FullQuotas {
     Map<Source, Map<String, Double>> values = new HashMap<>();
     metrics.forEach(
         (member, text) -> {
-          for (Matcher series : text.lines().map(SERIES::matcher).filter(Matcher::matches).toList()) {
+          for (Matcher series :
+              text.lines().map(SERIES::matcher).filter(Matcher::matches).toList()) {
             String prefix = series.group(2).replaceAll("\\\\(.)", "$1");
             values
                 .computeIfAbsent(new Source(member, prefix), _ -> new HashMap<>())

@@ -87,7 +87,8 @@ final class StoreGate {
             .setName(body.path("user").asText())
             .setPassword(body.path("password").asText())
             .build();
-    return run(caller, 
+    return run(
+        caller,
         new StoreSession(connections, cluster, Optional.of(Login.NONE)),
         store -> {
           try {

@@ -73,7 +73,8 @@ class ClusterViewTest {
         new ClusterView.Inputs(
             source.cluster(source.put("shop", "kv", status)).orElseThrow(),
             store,
- List.of(),           List.of(),
+            List.of(),
+            List.of(),
             List.of(),
             List.of(),
             new Responses.Permissions(true, true, true, true, true),
@@ -156,7 +157,8 @@ class ClusterViewTest {
         ClusterView.of(
             new ClusterView.Inputs(
                 source.cluster(source.put("shop", "kv", STATUS)).orElseThrow(),
-                StoreState.UNKNOWN, List.of(),
+                StoreState.UNKNOWN,
+                List.of(),
                 List.of(),
                 List.of(schedule),
                 List.of(),

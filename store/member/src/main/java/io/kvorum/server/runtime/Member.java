@@ -195,7 +195,7 @@ final class Member implements AutoCloseable {
       log = WalBudget.open(directory.log(), logOptions.withFailPoint(failPoint).withObserver(disk), directory.store(), store);
       begun(directory);
       Ledger ledger = new Ledger();
-      telemetry = Telemetry.open(current.get(), threads.timer());
+      telemetry = Telemetry.open(current.get(), ledger, threads.timer());
       Member member = new Member(current, directory, genesis, network, new Opened(threads, store, log, disk, failPoint, telemetry, ledger));
       opened = true;
       member.node.replay();

@@ -8,6 +8,7 @@ import io.kvorum.server.base.Proposals;
 import io.kvorum.server.config.AuditSettings;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.metrics.MetricSource;
+import io.kvorum.server.share.Ledger;
 import io.kvorum.server.tracing.Tracing;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
@@ -32,12 +33,13 @@ final class Telemetry implements AutoCloseable {
     this.tracing = tracing;
   }
 
-  static Telemetry open(ServerConfig config, ScheduledExecutorService timer) throws StartException {
+  static Telemetry open(ServerConfig config, Ledger ledger, ScheduledExecutorService timer)
+      throws StartException {
     Optional<Audit> audit = Optional.empty();
     if (config.audit().isPresent()) {
       AuditSettings settings = config.audit().get();
       try {
-        audit = Optional.of(Audit.open(settings, config.name(), timer));
+        audit = Optional.of(Audit.open(settings, config.name(), ledger, timer));
       } catch (IOException | InvalidPathException e) {
         throw new StartException(
             "cannot open the audit log",

@@ -200,6 +200,25 @@ class AuditedMemberTest {
   }
 
   @Test
+  void aNamedPersonNeverReplacesTheUser() throws Exception {
+    KVGrpc.newBlockingStub(Headers.onBehalfOf(alice, "root\u00e9")).put(put("/app/person"));
+    assertHas(await(log, "/app/person"), "{user:alice, on_behalf_of:'root\u00e9'}");
+  }
+
+  @Test
+  void aRefusedTransactionListsItsFirstOperationsAndCountsAll() throws Exception {
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    for (int i = 0; i < 20_000; i++) {
+      txn.addSuccess(putOp("import/" + i));
+    }
+    assertThatThrownBy(() -> KVGrpc.newBlockingStub(member.channel).txn(txn.build()))
+        .hasMessageContaining("too many operations");
+    JsonObject line = await(log, "import/0");
+    assertHas(line, "{result:refused, operations_total:20000}");
+    assertThat(line.getAsJsonArray("operations")).hasSize(10);
+  }
+
+  @Test
   void theGatewayAndWebSocketsKeepTheCaller() throws Exception {
     String body = "{\"key\":\"%s\",\"value\":\"" + base64(SECRET) + "\"}";
     http.send(
@@ -450,7 +469,8 @@ class AuditedMemberTest {
       await(own, "AuditLogStarted");
       Files.move(directory, temp.resolve("moved"));
       Files.writeString(directory, "a file where the directory was");
-      kv.put(put("queued"));
+      assertThatThrownBy(() -> kv.put(put("queued")))
+          .hasMessageContainingAll("UNAVAILABLE", "was applied", "cannot write its audit log");
       Await.until("a write fails", () -> metrics(strict).contains("\nkvorum_audit_failing 1\n"));
       assertThatThrownBy(() -> kv.put(put("refused")))
           .hasMessageContainingAll("UNAVAILABLE", "cannot write its audit log");
@@ -460,7 +480,10 @@ class AuditedMemberTest {
       await(own, "queued");
       Await.until("it recovers", () -> metrics(strict).contains("\nkvorum_audit_failing 0\n"));
       kv.put(put("accepted"));
-      await(own, "accepted");
+      assertThat(lines(own, "accepted")).hasSize(1);
+      LockGrpc.newBlockingStub(strict.channel)
+          .lock(LockRequest.newBuilder().setName(copyFromUtf8("locked")).build());
+      assertThat(lines(own, "locked")).hasSize(2);
     }
   }
 

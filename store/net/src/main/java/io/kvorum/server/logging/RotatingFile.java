@@ -61,7 +61,8 @@ public final class RotatingFile extends OutputStream {
     bytes += length;
   }
 
-  private void rotate() throws IOException {
+  /** Sets the file aside now, whatever its size. */
+  public void rotate() throws IOException {
     Path full = free(clock.instant());
     out.close();
     try {

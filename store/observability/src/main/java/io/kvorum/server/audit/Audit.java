@@ -7,6 +7,7 @@ import io.kvorum.server.auth.AccessInterceptor;
 import io.kvorum.server.base.Proposals;
 import io.kvorum.server.config.AuditSettings;
 import io.kvorum.server.metrics.MetricSource;
+import io.kvorum.server.share.Ledger;
 import io.kvorum.server.watch.WatchGuard;
 import java.io.IOException;
 import java.util.List;
@@ -21,12 +22,12 @@ public final class Audit implements AutoCloseable {
   private static final long QUEUE_BYTES_MAX = 64L << 20;
 
   private final AuditLog log;
-  private final boolean refusesChanges;
+  private final Ledger ledger;
   private final RevokedKeys revoked = new RevokedKeys();
 
-  private Audit(AuditLog log, boolean refusesChanges) {
+  private Audit(AuditLog log, Ledger ledger) {
     this.log = log;
-    this.refusesChanges = refusesChanges;
+    this.ledger = ledger;
   }
 
   /**
@@ -34,12 +35,20 @@ public final class Audit implements AutoCloseable {
    *
    * @param timer reports problems; its owner ends it
    */
-  public static Audit open(AuditSettings settings, String member, ScheduledExecutorService timer)
+  public static Audit open(
+      AuditSettings settings, String member, Ledger ledger, ScheduledExecutorService timer)
       throws IOException {
     long queueBytes = Math.min(QUEUE_BYTES_MAX, Runtime.getRuntime().maxMemory() / HEAP_SHARE);
-    AuditLog log = AuditLog.start(member, AuditOutput.open(settings), queueBytes, System::nanoTime);
+    AuditLog log =
+        AuditLog.start(
+            member,
+            AuditOutput.open(settings),
+            ledger,
+            queueBytes,
+            settings.refusesChanges(),
+            System::nanoTime);
     timer.scheduleWithFixedDelay(log::report, 1, 1, TimeUnit.SECONDS);
-    return new Audit(log, settings.refusesChanges());
+    return new Audit(log, ledger);
   }
 
   /**
@@ -48,9 +57,8 @@ public final class Audit implements AutoCloseable {
    * @param metrics receives the audit log's sources
    */
   public ServerInterceptor interceptor(AccessInterceptor access, List<MetricSource> metrics) {
-    AuditInterceptor interceptor = new AuditInterceptor(log, revoked, refusesChanges, access::user);
-    metrics.addAll(List.of(log, interceptor));
-    return interceptor;
+    metrics.add(log);
+    return new AuditInterceptor(log, revoked, ledger, access::user);
   }
 
   /** Returns the listener that the state machine must tell about revoked leases. */

@@ -9,15 +9,20 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import io.kvorum.client.Headers;
 import io.kvorum.protocol.etcdserverpb.AuthenticateRequest;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.etcdserverpb.WatchGrpc;
+import io.kvorum.server.auth.AccessInterceptor;
 import io.kvorum.server.front.CallOrigin;
-import io.kvorum.server.metrics.MetricSource;
-import io.kvorum.server.metrics.MetricsText;
+import io.kvorum.server.share.Account;
+import io.kvorum.server.share.Client;
+import io.kvorum.server.share.Ledger;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiFunction;
 
 /**
@@ -27,19 +32,21 @@ import java.util.function.BiFunction;
  *   <li>The user is looked up before the request runs, because the request may end its token.
  *   <li>A caller who is denied before its request has arrived is told when the request is there, so
  *       that the event can say what was asked for.
- *   <li>The event is queued before the client gets the status.
+ *   <li>The event is queued before the client gets the status. In the mode {@code refuse}, the
+ *       response to a change waits until the event is written, and becomes an error if that takes
+ *       too long.
  *   <li>A call that is cancelled after its request has arrived is recorded as unknown. If the
  *       service still finishes it, a second event with the same call number has the outcome.
  * </ol>
  */
-final class AuditInterceptor implements ServerInterceptor, MetricSource {
+final class AuditInterceptor implements ServerInterceptor {
   private static final Context.Key<AuditedCall<?, ?>> WATCH_STREAM = Context.key("audited-watch");
   private static final String WATCH = WatchGrpc.SERVICE_NAME + "/Watch";
 
-  private static final Status NOT_WRITABLE =
+  private static final Status NOT_WRITTEN =
       Status.UNAVAILABLE.withDescription(
-          "kvorum: this member refuses changes because it cannot write its audit log; use another"
-              + " endpoint, and check the member's log");
+          "kvorum: the change was applied, but this member cannot write its audit log; do not"
+              + " repeat the change, use another endpoint, and check the member's log");
 
   private static final Status ABANDONED =
       Status.CANCELLED.withDescription(
@@ -48,10 +55,9 @@ final class AuditInterceptor implements ServerInterceptor, MetricSource {
 
   private final AuditLog log;
   private final RevokedKeys revoked;
-  private final boolean refusesChanges;
+  private final Ledger ledger;
   private final BiFunction<ServerCall<?, ?>, Metadata, String> users;
   private final AtomicLong calls = new AtomicLong();
-  private final LongAdder refusedChanges = new LongAdder();
 
   /**
    * @param users returns the user of a call, or an empty name
@@ -59,11 +65,11 @@ final class AuditInterceptor implements ServerInterceptor, MetricSource {
   AuditInterceptor(
       AuditLog log,
       RevokedKeys revoked,
-      boolean refusesChanges,
+      Ledger ledger,
       BiFunction<ServerCall<?, ?>, Metadata, String> users) {
     this.log = log;
     this.revoked = revoked;
-    this.refusesChanges = refusesChanges;
+    this.ledger = ledger;
     this.users = users;
   }
 
@@ -92,14 +98,6 @@ final class AuditInterceptor implements ServerInterceptor, MetricSource {
     }
   }
 
-  @Override
-  public void collect(MetricsText out) {
-    out.counter(
-        "kvorum_audit_refused_requests_total",
-        "Changes that were refused because the audit log could not be written.",
-        refusedChanges.sum());
-  }
-
   /** The transport and the service use it on different threads, so its monitor guards the state. */
   private final class AuditedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     private final Metadata headers;
@@ -113,9 +111,13 @@ final class AuditInterceptor implements ServerInterceptor, MetricSource {
 
     // Each of these is null until it is known.
     private CallOrigin origin;
+    private Account connectionAccount;
     private Object request;
-    private Object response;
+    private R response;
     private Status denial;
+
+    /** Tells whether the event was written. It is null unless the response waits for that. */
+    private CompletableFuture<Boolean> written;
 
     AuditedCall(ServerCall<Q, R> call, Metadata headers, MethodKind kind) {
       super(call);
@@ -161,17 +163,30 @@ final class AuditInterceptor implements ServerInterceptor, MetricSource {
         identify();
       }
       // A lock that was admitted must be able to remove its key again.
-      if (refusesChanges
-          && kind == MethodKind.CHANGE
-          && origin.partOf().isEmpty()
-          && log.isFailing()) {
-        // Recording these refusals would push real changes out of the queue.
-        finished = true;
-        refusedChanges.increment();
-        return NOT_WRITABLE;
+      if (kind == MethodKind.CHANGE && origin.partOf().isEmpty()) {
+        Status admission = log.admit(account());
+        if (!admission.isOk()) {
+          return admission;
+        }
       }
       reachedService = true;
       return null;
+    }
+
+    private Account account() {
+      if (!user.isEmpty()) {
+        return ledger.account(Client.ofUser(user));
+      }
+      if (connectionAccount == null) {
+        String name = AccessInterceptor.commonName(origin.certificate());
+        connectionAccount =
+            ledger.account(name == null ? Client.at(origin.address()) : Client.ofUser(name));
+      }
+      return connectionAccount;
+    }
+
+    private boolean holdsResponse() {
+      return kind == MethodKind.CHANGE && log.isStrict();
     }
 
     @Override
@@ -179,6 +194,9 @@ final class AuditInterceptor implements ServerInterceptor, MetricSource {
       if (getMethodDescriptor().getType().serverSendsOneMessage()) {
         synchronized (this) {
           response = kind == MethodKind.READ ? null : message;
+          if (holdsResponse()) {
+            return;
+          }
         }
       }
       super.sendMessage(message);
@@ -186,12 +204,33 @@ final class AuditInterceptor implements ServerInterceptor, MetricSource {
 
     @Override
     public void close(Status status, Metadata trailers) {
+      R held;
+      CompletableFuture<Boolean> awaited;
       synchronized (this) {
+        if (written != null) {
+          return;
+        }
         if (starting && kind != MethodKind.READ && Outcome.isDenial(status)) {
           denial = status;
           return;
         }
+        held = response;
         finish(status);
+        awaited = written;
+      }
+      if (awaited == null) {
+        super.close(status, trailers);
+        return;
+      }
+      var _ =
+          awaited
+              .completeOnTimeout(false, AuditLog.HUNG_NANOS, TimeUnit.NANOSECONDS)
+              .thenAccept(isWritten -> respond(held, isWritten ? status : NOT_WRITTEN, trailers));
+    }
+
+    private void respond(R held, Status status, Metadata trailers) {
+      if (status.isOk() && held != null) {
+        super.sendMessage(held);
       }
       super.close(status, trailers);
     }
@@ -199,7 +238,7 @@ final class AuditInterceptor implements ServerInterceptor, MetricSource {
     private void finish(Status status) {
       if (!finished && (kind != MethodKind.READ || Outcome.isDenial(status))) {
         Outcome outcome = reachedService ? Outcome.of(status) : Outcome.REFUSED;
-        if (outcome != Outcome.UNKNOWN || !recordedUnknown) {
+        if (outcome != Outcome.UNKNOWN || !recordedUnknown || Outcome.isGivenUp(status)) {
           add(request, outcome, status);
         }
       }
@@ -224,6 +263,7 @@ final class AuditInterceptor implements ServerInterceptor, MetricSource {
         number = calls.incrementAndGet();
       }
       Object result = outcome == Outcome.OK ? response : null;
+      byte[] person = headers.get(Headers.ON_BEHALF_OF);
       Fields event =
           new Fields()
               .number("call", number)
@@ -232,16 +272,27 @@ final class AuditInterceptor implements ServerInterceptor, MetricSource {
               .text(
                   "user",
                   asked instanceof AuthenticateRequest login ? loggedIn(login, outcome) : user)
+              .text(
+                  "on_behalf_of", person == null ? "" : new String(person, StandardCharsets.UTF_8))
               .text("certificate", origin.certificate())
               .text("address", origin.address())
               .text("via", origin.protocol());
       outcome.addTo(event, status);
-      List<Fields> operations = KeyOperations.of(asked, result, revoked, event);
+      // Anyone can cancel a call. If its change is applied all the same, a second event follows.
+      boolean accepted =
+          outcome == Outcome.OK || (outcome == Outcome.UNKNOWN && Outcome.isGivenUp(status));
+      List<Fields> operations =
+          accepted
+              ? KeyOperations.of(asked, result, revoked, event)
+              : KeyOperations.brief(asked, revoked, event);
       event.object("details", RequestDetails.of(asked, result));
-      if (outcome == Outcome.REFUSED) {
-        log.addRefusal(event, operations);
+      if (!accepted) {
+        log.addRefusal(account().client(), event, operations);
+      } else if (kind == MethodKind.CHANGE) {
+        CompletableFuture<Boolean> queued = log.addAdmitted(account(), event, operations);
+        written = outcome == Outcome.OK && holdsResponse() ? queued : null;
       } else {
-        log.add(event, operations);
+        log.add(account(), event, operations);
       }
     }
 

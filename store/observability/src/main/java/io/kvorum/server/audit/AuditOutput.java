@@ -17,6 +17,11 @@ interface AuditOutput {
   /** Is called before each batch of lines. */
   default void refresh() {}
 
+  /** Whether any number of refusals can be written without displacing changes. */
+  default boolean separatesRefusals() {
+    return false;
+  }
+
   default void close() {}
 
   static AuditOutput open(AuditSettings settings) throws IOException {
@@ -30,7 +35,7 @@ interface AuditOutput {
     // A pipe or a device must not be renamed by a rotation.
     return Files.exists(path) && !Files.isRegularFile(path)
         ? new Stream(PrivateFiles.append(path))
-        : new AuditFile(path, settings.rotation());
+        : new AuditFiles(path, settings.rotation());
   }
 
   /** A stream that stays open as long as the process runs. */

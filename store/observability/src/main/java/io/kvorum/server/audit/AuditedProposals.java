@@ -91,7 +91,7 @@ final class AuditedProposals implements Proposals {
     List<Fields> operations = KeyOperations.of(request, response, revoked, event);
     boolean emptyLease = method.equals(LEASE_EXPIRED) && status.isOk() && operations.isEmpty();
     if (outcome != Outcome.REFUSED && !emptyLease) {
-      log.add(event.object("details", RequestDetails.of(request, response)), operations);
+      log.addOwn(event.object("details", RequestDetails.of(request, response)), operations);
     }
   }
 }

@@ -20,7 +20,23 @@ import java.util.List;
  * they are those that the request asked for, in both branches of a transaction.
  */
 final class KeyOperations {
+  /** The number of operations in a shortened list. */
+  static final int BRIEF = 10;
+
   private KeyOperations() {}
+
+  /** Returns the first operations of a request without a response, and adds their total count. */
+  static List<Fields> brief(Object request, RevokedKeys revoked, Fields event) {
+    if (!(request instanceof TxnRequest txn)) {
+      return of(request, null, revoked, event);
+    }
+    List<Fields> operations = new ArrayList<>();
+    int total = addRequested(txn, BRIEF, operations);
+    if (total > BRIEF) {
+      event.number("operations_total", total);
+    }
+    return operations;
+  }
 
   /**
    * Returns the operations, and adds what concerns all of them to the event.
@@ -55,10 +71,7 @@ final class KeyOperations {
         event.flag("succeeded", done.getSucceeded());
         addExecuted(txn, done, operations);
       }
-      case TxnRequest txn -> {
-        addRequested(txn.getSuccessList(), "success", operations);
-        addRequested(txn.getFailureList(), "failure", operations);
-      }
+      case TxnRequest txn -> addRequested(txn, Integer.MAX_VALUE, operations);
       case LeaseRevokeRequest revoke when response instanceof LeaseRevokeResponse done -> {
         RevokedKeys.Deleted deleted = revoked.take(revoke.getID());
         event.number("revision", done.getHeader().getRevision());
@@ -89,20 +102,30 @@ final class KeyOperations {
     }
   }
 
+  /** Lists operations up to a limit, and returns the number of all. */
+  private static int addRequested(TxnRequest txn, int limit, List<Fields> operations) {
+    return addRequested(txn.getSuccessList(), "success", limit, operations)
+        + addRequested(txn.getFailureList(), "failure", limit, operations);
+  }
+
   /** Each operation is marked with the branch of the outermost transaction. */
-  private static void addRequested(List<RequestOp> ops, String branch, List<Fields> operations) {
+  private static int addRequested(
+      List<RequestOp> ops, String branch, int limit, List<Fields> operations) {
+    int total = 0;
     for (RequestOp op : ops) {
-      switch (op.getRequestCase()) {
-        case REQUEST_PUT -> operations.add(put(op.getRequestPut()).text("branch", branch));
-        case REQUEST_DELETE_RANGE ->
-            operations.add(delete(op.getRequestDeleteRange()).text("branch", branch));
-        case REQUEST_TXN -> {
-          addRequested(op.getRequestTxn().getSuccessList(), branch, operations);
-          addRequested(op.getRequestTxn().getFailureList(), branch, operations);
+      if (op.hasRequestTxn()) {
+        total += addRequested(op.getRequestTxn().getSuccessList(), branch, limit, operations);
+        total += addRequested(op.getRequestTxn().getFailureList(), branch, limit, operations);
+      } else if (op.hasRequestPut() || op.hasRequestDeleteRange()) {
+        total++;
+        if (operations.size() < limit) {
+          Fields change =
+              op.hasRequestPut() ? put(op.getRequestPut()) : delete(op.getRequestDeleteRange());
+          operations.add(change.text("branch", branch));
         }
-        case REQUEST_RANGE, REQUEST_NOT_SET -> {}
       }
     }
+    return total;
   }
 
   private static Fields put(PutRequest put) {

@@ -54,6 +54,15 @@ enum Outcome {
     return UNDECIDED_CODES.contains(status.getCode()) ? UNKNOWN : REFUSED;
   }
 
+  /** Whether the member gave up on a request that it had accepted. No client can cause this. */
+  static boolean isGivenUp(Status status) {
+    return EtcdError.of(Objects.toString(status.getDescription(), ""))
+        .filter(
+            error -> error != EtcdError.REQUEST_CANCELLED && error != EtcdError.DEADLINE_EXCEEDED)
+        .filter(UNDECIDED_ERRORS::contains)
+        .isPresent();
+  }
+
   /** Whether a call failed because of who made it. */
   static boolean isDenial(Status status) {
     return status.getCode() == Status.Code.PERMISSION_DENIED

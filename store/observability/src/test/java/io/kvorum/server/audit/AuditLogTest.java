@@ -9,25 +9,55 @@ import com.google.protobuf.ByteString;
 import io.kvorum.server.logging.Rotation;
 import io.kvorum.server.metrics.MetricsText;
 import io.kvorum.server.runtime.Await;
+import io.kvorum.server.share.Account;
+import io.kvorum.server.share.Client;
+import io.kvorum.server.share.Ledger;
+import io.kvorum.server.share.Resource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class AuditLogTest {
   @TempDir Path temp;
 
   private final List<JsonObject> written = new CopyOnWriteArrayList<>();
   private final AtomicLong nanos = new AtomicLong();
+  private final Ledger ledger = new Ledger();
+  private final Account shop = ledger.account(Client.ofUser("shop"));
+  private final Account buggy = ledger.account(Client.ofUser("buggy"));
+  private final CompletableFuture<Void> resumed = new CompletableFuture<>();
+
+  private AuditLog start(AuditOutput output, long queueBytes, boolean strict) {
+    return AuditLog.start("m0", output, ledger, queueBytes, strict, nanos::get);
+  }
+
+  private void writeWhenResumed(byte[] line) {
+    resumed.join();
+    written.add(parse(line));
+  }
+
+  private static List<Fields> operations(int count) {
+    return Collections.nCopies(count, new Fields().text("op", "put"));
+  }
+
+  private static byte[] line(String method, String result) {
+    Fields fields = event(method).text("user", "\"result\":\"refused").text("result", result);
+    return new AuditEvent(Instant.EPOCH, fields, List.of()).line("m0", 0);
+  }
 
   private static JsonObject parse(byte[] line) {
     return JsonParser.parseString(new String(line, US_ASCII)).getAsJsonObject();
@@ -100,13 +130,13 @@ class AuditLogTest {
           released.join();
           written.add(parse(line));
         };
-    try (AuditLog log = AuditLog.start("m0", hung, 10_000, nanos::get)) {
+    try (AuditLog log = start(hung, 10_000, false)) {
       entered.get();
       assertThat(log.isFailing()).isFalse();
       nanos.set(AuditLog.HUNG_NANOS);
       assertThat(log.isFailing()).isTrue();
       for (int i = 0; i < 1_000; i++) {
-        log.add(event("Put"), List.of());
+        log.add(shop, event("Put"), List.of());
       }
       assertThat(metrics(log))
           .contains("\nkvorum_audit_failing 1\n")
@@ -132,15 +162,124 @@ class AuditLogTest {
           released.join();
           written.add(parse(line));
         };
-    try (AuditLog log = AuditLog.start("m0", hung, 10_000, nanos::get)) {
+    try (AuditLog log = start(hung, 10_000, false)) {
       for (int i = 0; i < 1_000; i++) {
-        log.addRefusal(event("Authenticate"), List.of());
+        log.addRefusal(buggy.client(), event("Authenticate"), List.of());
       }
       assertThat(log.isFailing()).isFalse();
-      log.add(event("UserChangePassword"), List.of());
+      log.add(shop, event("UserChangePassword"), List.of());
       released.complete(null);
       Await.until("the queue empties", () -> metrics(log).contains("_queue_bytes 0\n"));
       assertThat(methods()).contains("Authenticate", "UserChangePassword");
+    }
+  }
+
+  @Test
+  void refusalsBeyondTheirBudgetAreCountedByClient() throws Exception {
+    try (AuditLog log = start(line -> written.add(parse(line)), 10_000, true)) {
+      Await.until("the queue empties", () -> metrics(log).contains("_queue_bytes 0\n"));
+      log.addRefusal(buggy.client(), event("Txn"), operations(1_000));
+      log.addRefusal(buggy.client(), event("Txn"), operations(1_000));
+      assertThat(metrics(log))
+          .contains("_queue_bytes 0\n", "_dropped_refusals_total 2\n", "_dropped_events_total 0\n");
+      nanos.set(TimeUnit.SECONDS.toNanos(10));
+      log.report();
+      Await.until("the summary", () -> methods().contains("AuditRefusalsDropped"));
+      assertThat(written.getLast().toString()).contains("\"user\":\"buggy\"", "\"count\":2");
+    }
+  }
+
+  @Test
+  void aStreamTakesRefusalsAtALimitedRate() throws Exception {
+    try (AuditLog log = start(line -> written.add(parse(line)), 64 << 20, false)) {
+      for (int i = 0; i < 100; i++) {
+        log.addRefusal(buggy.client(), event("Txn"), operations(100));
+      }
+      nanos.set(TimeUnit.SECONDS.toNanos(10));
+      log.report();
+      log.addRefusal(buggy.client(), event("later"), operations(100));
+      Await.until("the later refusal", () -> methods().contains("later"));
+      assertThat(methods()).filteredOn("Txn"::equals).hasSizeBetween(10, 20);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true,true", "true,false", "false,true"})
+  void onlyTheHeavyClientIsRefusedAndNothingIsLost(boolean strict, boolean shares)
+      throws Exception {
+    ledger.enforceWhen(() -> shares, _ -> false);
+    try (AuditLog log = start(this::writeWhenResumed, 1 << 20, strict)) {
+      for (int i = 0; i < 200; i++) {
+        var _ = log.addAdmitted(buggy, event("Txn"), operations(100));
+      }
+      assertThat(log.admit(buggy).getDescription())
+          .contains("share exceeded", "\"buggy\"", "audit queue");
+      assertThat(log.admit(shop).isOk()).isTrue();
+      CompletableFuture<Boolean> put = log.addAdmitted(shop, event("Put"), List.of());
+      for (int i = 0; i < 1_000; i++) {
+        put = log.addAdmitted(shop, event("Put"), List.of());
+      }
+      assertThat(put).isNotDone();
+      resumed.complete(null);
+      assertThat(put.get()).isTrue();
+      Await.until("the queue empties", () -> metrics(log).contains("_queue_bytes 0\n"));
+      assertThat(methods().indexOf("Put")).as("it passes the backlog").isLessThan(20);
+      assertThat(methods().lastIndexOf("Put")).as("backlogs take turns").isLessThan(1_050);
+      assertThat(methods()).filteredOn("Txn"::equals).hasSize(200);
+      assertThat(buggy.held(Resource.AUDIT_QUEUE)).isZero();
+      assertThat(log.admit(buggy).isOk()).isTrue();
+    }
+  }
+
+  @Test
+  void withoutSharesAHeavyClientLosesOnlyItsOwnEvents() throws Exception {
+    try (AuditLog log = start(this::writeWhenResumed, 10_000, false)) {
+      var _ = log.addAdmitted(buggy, event("LeaseRevoke"), operations(1_000));
+      assertThat(log.admit(buggy).isOk()).isTrue();
+      assertThat(log.addAdmitted(buggy, event("Txn"), List.of())).isCompletedWithValue(false);
+      CompletableFuture<Boolean> put = log.addAdmitted(shop, event("Put"), List.of());
+      resumed.complete(null);
+      assertThat(put.get()).isTrue();
+    }
+  }
+
+  @Test
+  void theExpiriesOfLargeLeasesAreShortenedAndNotLost() throws Exception {
+    try (AuditLog log = start(this::writeWhenResumed, 1 << 20, true)) {
+      for (int i = 0; i < 100; i++) {
+        log.addOwn(event("LeaseExpired"), operations(1_000));
+      }
+      assertThat(metrics(log)).contains("_dropped_events_total 0\n");
+      assertThat(log.admit(shop).isOk()).isTrue();
+      resumed.complete(null);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "Put,refused,refused",
+    "Put,unknown,unknown",
+    "etcdserverpb.Auth/Authenticate,ok,access"
+  })
+  void onlyChangesRotateChangesAwayEvenAcrossRestarts(String method, String result, String overflow)
+      throws IOException {
+    Path path = temp.resolve("audit.log");
+    byte[] change = line("Put", "ok");
+    Rotation rotation = new Rotation(100L * change.length, 0, 1, false, false);
+    for (int restart = 0; restart < 10; restart++) {
+      AuditFiles files = new AuditFiles(path, rotation);
+      for (int i = 0; i < 40; i++) {
+        files.write(i % 4 == 0 ? change : line(method, result));
+      }
+      files.close();
+    }
+    assertThat(Files.readAllLines(path))
+        .filteredOn(new String(change, US_ASCII).strip()::equals)
+        .hasSize(100);
+    assertThat(Files.size(path) - rotation.maxBytes()).isBetween(1L, rotation.maxBytes() / 32);
+    assertThat(temp.resolve("audit." + overflow + ".log")).content().contains(method);
+    try (Stream<Path> files = Files.list(temp)) {
+      assertThat(files).hasSize(3);
     }
   }
 
@@ -154,10 +293,10 @@ class AuditLogTest {
           }
           written.add(parse(line));
         };
-    try (AuditLog log = AuditLog.start("m0", disk, 10_000, nanos::get)) {
-      log.add(event("first"), List.of());
+    try (AuditLog log = start(disk, 10_000, false)) {
+      log.add(shop, event("first"), List.of());
       Await.until("the failure shows", log::isFailing);
-      log.add(event("second"), List.of());
+      log.add(shop, event("second"), List.of());
       full.set(false);
       Await.until("the writer recovers", () -> !log.isFailing());
     }
@@ -168,7 +307,7 @@ class AuditLogTest {
   @Test
   void aFileContinuesOnANewLineAndIsCreatedAgainWhenItIsMoved() throws IOException {
     Path path = Files.writeString(temp.resolve("audit.log"), "{\"cut");
-    AuditFile file = new AuditFile(path, new Rotation(1_000, 0, 0, false, false));
+    AuditFiles file = new AuditFiles(path, new Rotation(1_000, 0, 0, false, false));
     file.write("one\n".getBytes(US_ASCII));
     Path moved = Files.move(path, temp.resolve("moved"));
     file.refresh();
@@ -181,7 +320,7 @@ class AuditLogTest {
   @Test
   void rotationBoundsTheFiles() throws IOException {
     Path path = temp.resolve("audit.log");
-    AuditFile file = new AuditFile(path, new Rotation(10, 0, 2, false, false));
+    AuditFiles file = new AuditFiles(path, new Rotation(10, 0, 2, false, false));
     for (int i = 0; i < 9; i++) {
       file.refresh();
       file.write(("line " + i + "\n").getBytes(US_ASCII));

@@ -12,6 +12,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Base64;
@@ -45,9 +46,10 @@ class UpConsoleIT {
   private JsonNode send(String url, String body) throws Exception {
     HttpRequest.Builder request =
         HttpRequest.newBuilder(URI.create(url)).timeout(Duration.ofSeconds(20));
-    if (body.isEmpty()) {
+    if (url.startsWith(address.group(1))) {
       request.header("Authorization", "Bearer " + address.group(2));
-    } else {
+    }
+    if (!body.isEmpty()) {
       request.POST(HttpRequest.BodyPublishers.ofString(body));
     }
     HttpResponse<String> answer =
@@ -58,6 +60,19 @@ class UpConsoleIT {
 
   private JsonNode console(String path) throws Exception {
     return send(address.group(1) + "api/v1/clusters/local/kvorum" + path, "");
+  }
+
+  private void assertNamesThePerson(String action, String body, String method) throws Exception {
+    send(address.group(1) + "api/v1/clusters/local/kvorum/" + action, body.replace('\'', '"'));
+    Path log = folder.resolve("audit.log");
+    while (!Files.readString(log).contains(method)) {
+      Thread.sleep(20);
+    }
+    assertThat(Files.readAllLines(log))
+        .filteredOn(line -> line.contains(method))
+        .last()
+        .asString()
+        .contains("\"on_behalf_of\":\"" + System.getProperty("user.name") + "\"");
   }
 
   private Matcher printed() throws InterruptedException {
@@ -71,16 +86,30 @@ class UpConsoleIT {
   }
 
   @Test
-  void itShowsTheMemberAndAllThatAKeyWas() throws Exception {
+  void itShowsAllThatAKeyWasAndNamesThePersonInTheAuditLog() throws Exception {
     int port = ports.basePort();
     Builds builds = Builds.of(List.of(Path.of(System.getProperty("kvorum.store"))));
+    String cluster =
+        """
+        apiVersion: kvorum.io/v1alpha1
+        kind: KvorumCluster
+        metadata: {name: kvorum}
+        spec:
+          replicas: 1
+          version: %s
+          storage: {size: 8Gi}
+          tls: {client: {mode: Disabled}, peer: {mode: Disabled}}
+          update: {minReadySeconds: 0}
+          config: {audit-log-path: '%s'}
+        """
+            .formatted(builds.defaultVersion(), folder.resolve("audit.log"));
     UpOptions options =
         new UpOptions(
-            Optional.empty(),
+            Optional.of(Files.writeString(folder.resolve("cluster.yaml"), cluster)),
             1,
             folder.resolve("data"),
             port,
-            new UpOptions.Console(true, 0, false));
+            new UpOptions.Console(true, 0, true));
     PrintStream out = new PrintStream(told, true, StandardCharsets.UTF_8);
     Up up = new Up(options, builds, out, ClusterEngine.Progress.NONE);
     try (ExecutorService threads = Executors.newSingleThreadExecutor()) {
@@ -112,6 +141,10 @@ class UpConsoleIT {
             .extracting(item -> item.path("type").asText() + item.at("/value/text").asText())
             .containsExactly("delete", "puttwo");
         assertThat(history.path("compacted").asBoolean()).isTrue();
+
+        assertNamesThePerson("put", "{'key':'YQ','value':'Yg','revision':'0'}", "KV/Txn");
+        assertNamesThePerson("disarm", "{'alarm':'NOSPACE','member':'1'}", "Maintenance/Alarm");
+        assertNamesThePerson("operations", "{'type':'defragment'}", "Maintenance/Defragment");
       } finally {
         up.stop();
       }
