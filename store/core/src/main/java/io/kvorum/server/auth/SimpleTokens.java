@@ -1,5 +1,6 @@
 package io.kvorum.server.auth;
 
+import io.kvorum.server.base.MemoryShares;
 import io.kvorum.server.share.Account;
 import io.kvorum.server.share.Client;
 import io.kvorum.server.share.Ledger;
@@ -54,7 +55,8 @@ public final class SimpleTokens implements Tokens, TokenEvents {
     this.ttlNanos = TimeUnit.SECONDS.toNanos(ttlSeconds);
     this.random = random;
     this.ledger = ledger;
-    this.pool = ledger.pool(Resource.TOKENS, tokensMax);
+    long shared = Math.min(tokensMax, MemoryShares.ofProcess().tokens());
+    this.pool = ledger.pool(Resource.TOKENS, () -> ledger.isEnforced() ? shared : tokensMax);
   }
 
   private static final class Token {

@@ -42,6 +42,11 @@ public record MemoryShares(long heapBytes) {
     return heapBytes / 4 / 4_096;
   }
 
+  /** How many login tokens users may share, at about 256 bytes each in 1/32 of the heap. */
+  public long tokens() {
+    return heapBytes / 32 / 256;
+  }
+
   /** How many connections clients may share, at about 16 KiB each in a third of the heap. */
   public long connections() {
     return heapBytes / 3 / 16_384;
