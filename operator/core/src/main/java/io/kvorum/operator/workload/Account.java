@@ -41,8 +41,10 @@ public record Account(String user, String role) {
       changes.add(new AuthChange.AddRole(this));
     }
     Set<Permission> before = store.roles().getOrDefault(role, Set.of());
+    // Grants that take reading away come last, because even a short gap would end open watches.
     sorted(wanted)
         .filter(one -> !before.contains(one))
+        .sorted(Comparator.comparing(one -> endsReading(one, before)))
         .forEach(one -> changes.add(new AuthChange.Grant(this, one)));
     sorted(before)
         .filter(one -> wanted.stream().noneMatch(one::sameRange))
@@ -75,6 +77,11 @@ public record Account(String user, String role) {
       changes.add(new AuthChange.RemoveRole(this));
     }
     return changes;
+  }
+
+  private static boolean endsReading(Permission granted, Set<Permission> before) {
+    return granted.access() == Permission.Access.WRITE
+        && before.stream().anyMatch(granted::sameRange);
   }
 
   private static Stream<Permission> sorted(Set<Permission> permissions) {
