@@ -301,13 +301,16 @@ func revoked(w *world) error {
 		select {
 		case r, open := <-events:
 			if !open {
-				return nil
+				return fmt.Errorf("the watch of %s ended without an error", mirrored)
 			}
 			if len(r.Events) > 0 {
 				return fmt.Errorf("the watch goes on: %v", r.Events)
 			}
+			if r.Err() != nil {
+				return nil
+			}
 		case <-deadline:
-			return nil
+			return fmt.Errorf("the watch of %s is still open", mirrored)
 		}
 	}
 }

@@ -41,6 +41,8 @@ type step struct {
 	named uint64
 	// afterWatches may cut off what a watch has not delivered.
 	afterWatches bool
+	// succeeded is set once etcd has accepted the request.
+	succeeded bool
 	// watch is done to streams instead of a call.
 	watch *watchStep
 	// lapses tells that the lease may be gone by the time of the request.
@@ -166,6 +168,7 @@ func (g *generator) then(s ...*step) { g.queue = append(s, g.queue...) }
 func (g *generator) learn(s *step, a answer) {
 	g.rev = max(g.rev, a.revision)
 	ok := a.code == codes.OK
+	s.succeeded = ok
 	switch r := s.request.(type) {
 	case *pb.TxnRequest:
 		if does := contentOf(r); ok && does.puts && does.deletes {

@@ -15,6 +15,7 @@ import (
 	"os"
 	"reflect"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -41,39 +42,68 @@ type run struct {
 	refused      int
 	events       [2][]string
 	watched      [2]chan struct{}
+	followed     [2]atomic.Int64 // revision of the last event
+	unfollow     [2]context.CancelFunc
 	different    int
 }
 
-// follow notes every event from the beginning until "the end" is written.
-func (r *run) follow(ctx context.Context) error {
-	for i, s := range []*side{r.theirs, r.ours} {
-		stream, err := pb.NewWatchClient(s.conns[0]).Watch(ctx)
-		if err != nil {
-			return err
-		}
-		all := &pb.WatchCreateRequest{Key: []byte{0}, RangeEnd: []byte{0}, StartRevision: 2}
-		if err := stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: all}}); err != nil {
-			return err
-		}
-		r.watched[i] = make(chan struct{})
-		go func() {
-			defer close(r.watched[i])
-			for {
-				response, err := stream.Recv()
-				if err != nil {
+// follow notes every event of a side that is not noted yet, until "the end" is written or the stream ends.
+func (r *run) follow(ctx context.Context, i int) error {
+	s := r.watches.sides[i]
+	ctx, r.unfollow[i] = context.WithCancel(ctx)
+	stream, err := pb.NewWatchClient(s.conns[0]).Watch(s.as(ctx, caller{name: root}))
+	if err != nil {
+		return err
+	}
+	r.followed[i].CompareAndSwap(0, 1)
+	all := &pb.WatchCreateRequest{Key: []byte{0}, RangeEnd: []byte{0}, StartRevision: r.followed[i].Load() + 1}
+	if err := stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: all}}); err != nil {
+		return err
+	}
+	if created, err := stream.Recv(); err != nil || created.Canceled {
+		return fmt.Errorf("cannot watch all keys: %v %v", created, err)
+	}
+	r.watched[i] = make(chan struct{})
+	go func() {
+		defer close(r.watched[i])
+		for {
+			response, err := stream.Recv()
+			if err != nil {
+				return
+			}
+			s.ids.common(response)
+			for _, e := range response.Events {
+				r.events[i] = append(r.events[i], event(e))
+				r.followed[i].Store(e.Kv.ModRevision)
+				if string(e.Kv.Key) == "the end" {
 					return
 				}
-				s.ids.common(response)
-				for _, e := range response.Events {
-					r.events[i] = append(r.events[i], event(e))
-					if string(e.Kv.Key) == "the end" {
-						return
-					}
-				}
 			}
-		}()
+		}
+	}()
+	return nil
+}
+
+// followAgain resumes the server's watch of all keys, which ends when root needs a new login.
+func (r *run) followAgain(ctx context.Context) error {
+	r.unfollow[1]()
+	<-r.watched[1]
+	r.logInRoot()
+	if err := r.follow(ctx, 1); err != nil {
+		return err
+	}
+	// The next request may be a compaction.
+	if !await(func() bool { return r.followed[1].Load() >= r.generator.rev }) {
+		return fmt.Errorf("the server's resumed watch has not reached revision %d", r.generator.rev)
 	}
 	return nil
+}
+
+func (r *run) logInRoot() {
+	for _, password := range passwords {
+		r.ask(-1, []*step{{method: "Auth/Authenticate", request: &pb.AuthenticateRequest{Name: root, Password: password}}})
+	}
+	r.ask(-1, []*step{{method: "Auth/Authenticate", request: &pb.AuthenticateRequest{Name: root}}})
 }
 
 // event is short: large values by their length.
@@ -125,7 +155,7 @@ func (r *run) ask(first int, steps []*step) {
 	}
 }
 
-func (r *run) compare(requests int) error {
+func (r *run) compare(ctx context.Context, requests int) error {
 	var together []*step
 	for i := 0; i < requests && r.different < printedMax; i++ {
 		s := r.generator.next()
@@ -150,12 +180,29 @@ func (r *run) compare(requests int) error {
 				return fmt.Errorf("request %d: %s: %w", i, s.watch, err)
 			}
 		default:
+			endsFollowing := r.generator.mayEnd(s, streamModel{user: root})
+			endangered := r.generator.endangered(s)
 			if s.afterWatches {
 				for _, d := range r.watches.settled() {
 					r.report(i, s, "before it: %s", d)
 				}
+			} else if len(endangered) > 0 {
+				for _, d := range r.watches.compare() {
+					r.report(i, s, "before it: %s", d)
+				}
 			}
 			r.ask(i, []*step{s})
+			if s.succeeded && endsFollowing {
+				if err := r.followAgain(ctx); err != nil {
+					return fmt.Errorf("request %d: %w", i, err)
+				}
+			}
+			if s.succeeded {
+				for _, stream := range endangered {
+					r.watches.close(stream)
+					r.generator.streams[stream].open = false
+				}
+			}
 		}
 	}
 	return nil
@@ -163,10 +210,7 @@ func (r *run) compare(requests int) error {
 
 // settle compares what is left behind: contents and events.
 func (r *run) settle() error {
-	for _, password := range passwords {
-		r.ask(-1, []*step{{method: "Auth/Authenticate", request: &pb.AuthenticateRequest{Name: root, Password: password}}})
-	}
-	r.ask(-1, []*step{{method: "Auth/Authenticate", request: &pb.AuthenticateRequest{Name: root}}})
+	r.logInRoot()
 	for len(r.generator.raised) > 0 && r.different == 0 {
 		r.ask(-1, []*step{r.generator.disarm()})
 	}
@@ -222,12 +266,14 @@ func execute(server, etcd, dir string, members, requests int, seed int64) (*run,
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	if err := r.follow(ctx); err != nil {
-		return r, err
-	}
 	r.watches = &watching{sides: [2]*side{r.theirs, r.ours}}
+	for i := range r.watches.sides {
+		if err := r.follow(ctx, i); err != nil {
+			return r, err
+		}
+	}
 	begin := time.Now()
-	if err := r.compare(requests); err != nil {
+	if err := r.compare(ctx, requests); err != nil {
 		return r, err
 	}
 	took := time.Since(begin)

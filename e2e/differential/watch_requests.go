@@ -34,6 +34,33 @@ type streamModel struct {
 	future int64 // largest start revision
 	// limited is opened by a user with some permissions.
 	limited bool
+	user    string
+}
+
+// endangered lists the open streams whose access a request may end. Only etcd keeps such watches (the table in docs/compatibility.md).
+func (g *generator) endangered(s *step) (streams []int) {
+	for i, stream := range g.streams {
+		if stream.open && g.mayEnd(s, stream) {
+			streams = append(streams, i)
+		}
+	}
+	return streams
+}
+
+func (g *generator) mayEnd(s *step, stream streamModel) bool {
+	switch r := s.request.(type) {
+	case *pb.AuthEnableRequest:
+		return !g.auth
+	case *pb.AuthUserDeleteRequest:
+		return g.auth && r.Name == stream.user
+	case *pb.AuthUserChangePasswordRequest:
+		return g.auth && r.Name == stream.user
+	case *pb.AuthUserRevokeRoleRequest:
+		return g.auth && stream.limited && r.Name == stream.user
+	case *pb.AuthRoleDeleteRequest, *pb.AuthRoleRevokePermissionRequest, *pb.AuthRoleGrantPermissionRequest:
+		return g.auth && stream.limited
+	}
+	return false
 }
 
 func (g *generator) watchStep() *step {
@@ -45,6 +72,7 @@ func (g *generator) watchStep() *step {
 		*stream = streamModel{open: true}
 		w.action = openStream
 		s.as = g.caller()
+		stream.user = s.as.name
 		stream.limited = s.as.name != "" && s.as.name != root
 	case n == 0 || stream.asked > 40:
 		stream.open = false

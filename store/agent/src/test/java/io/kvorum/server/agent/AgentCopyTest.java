@@ -65,7 +65,7 @@ class AgentCopyTest {
     return metric("http://127.0.0.1:" + agent.port, sample);
   }
 
-  private static long metric(String url, String sample) throws Exception {
+  static long metric(String url, String sample) throws Exception {
     HttpRequest scrape = HttpRequest.newBuilder(URI.create(url + "/metrics")).build();
     String text = HttpClient.newHttpClient().send(scrape, HttpResponse.BodyHandlers.ofString()).body();
     return text.lines().filter(line -> line.startsWith(sample + " ")).mapToLong(line -> (long) Double.parseDouble(line.substring(sample.length() + 1))).findFirst().orElseThrow();
@@ -79,7 +79,7 @@ class AgentCopyTest {
     }
   }
 
-  private static void awaitState(TestAgent agent, String state) throws Exception {
+  static void awaitState(TestAgent agent, String state) throws Exception {
     await(state, () -> metric(agent, "kvorum_agent_copy_state{state=\"" + state + "\"}") == 1);
   }
 

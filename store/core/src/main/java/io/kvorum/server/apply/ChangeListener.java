@@ -21,7 +21,7 @@ public interface ChangeListener {
   /** A lease whose revocation this member waits for has lost these keys. They are visible as deleted once the batch is published. */
   default void revoked(long lease, List<byte[]> keys) {}
 
-  /** Whether the history is incomplete, because a standby is loading a snapshot. It must not be read meanwhile. */
+  /** Whether a snapshot is being loaded. The history must not be read meanwhile: it may be incomplete, or newer than the permissions. */
   default void held(boolean held) {}
 
   /** The floor moved. */

@@ -278,6 +278,8 @@ public final class Machine implements StateMachine {
       writes.hold(true);
       writes.publish(listeners);
     }
+    // Watchers must not read the snapshot's history before its users and roles are in force.
+    listeners.forEach(listener -> listener.held(true));
     meter.installing(true);
     try {
       parts.store().install(directory);

@@ -5,6 +5,7 @@ import io.grpc.Context;
 import io.grpc.Status;
 import io.kvorum.client.EtcdError;
 import io.kvorum.mvcc.KeySpan;
+import io.kvorum.protocol.authpb.User;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
@@ -69,6 +70,17 @@ public final class Access {
       return tokens.resolve(credentials.token, view.revision());
     }
     return credentials.commonName == null ? Caller.NOBODY : Caller.of(credentials.commonName, view.revision());
+  }
+
+  /** Who makes the current call, for later checks of its stream. Take it before the check that admits the request, so that no change between the two is missed. */
+  public Principal principal() {
+    AuthView view = state.view();
+    String certified = commonName();
+    if (certified != null) {
+      return new Principal(state::view, certified, ByteString.EMPTY);
+    }
+    String name = view.enabled() ? caller().name() : "";
+    return new Principal(state::view, name, view.users().getOrDefault(name, User.getDefaultInstance()).getPassword());
   }
 
   /** The user of a token; empty when the token is null or not valid. */

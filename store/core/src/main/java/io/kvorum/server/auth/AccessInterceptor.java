@@ -2,11 +2,14 @@ package io.kvorum.server.auth;
 
 import io.grpc.Context;
 import io.grpc.Contexts;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.inprocess.InProcessSocketAddress;
 import io.kvorum.client.EtcdError;
@@ -123,12 +126,29 @@ public final class AccessInterceptor implements ServerInterceptor {
   }
 
   private <Q, R> ServerCall.Listener<Q> start(ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    EtcdError refusal = access.enabled() ? refusal(call.getMethodDescriptor().getServiceName(), call.getMethodDescriptor().getFullMethodName()) : null;
+    MethodDescriptor<Q, R> method = call.getMethodDescriptor();
+    boolean adminStream = !method.getType().serverSendsOneMessage() && !ELSEWHERE.contains(method.getServiceName());
+    ServerCall<Q, R> checked = adminStream ? whileAdmin(call, access.principal()) : call;
+    EtcdError refusal = access.enabled() ? refusal(method.getServiceName(), method.getFullMethodName()) : null;
     if (refusal != null) {
       call.close(refusal.status(), new Metadata());
       return new ServerCall.Listener<>() {};
     }
-    return next.startCall(call, headers);
+    return next.startCall(checked, headers);
+  }
+
+  /** Fails the sender of a snapshot or backup once its caller has lost the root role. The sender then releases its files and ends the call. */
+  private static <Q, R> ServerCall<Q, R> whileAdmin(ServerCall<Q, R> call, Principal principal) {
+    return new SimpleForwardingServerCall<>(call) {
+      @Override
+      public void sendMessage(R message) {
+        Status status = principal.admin();
+        if (!status.isOk()) {
+          throw status.asRuntimeException();
+        }
+        super.sendMessage(message);
+      }
+    };
   }
 
   private EtcdError refusal(String service, String method) {

@@ -24,6 +24,7 @@ import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /**
  * The replicated users, roles and permissions. Changed by apply alone, on the raft thread; {@link #view} may be asked by any thread. A view is published before the batch
@@ -34,6 +35,7 @@ public final class AuthState implements AuthRules, MetricSource {
   private final UserChanges users = new UserChanges();
   private final RoleChanges roles = new RoleChanges();
   private volatile AuthView view = AuthView.empty();
+  private volatile Consumer<AccessChange> listener = change -> {};
 
   /** With tokens that nobody keeps. */
   public AuthState() {
@@ -52,6 +54,22 @@ public final class AuthState implements AuthRules, MetricSource {
   @Override
   public void collect(MetricsText out) {
     out.gauge("etcd_debugging_auth_revision", "The current revision of auth store.", view.revision());
+  }
+
+  /** Sets who hears of changes that may end access: on the raft thread, before any later write is published. It must not block. */
+  public void onAccessChange(Consumer<AccessChange> listener) {
+    this.listener = listener;
+  }
+
+  private void publish(AuthView after) {
+    AuthView before = view;
+    view = after;
+    if (after != before && after.enabled()) {
+      AccessChange change = new AccessChange(before, after);
+      if (change.affectsAnybody()) {
+        listener.accept(change);
+      }
+    }
   }
 
   AuthView view() {
@@ -105,10 +123,11 @@ public final class AuthState implements AuthRules, MetricSource {
   public Outcome apply(long index, LogRequest request, ResponseHeader header) {
     Step step = step(index, request, header);
     if (step.refusal() == null) {
-      view = step.after();
+      // Tokens end first, so that no old token is taken for a login with the new password.
       if (step.userChanged() != null) {
         tokens.userChanged(step.userChanged());
       }
+      publish(step.after());
     }
     return new Outcome(step.answer(), step.refusal());
   }
@@ -198,7 +217,7 @@ public final class AuthState implements AuthRules, MetricSource {
       stored.getUsersList().forEach(user -> storedUsers.put(user.getName().toStringUtf8(), user));
       SortedMap<String, Role> storedRoles = new TreeMap<>();
       stored.getRolesList().forEach(role -> storedRoles.put(role.getName().toStringUtf8(), role));
-      view = new AuthView(stored.getEnabled(), stored.getRevision(), storedUsers, storedRoles);
+      publish(new AuthView(stored.getEnabled(), stored.getRevision(), storedUsers, storedRoles));
     } catch (InvalidProtocolBufferException damaged) {
       throw new IllegalStateException("the checkpoint's users and roles cannot be read", damaged);
     }

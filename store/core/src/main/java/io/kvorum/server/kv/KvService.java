@@ -32,6 +32,7 @@ import io.kvorum.server.apply.ResponseBudget;
 import io.kvorum.server.apply.TxnPath;
 import io.kvorum.server.auth.Access;
 import io.kvorum.server.auth.Caller;
+import io.kvorum.server.auth.Principal;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.Kernel;
 import java.time.Duration;
@@ -175,6 +176,7 @@ public final class KvService {
       Reply.fail(observer, unsupported.asRuntimeException());
       return;
     }
+    Principal principal = access.principal();
     Caller caller = access.caller();
     if (refusal == null) {
       refusal = caller.refusal();
@@ -184,7 +186,7 @@ public final class KvService {
       return;
     }
     Supplier<EtcdError> permission = () -> access.read(caller, request.getKey(), request.getRangeEnd());
-    RangeStream stream = new RangeStream(kernel, meter, responses, permission, request, (ServerCallStreamObserver<RangeReply>) observer);
+    RangeStream stream = new RangeStream(kernel, meter, responses, permission, principal, request, (ServerCallStreamObserver<RangeReply>) observer);
     if (!request.getSerializable()) {
       kernel.reads().await(new WhenReadable(observer, false, stream::begin));
       return;

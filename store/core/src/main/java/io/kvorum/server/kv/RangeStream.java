@@ -1,5 +1,6 @@
 package io.kvorum.server.kv;
 
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.kvorum.client.EtcdError;
 import io.kvorum.mvcc.RangeQuery;
@@ -13,6 +14,7 @@ import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.server.apply.ApplyMeter;
 import io.kvorum.server.apply.ResponseBudget;
 import io.kvorum.server.apply.Selection;
+import io.kvorum.server.auth.Principal;
 import io.kvorum.server.base.Kernel;
 import java.util.Arrays;
 import java.util.List;
@@ -34,6 +36,7 @@ final class RangeStream {
   private final ApplyMeter meter;
   private final ResponseBudget budget;
   private final Supplier<EtcdError> permission;
+  private final Principal principal;
   private final RangeRequest request;
   private final ServerCallStreamObserver<RangeReply> observer;
   private boolean begun;
@@ -54,12 +57,14 @@ final class RangeStream {
    *
    * @param meter told of each piece that is read
    * @param permission null or the refusal; asked once, when the first view is taken
+   * @param principal checked before each further piece
    */
-  RangeStream(Kernel kernel, ApplyMeter meter, ResponseBudget budget, Supplier<EtcdError> permission, RangeRequest request, ServerCallStreamObserver<RangeReply> observer) {
+  RangeStream(Kernel kernel, ApplyMeter meter, ResponseBudget budget, Supplier<EtcdError> permission, Principal principal, RangeRequest request, ServerCallStreamObserver<RangeReply> observer) {
     this.kernel = kernel;
     this.meter = meter;
     this.budget = budget;
     this.permission = permission;
+    this.principal = principal;
     this.request = request;
     this.observer = observer;
     this.next = request.getKey().toByteArray();
@@ -103,6 +108,12 @@ final class RangeStream {
   }
 
   private void step() {
+    Status access = header == null ? Status.OK : principal.read(request.getKey(), request.getRangeEnd());
+    if (!access.isOk()) {
+      ended = true;
+      Reply.fail(observer, access.asRuntimeException());
+      return;
+    }
     ReadView view = kernel.store().view();
     EtcdError refusal = header == null ? permission.get() : null;
     if (refusal != null) {

@@ -49,6 +49,10 @@ final class HistoryReader {
       if (core.isHeld()) {
         return false;
       }
+      // The view may be ahead of the hub's queue, and so contain writes that followed a revocation.
+      if (core.access().enforce()) {
+        return true;
+      }
       long floor = view.compactRevision();
       if (from < floor || inLargeRevision.stream().anyMatch(watcher -> watcher.next < floor)) {
         core.compacted(floor);

@@ -232,7 +232,9 @@ final class RoutedStream implements WatchRelay.Listener {
   public void ended(WatchRelay from, Status status) {
     relay = null;
     responseWaits = false;
-    if (creating != null || !byRemoteId.isEmpty()) {
+    if (!byRemoteId.isEmpty() && status.getCode() == Status.Code.PERMISSION_DENIED && stream.watchers().size() > byRemoteId.size()) {
+      end(RoutedWatchService.ACCESS_CHANGED);
+    } else if (creating != null || !byRemoteId.isEmpty()) {
       end(status.isOk() ? EtcdError.SERVER_STOPPED.status() : status.withCause(null));
     }
   }

@@ -24,6 +24,9 @@ import java.util.concurrent.atomic.AtomicInteger;
  * stream here. To the caller both are watches of one stream, with ids from one counter and answers in the order of its requests.
  */
 public final class RoutedWatchService implements BindableService, MetricSource {
+  /** Ends a stream of which some watches may still be permitted. Clients resume after this code, and the cluster then decides on each watch. */
+  public static final Status ACCESS_CHANGED = Status.UNAVAILABLE.withDescription("kvorum agent: the agent's user has lost a permission; resume the watch");
+
 
   /** Decides where a watch goes; asked on the watch thread, must not block. */
   public interface Routing {

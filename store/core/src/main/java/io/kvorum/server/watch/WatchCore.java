@@ -45,6 +45,7 @@ final class WatchCore {
   private final HistoryReader shortHistory;
   private final HistoryTurns turns = new HistoryTurns();
   private final List<Watcher> touched = new ArrayList<>();
+  private final WatchAccess access = new WatchAccess(this);
   private long revision;
   private volatile boolean held;
   private long sentBytes;
@@ -106,6 +107,10 @@ final class WatchCore {
     return behind;
   }
 
+  WatchAccess access() {
+    return access;
+  }
+
   MvccStore store() {
     return store;
   }
@@ -122,6 +127,7 @@ final class WatchCore {
       return;
     }
     streamCount = streams.size();
+    access.closed(stream);
     progressTimer.stop(stream);
     for (Watcher watcher : stream.watchers()) {
       detach(watcher);
@@ -459,9 +465,14 @@ final class WatchCore {
   /** Cancels a watcher whose next revision cannot be sent; it may watch again behind it. */
   void cancelTooLarge(Watcher watcher, String reason) {
     LOG.log(System.Logger.Level.WARNING, "cancelled a watcher: " + reason);
+    cancelAsCompacted(watcher, watcher.next + 1, reason);
+  }
+
+  /** Cancels a watcher with a reason, and with the revision at which its client may watch again. */
+  void cancelAsCompacted(Watcher watcher, long resumeRevision, String reason) {
     detach(watcher);
     watcher.state = Watcher.State.COMPACTED;
-    watcher.stream.cancelled(watcher, WatchMessage.skipped(header(0), watcher.id, watcher.next + 1, reason));
+    watcher.stream.cancelled(watcher, WatchMessage.skipped(header(0), watcher.id, resumeRevision, reason));
   }
 
   /** Puts a watcher where its {@code next} says. */

@@ -8,6 +8,8 @@ import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.v1.LaggingWatcher;
 import io.kvorum.server.apply.ChangeListener;
+import io.kvorum.server.auth.AccessChange;
+import io.kvorum.server.auth.Principal;
 import io.kvorum.server.base.Kernel;
 import io.kvorum.server.base.Limits;
 import io.kvorum.server.base.MemoryShares;
@@ -144,6 +146,15 @@ public final class WatchHub implements ChangeListener, MetricSource, AutoCloseab
     core.hold(held);
   }
 
+  /** Ends the watches that a change of users or roles no longer permits; see {@link WatchAccess}. */
+  public void accessChanged(AccessChange change) {
+    WatchCore current = core;
+    if (current.streamCount() > 0) {
+      current.access().changed(change);
+      submit(() -> current.access().enforce());
+    }
+  }
+
   /** The store holds something else from now on: whoever had not seen all changes up to this revision is cancelled as compacted. */
   public void rebased(long revision) {
     publishedRevision = revision;
@@ -252,8 +263,8 @@ public final class WatchHub implements ChangeListener, MetricSource, AutoCloseab
   }
 
   /** @param refusal why the caller may not watch this, null when it may */
-  void create(WatchStream stream, WatchCreateRequest request, String refusal) {
-    request(stream, () -> createNow(stream, request, refusal, 0));
+  void create(WatchStream stream, WatchCreateRequest request, Principal principal, String refusal) {
+    request(stream, () -> createNow(stream, request, refusal != null ? refusal : core.access().admit(stream, request, principal), 0));
   }
 
   void cancel(WatchStream stream, long watchId) {

@@ -38,7 +38,7 @@ final class WatchRules {
   }
 
   /** An empty key is the zero byte. */
-  private static byte[] key(WatchCreateRequest request) {
+  static byte[] key(WatchCreateRequest request) {
     return request.getKey().isEmpty() ? new byte[1] : request.getKey().toByteArray();
   }
 

@@ -10,7 +10,9 @@ import io.grpc.protobuf.ProtoUtils;
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.etcdserverpb.WatchGrpc;
 import io.kvorum.protocol.etcdserverpb.WatchRequest;
+import io.kvorum.server.auth.Principal;
 import java.util.Locale;
+import java.util.function.Supplier;
 
 /**
  * {@code etcdserverpb.Watch}: one bidirectional stream carries any number of watches. The method is the public one with a marshaller of our own for
@@ -27,14 +29,17 @@ public final class WatchService implements BindableService {
 
   private final WatchHub hub;
   private final WatchGuard guard;
+  private final Supplier<Principal> principals;
 
   /**
    * @param hub the started hub
    * @param guard decides who may watch what
+   * @param principals tells who makes the current call
    */
-  public WatchService(WatchHub hub, WatchGuard guard) {
+  public WatchService(WatchHub hub, WatchGuard guard, Supplier<Principal> principals) {
     this.hub = hub;
     this.guard = guard;
+    this.principals = principals;
   }
 
   @Override
@@ -64,7 +69,7 @@ public final class WatchService implements BindableService {
     @Override
     public void onMessage(WatchRequest request) {
       switch (request.getRequestUnionCase()) {
-        case CREATE_REQUEST -> hub.create(stream, request.getCreateRequest(), refusal(guard.check(request.getCreateRequest())));
+        case CREATE_REQUEST -> hub.create(stream, request.getCreateRequest(), principals.get(), refusal(guard.check(request.getCreateRequest())));
         case CANCEL_REQUEST -> hub.cancel(stream, request.getCancelRequest().getWatchId());
         case PROGRESS_REQUEST -> hub.progress(stream);
         case REQUESTUNION_NOT_SET -> hub.unknown(stream);

@@ -12,6 +12,7 @@ import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.mvcc.store.VersionedStore;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
+import io.kvorum.server.auth.Principal;
 import io.kvorum.server.base.Limits;
 import io.kvorum.server.metrics.MetricsText;
 import java.nio.file.Path;
@@ -98,7 +99,7 @@ class WatchHubTest {
       for (int round = 0; round < 300; round++) {
         Sink sink = new Sink();
         WatchStream stream = hub.open(sink);
-        hub.create(stream, on("a").build(), null);
+        hub.create(stream, on("a").build(), Principal.UNRESTRICTED, null);
         WatchResponse created = sink.next();
         assertThat(created.getCreated()).isTrue();
         long expected = created.getHeader().getRevision() + 1;
@@ -119,7 +120,7 @@ class WatchHubTest {
   void tellsHowLongResponsesTake() throws Exception {
     Sink sink = new Sink();
     WatchStream stream = hub.open(sink);
-    hub.create(stream, on("a").build(), null);
+    hub.create(stream, on("a").build(), Principal.UNRESTRICTED, null);
     assertThat(sink.next().getCreated()).isTrue();
     write(put("a", "v"));
     assertThat(sink.next().getEventsCount()).isEqualTo(1);
@@ -154,7 +155,7 @@ class WatchHubTest {
             }
           }
         };
-    hub.create(hub.open(stuck), on("a").build(), null);
+    hub.create(hub.open(stuck), on("a").build(), Principal.UNRESTRICTED, null);
     assertThat(stuck.next().getCreated()).isTrue();
     write(put("a", "first"));
     assertThat(inCall.await(30, TimeUnit.SECONDS)).isTrue();

@@ -23,6 +23,7 @@ import io.kvorum.protocol.etcdserverpb.WatchGrpc;
 import io.kvorum.protocol.etcdserverpb.WatchProgressRequest;
 import io.kvorum.protocol.etcdserverpb.WatchRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
+import io.kvorum.server.auth.Principal;
 import io.kvorum.server.base.Limits;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -57,7 +58,7 @@ class WatchServiceTest {
         new WatchHub(
             store, r -> ResponseHeader.newBuilder().setClusterId(7).setMemberId(8).setRevision(r).build(), LIMITS, System::nanoTime, new Random(1));
     hub.start();
-    WatchService service = new WatchService(hub, request -> guard);
+    WatchService service = new WatchService(hub, request -> guard, () -> Principal.UNRESTRICTED);
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)).directExecutor().addService(service).build().start();
     channel =

@@ -75,6 +75,7 @@ record Replica(
     RevisionWaits waits = new RevisionWaits(threads.timer(), threads.readers(), FUTURE_READ_MILLIS);
     AtomicReference<Kernel> kernel = new AtomicReference<>();
     WatchHub watches = new WatchHub(ledger, store, revision -> kernel.get().header(revision), limits, System::nanoTime, random);
+    auth.onAccessChange(watches::accessChanged);
     Machine machine = new Machine(new Machine.Parts(store, lessor, members, alarms, auth, standby), calls, Stream.concat(Stream.of(watches, waits), more.stream()).toList(), meter);
     return new Replica(store, members, lessor, alarms, auth, standby, tokens, calls, waits, watches, machine, meter, ledger, kernel);
   }

@@ -184,7 +184,7 @@ final class Services {
     List<ServerServiceDefinition> services =
         GrpcReflection.addTo(List.of(
             new KvService(clients, access, replica.waits(), threads.readers(), replica.meter()).bind(),
-            new WatchService(replica.watches(), Audit.recordingDenials(access::watch)).bindService(),
+            new WatchService(replica.watches(), Audit.recordingDenials(access::watch), access::principal).bindService(),
             leaseService.bindService(),
             new LeasesService(clients, access, replica.lessor(), () -> replica.members().view().featureLevel(), random).bindService(),
             new ClusterService(

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.BindableService;
 import io.grpc.Channel;
 import io.grpc.Status;
+import io.kvorum.client.Calls;
 import io.kvorum.client.HistoryTracker;
 import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.MvccStore;
@@ -286,7 +287,7 @@ public final class LocalCopy implements MetricSource, AutoCloseable {
 
     @Override
     public void dropping(Status reason, Runnable then) {
-      hub.endAll(reason, then);
+      hub.endAll(Calls.isRefusal(reason) ? RoutedWatchService.ACCESS_CHANGED : reason, then);
     }
 
     @Override

@@ -133,7 +133,8 @@ final class UpstreamWatch {
     }
     int span = (int) response.getWatchId() - 1;
     if (response.getCanceled()) {
-      end(response.getCompactRevision() > 0 ? new End.Compacted(response.getCompactRevision()) : new End.Broken(WatchEnd.of(response)));
+      Status reason = WatchEnd.of(response);
+      end(response.getCompactRevision() > 0 && !Calls.isRefusal(reason) ? new End.Compacted(response.getCompactRevision()) : new End.Broken(reason));
     } else if (response.getCreated()) {
       if (++created == spans) {
         listener.opened();

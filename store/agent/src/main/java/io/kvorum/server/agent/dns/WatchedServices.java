@@ -24,7 +24,7 @@ import java.util.random.RandomGenerator;
 /**
  * The services under a prefix, as {@link Followed} tells of them. While the cluster cannot be asked, what is known stays as it is.
  *
- * <p>When the user may not read the services (any more), nothing is known. A watch that was created once does not show that, so one key is asked for every {@value #LOOK_SECONDS} s.
+ * <p>When the user may not read the services (any more), nothing is known. Members before 0.4.0 do not end the watch then, so one key is asked for every {@value #LOOK_SECONDS} s.
  */
 public final class WatchedServices implements ServiceTable, MetricSource, AutoCloseable {
   static final long LOOK_SECONDS = 5;

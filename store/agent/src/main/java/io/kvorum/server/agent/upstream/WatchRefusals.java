@@ -5,6 +5,7 @@ import com.google.protobuf.WireFormat;
 import io.grpc.Status;
 import io.kvorum.client.Login;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
+import io.kvorum.server.watch.EncodedWatchResponse;
 import java.io.IOException;
 
 /** A watch that is refused because of the token is told so in an answer, not by the end of its stream. */
@@ -20,6 +21,7 @@ final class WatchRefusals {
   static boolean in(Object answer, Login login) {
     return switch (answer) {
       case WatchResponse response -> response.getCanceled() && concerns(login, response.getCancelReason());
+      case EncodedWatchResponse response -> in(response.head(), login);
       case byte[] encoded -> concerns(login, reason(encoded));
       default -> false;
     };

@@ -255,8 +255,11 @@ class CopyFailOverTest {
         await(() -> rig.copy.state() instanceof State.Refused);
         assertThat(((State.Refused) rig.copy.state()).status().getDescription()).isEqualTo("etcdserver: permission denied");
         Status ended = watcher.ended.get(CopyRig.DEADLINE_SECONDS, TimeUnit.SECONDS);
-        assertThat(ended.getCode()).isEqualTo(Status.Code.PERMISSION_DENIED);
-        assertThat(ended.getDescription()).isEqualTo("etcdserver: permission denied");
+        assertThat(ended.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+        try (WatchClient resumed = new WatchClient(rig.local)) {
+          resumed.create(on("p/", "p0"));
+          assertThat(resumed.answer().getCancelReason()).isEqualTo(denied.getCancelReason());
+        }
         await(() -> rig.copy.store().sizeBytes() == 0);
 
         AuthGrpc.newBlockingStub(root).userGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser("agent").setRole("p").build());
