@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"testing"
+	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
@@ -84,6 +85,25 @@ func TestStandbyIsPromotedWhileLeasesAreRenewedAndOthersExpire(t *testing.T) {
 	eventually(t, mirrorLog, "the way back", func() bool { return countKeys(t, writer, "mirrored") == 1 })
 	if live := countKeys(t, moved, "live/"); live != 120 {
 		t.Fatalf("%d of 120 live clients have their keys", live)
+	}
+}
+
+// Renewing these leases one after another would take 15 seconds, which is longer than their TTL.
+func TestStandbyOfADistantSourceKeepsAllLeasesOfOneClient(t *testing.T) {
+	const leases, ttl, roundTrip = 60, 10, 250 * time.Millisecond
+	source := running(t, etcd(), 1).Members[0]
+	standby := standbyOf(t, 1, delayed(t, source, roundTrip)).Members[0]
+	awaitState(t, standby, "following")
+	writer, moved := login(t, "root", source), login(t, "root", standby)
+	for n := range leases {
+		_, err := moved.KeepAlive(t.Context(), leasedKey(t, writer, fmt.Sprint("live/", n), ttl))
+		must(t, err)
+	}
+	leasedKey(t, writer, "timer", ttl+1)
+	eventually(t, standby, "the end of a TTL", func() bool { return countKeys(t, writer, "timer") == 0 })
+	commandPrints(t, standby, "where the source had the same data", "promote")
+	if live := countKeys(t, moved, "live/"); live != leases {
+		t.Fatalf("%d of %d renewed leases have their keys", live, leases)
 	}
 }
 
