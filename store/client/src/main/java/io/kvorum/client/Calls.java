@@ -111,8 +111,11 @@ public final class Calls {
     }
   }
 
-  /** Returns a readable reason: the status's description, or its code if it has none. */
+  /** Returns a readable reason: the cause of a failed connection, the description, or the code. */
   public static String reason(Status status) {
+    if (TransportErrors.isTransportError(status)) {
+      return TransportErrors.reason(status);
+    }
     return status.getDescription() == null ? status.getCode().toString() : status.getDescription();
   }
 

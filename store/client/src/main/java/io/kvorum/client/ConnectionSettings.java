@@ -52,7 +52,9 @@ public final class ConnectionSettings {
           USER,
           Set.of(AUTH_JWT_TOKEN),
           PASSWORD,
-          Set.of(PASSWORD_FILE),
+          Set.of(PASSWORD_FILE, AUTH_JWT_TOKEN),
+          PASSWORD_FILE,
+          Set.of(PASSWORD, AUTH_JWT_TOKEN),
           AUTH_JWT_TOKEN,
           Set.of(USER, PASSWORD, PASSWORD_FILE));
 
@@ -107,6 +109,10 @@ public final class ConnectionSettings {
   public ConnectionSettings withVariables(Map<String, String> environment) {
     Map<ConnectionFlag, String> all = variables(environment);
     values.keySet().forEach(flag -> all.keySet().removeAll(OVERRIDES.getOrDefault(flag, Set.of())));
+    // ETCDCTL_PASSWORD stays: with it, etcdctl takes the colon for a part of the name.
+    if (text(USER).contains(":")) {
+      all.remove(PASSWORD_FILE);
+    }
     all.putAll(values);
     return new ConnectionSettings(all);
   }
@@ -114,43 +120,84 @@ public final class ConnectionSettings {
   /**
    * Uses the variables only if the flags name no cluster, or give only limits and endpoints that
    * the variables do not contradict. A script with its own settings thus does not depend on the
-   * shell, and a cluster never gets the credentials of one that ETCDCTL_ENDPOINTS names.
+   * shell, and a cluster never gets the credentials of one that ETCDCTL_ENDPOINTS names. A user
+   * without a password gets that of the variables, unless they name another cluster or user.
    *
+   * @param option returns the name of a flag in this command
    * @param note receives a sentence about the variables that are ignored
    */
   public ConnectionSettings withVariablesOfSameCluster(
-      Map<String, String> environment, Consumer<String> note) {
-    Map<ConnectionFlag, String> variables = variables(environment);
-    boolean onlyChooses =
-        values.keySet().stream().allMatch(flag -> flag == ENDPOINTS || LIMITS.contains(flag));
-    if (!namesCluster() || (onlyChooses && new ConnectionSettings(variables).fits(listed()))) {
+      Map<String, String> environment,
+      Function<ConnectionFlag, String> option,
+      Consumer<String> note) {
+    Map<ConnectionFlag, String> unused = variables(environment);
+    ConnectionSettings shell = new ConnectionSettings(unused);
+    Optional<String> conflict = namesCluster() ? conflictWith(shell, option) : Optional.empty();
+    if (conflict.isEmpty()) {
       return withVariables(environment);
     }
-    variables.keySet().removeAll(values.keySet());
-    if (!variables.isEmpty()) {
+    Map<ConnectionFlag, String> all = new EnumMap<>(values);
+    if (lacksPassword()
+        && !isOtherClusterThan(shell)
+        && (!shell.has(USER) || shell.text(USER).equals(text(USER)))) {
+      Stream.of(PASSWORD, PASSWORD_FILE)
+          .filter(shell::has)
+          .forEach(flag -> all.put(flag, shell.text(flag)));
+    }
+    unused.keySet().removeAll(all.keySet());
+    if (!unused.isEmpty()) {
       note.accept(
           "ignoring "
-              + variables.keySet().stream()
+              + unused.keySet().stream()
                   .map(ConnectionFlag::variable)
                   .collect(Collectors.joining(", "))
-              + " because a flag names the cluster; to use them, set ETCDCTL_ENDPOINTS in place of"
-              + " that flag");
+              + " because "
+              + conflict.get()
+              + "; give the connection settings either all as flags or all as variables");
     }
-    return this;
+    return new ConnectionSettings(all);
   }
 
-  /** Whether these variables describe the endpoints, or at least could be used with them. */
-  private boolean fits(List<String> endpoints) {
-    if (namesCluster()) {
-      return withoutSchemes(listed()).containsAll(withoutSchemes(endpoints));
+  private boolean isOtherClusterThan(ConnectionSettings shell) {
+    return shell.namesCluster()
+        && (has(DISCOVERY_SRV)
+            || !withoutSchemes(shell.listed()).containsAll(withoutSchemes(listed())));
+  }
+
+  /** Returns why the variables cannot be used with these flags, which name a cluster. */
+  private Optional<String> conflictWith(
+      ConnectionSettings shell, Function<ConnectionFlag, String> option) {
+    if (has(DISCOVERY_SRV)) {
+      return Optional.of(option.apply(DISCOVERY_SRV) + " names the cluster");
+    }
+    String endpoints = option.apply(ENDPOINTS);
+    if (isOtherClusterThan(shell)) {
+      return Optional.of(endpoints + " has an endpoint that is not in ETCDCTL_ENDPOINTS");
+    }
+    List<String> own =
+        values.keySet().stream()
+            .filter(flag -> flag != ENDPOINTS && !LIMITS.contains(flag))
+            .sorted()
+            .map(option)
+            .toList();
+    if (!own.isEmpty()) {
+      return Optional.of("the command line has its own " + String.join(", ", own));
+    }
+    if (shell.namesCluster()) {
+      return Optional.empty();
+    }
+    if (!shell.has(USER) && (shell.has(PASSWORD) || shell.has(PASSWORD_FILE))) {
+      return Optional.of("the password has no user");
+    }
+    if (shell.lacksPassword()) {
+      return Optional.of("the user has no password");
     }
     boolean hasTls =
         Stream.of(CACERT, CERT, KEY, INSECURE_TRANSPORT, INSECURE_SKIP_TLS_VERIFY)
-            .anyMatch(this::has);
-    boolean lacksUser = !has(USER) && (has(PASSWORD) || has(PASSWORD_FILE));
-    return !lacksUser
-        && !lacksPassword()
-        && (!hasTls || endpoints.stream().allMatch(url -> url.startsWith("https://")));
+            .anyMatch(shell::has);
+    return hasTls && !listed().stream().allMatch(url -> url.startsWith("https://"))
+        ? Optional.of(endpoints + " has an endpoint without https://")
+        : Optional.empty();
   }
 
   private static List<String> withoutSchemes(List<String> endpoints) {
@@ -276,8 +323,8 @@ public final class ConnectionSettings {
     char[] typed = console == null ? null : console.readPassword("Password: ");
     if (typed == null) {
       throw new IllegalArgumentException(
-          "--user needs a password, and there is no terminal to ask on: give --password-file,"
-              + " ETCDCTL_PASSWORD or --user name:password");
+          "--user needs a password, and there is no terminal to ask on: give --password-file"
+              + " or --user name:password");
     }
     return new String(typed);
   }

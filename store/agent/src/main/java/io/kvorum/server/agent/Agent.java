@@ -1,6 +1,5 @@
 package io.kvorum.server.agent;
 
-import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.ServerInterceptors;
@@ -29,6 +28,7 @@ import io.kvorum.server.kv.HistoryHeader;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.ProcessMetrics;
+import io.kvorum.server.quota.PrefixText;
 import io.kvorum.server.tls.TlsException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -126,7 +126,7 @@ final class Agent implements AutoCloseable {
     LOG.info(
         "starting a kvorum agent", "kvorum-version", Version.kvorum(), "endpoints", settings.upstream().members().stream().map(Address::authority).toList(),
         "credentials", settings.upstream().credentials().toString(), "listen-client-urls", local.clientUrls(), "listen-metrics-urls", local.metricsUrls(),
-        "mirror", mirror == null ? List.of() : mirror.prefixes().stream().map(ByteString::toStringUtf8).toList(), "stale-reads", mirror != null && mirror.staleReads(),
+        "mirror", mirror == null ? List.of() : mirror.prefixes().stream().map(PrefixText::of).toList(), "stale-reads", mirror != null && mirror.staleReads(),
         "pid", ProcessHandle.current().pid());
     LocalTokens tokens = local.tokenFile() == null ? null : new LocalTokens(local.tokenFile());
     if (tokens != null) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.client.Calls;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
@@ -76,7 +77,7 @@ final class AgentHealth implements HealthSource {
               @Override
               public void onError(Throwable reason) {
                 Status status = Status.fromThrowable(reason);
-                outcome.accept(status.getCode() == Status.Code.PERMISSION_DENIED ? null : String.valueOf(status.getDescription()));
+                outcome.accept(status.getCode() == Status.Code.PERMISSION_DENIED ? null : Calls.reason(status));
               }
 
               @Override

@@ -1,6 +1,8 @@
 package io.kvorum.server.agent;
 
-import io.kvorum.server.base.FileTrees;
+import io.kvorum.server.base.ScratchDirectory;
+import io.kvorum.server.logging.Log;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -12,14 +14,14 @@ import java.nio.file.attribute.PosixFilePermissions;
 
 /** The directory of the copy: locked against a second agent, and, when it is a temporary one, gone with its agent. */
 final class CopyDirectory implements AutoCloseable {
-  private final Path path;
-  private final boolean temporary;
-  private final FileChannel lock;
+  private static final Log LOG = Log.of(CopyDirectory.class);
 
-  private CopyDirectory(Path path, boolean temporary, FileChannel lock) {
+  private final Path path;
+  private final Closeable ownership;
+
+  private CopyDirectory(Path path, Closeable ownership) {
     this.path = path;
-    this.temporary = temporary;
-    this.lock = lock;
+    this.ownership = ownership;
   }
 
   /**
@@ -27,13 +29,17 @@ final class CopyDirectory implements AutoCloseable {
    * @throws IOException when it cannot be used, or another process uses it
    */
   static CopyDirectory open(Path given) throws IOException {
-    Path path = given == null ? Files.createTempDirectory("kvorum-agent-") : made(given);
+    if (given == null) {
+      ScratchDirectory scratch = ScratchDirectory.forAgent(Path.of(System.getProperty("java.io.tmpdir")), LOG::warn);
+      return new CopyDirectory(scratch.directory(), scratch);
+    }
+    Path path = made(given);
     FileChannel lock = FileChannel.open(path.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     if (!isMine(lock)) {
       lock.close();
       throw new IOException("--data-dir: " + path + " is in use by another process");
     }
-    return new CopyDirectory(path, given == null, lock);
+    return new CopyDirectory(path, lock);
   }
 
   /** One that is there keeps its mode: what is copied lies in folders below, which are their owner's alone. */
@@ -61,9 +67,6 @@ final class CopyDirectory implements AutoCloseable {
   /** Best effort: what stays is deleted by the next agent, or with the pod. */
   @Override
   public void close() throws IOException {
-    lock.close();
-    if (temporary) {
-      FileTrees.delete(path);
-    }
+    ownership.close();
   }
 }

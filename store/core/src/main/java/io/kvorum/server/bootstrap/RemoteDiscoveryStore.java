@@ -16,6 +16,7 @@ import io.kvorum.client.Connection;
 import io.kvorum.client.Credentials;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.Headers;
+import io.kvorum.client.TransportErrors;
 import io.kvorum.client.WatchEnd;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
@@ -121,16 +122,14 @@ final class RemoteDiscoveryStore implements DiscoveryStore {
                   + status.getDescription()
                   + "); check --discovery-user and --discovery-password");
         }
-        reason = endpoints.get(endpointIndex % endpoints.size()) + ": " + reason(status);
+        reason =
+            endpoints.get(endpointIndex % endpoints.size())
+                + ": "
+                + TransportErrors.withCause(status);
         next();
       }
     }
     throw new IOException(reason);
-  }
-
-  private static String reason(Status status) {
-    Throwable cause = status.getCause();
-    return Calls.reason(status) + (cause == null ? "" : " (" + cause.getMessage() + ")");
   }
 
   private void next() {
@@ -201,7 +200,7 @@ final class RemoteDiscoveryStore implements DiscoveryStore {
       } while (answer.getEventsCount() == 0);
     } catch (StatusException broken) {
       next();
-      throw new IOException(reason(broken.getStatus()), broken);
+      throw new IOException(TransportErrors.withCause(broken.getStatus()), broken);
     } finally {
       watch.cancel("no longer needed", null);
     }

@@ -7,6 +7,7 @@ import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.kvorum.client.Calls;
 import io.kvorum.protocol.internal.PeerGrpc;
 import io.kvorum.protocol.internal.ProbeRequest;
 import io.kvorum.protocol.internal.ProbeResponse;
@@ -370,7 +371,7 @@ final class PeerLink {
       counts.sentFailures.increment();
       events.unreachable(id);
     }
-    String reason = status.getDescription() == null ? status.getCode().name() : status.getDescription();
+    String reason = Calls.reason(status);
     if (wasUp) {
       LOG.warn("lost TCP streaming connection with remote peer", "remote-peer-id", MemberIds.hex(id), "error", reason);
       events.disconnected(id);

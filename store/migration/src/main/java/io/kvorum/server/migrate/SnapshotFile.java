@@ -47,6 +47,15 @@ public final class SnapshotFile implements ByteSource, AutoCloseable {
     } catch (NoSuchFileException missing) {
       throw new RefusedFileException(path + " does not exist");
     }
+    return open(path, channel);
+  }
+
+  /**
+   * Takes over an open file.
+   *
+   * @param path names it in errors
+   */
+  public static SnapshotFile open(Path path, FileChannel channel) throws IOException {
     long length = channel.size();
     int rest = (int) (length % GRAIN_BYTES);
     if (length < GRAIN_BYTES || rest != 0 && rest != DIGEST_BYTES) {

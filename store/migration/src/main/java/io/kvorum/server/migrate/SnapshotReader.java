@@ -36,7 +36,11 @@ public final class SnapshotReader implements AutoCloseable {
 
   /** Opens and verifies a snapshot. */
   public static SnapshotReader open(Path path) throws IOException {
-    SnapshotFile file = SnapshotFile.open(path);
+    return open(SnapshotFile.open(path));
+  }
+
+  /** Verifies a snapshot. The reader closes the file. */
+  public static SnapshotReader open(SnapshotFile file) throws IOException {
     try {
       return new SnapshotReader(file);
     } catch (IOException | RuntimeException failed) {

@@ -16,6 +16,7 @@ import io.kvorum.client.ConnectionLimits;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.Headers;
 import io.kvorum.client.HistoryTracker;
+import io.kvorum.client.TransportErrors;
 import io.kvorum.protocol.etcdserverpb.AuthGrpc;
 import io.kvorum.protocol.etcdserverpb.AuthStatusRequest;
 import io.kvorum.protocol.etcdserverpb.AuthStatusResponse;
@@ -41,13 +42,17 @@ import io.kvorum.protocol.v1.StandbyStatus;
 import io.kvorum.protocol.v1.StandbyStatusRequest;
 import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.migrate.Progress;
+import io.kvorum.server.migrate.SnapshotFile;
 import io.kvorum.server.migrate.SnapshotReader;
 import io.kvorum.server.tls.ClientChannels;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -368,28 +373,40 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
   public SnapshotReader snapshot(Path directory, long spareBytes) throws IOException {
     PrivateFiles.makeDirectories(directory);
     Path file = Files.createTempFile(directory, "snapshot-", ".db");
+    // The file loses its name while it is empty, so that a killed process leaves no data behind.
+    FileChannel content;
     try {
-      use(channel -> download(channel, file, spareBytes));
-      return SnapshotReader.open(file);
-    } catch (UncheckedIOException failed) {
-      throw failed.getCause();
+      content = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE);
     } finally {
       Files.deleteIfExists(file);
     }
+    try {
+      use(channel -> download(channel, content, directory, spareBytes));
+      return SnapshotReader.open(SnapshotFile.open(file, content));
+    } catch (UncheckedIOException failed) {
+      content.close();
+      throw failed.getCause();
+    } catch (IOException | RuntimeException failed) {
+      content.close();
+      throw failed;
+    }
   }
 
-  private static Path download(Channel channel, Path file, long spareBytes) {
+  private static FileChannel download(
+      Channel channel, FileChannel file, Path directory, long spareBytes) {
     BlockingClientCall<?, SnapshotResponse> call =
         MaintenanceGrpc.newBlockingV2Stub(channel).snapshot(SnapshotRequest.getDefaultInstance());
-    try (OutputStream out = Files.newOutputStream(file)) {
+    try {
+      // A call is repeated after a new login.
+      OutputStream out = Channels.newOutputStream(file.truncate(0));
       SnapshotResponse part = call.read(SNAPSHOT_STALL_SECONDS, TimeUnit.SECONDS);
       long neededBytes = spareBytes + (part == null ? 0 : part.getRemainingBytes());
-      if (Files.getFileStore(file).getUsableSpace() < neededBytes) {
+      if (Files.getFileStore(directory).getUsableSpace() < neededBytes) {
         throw new IOException(
             "the snapshot needs "
                 + Progress.size((double) neededBytes)
                 + " of free space in "
-                + file.getParent());
+                + directory);
       }
       for (; part != null; part = call.read(SNAPSHOT_STALL_SECONDS, TimeUnit.SECONDS)) {
         part.getBlob().writeTo(out);
@@ -414,11 +431,7 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
     if (!(failure instanceof StatusRuntimeException refused)) {
       return Objects.requireNonNullElse(failure.getMessage(), failure.toString());
     }
-    Throwable cause = refused.getStatus().getCause();
-    return Calls.reason(refused.getStatus())
-        + (cause == null || cause.getMessage() == null
-            ? ""
-            : " (" + cause.getMessage().lines().findFirst().orElse("") + ")");
+    return TransportErrors.withCause(refused.getStatus());
   }
 
   @Override

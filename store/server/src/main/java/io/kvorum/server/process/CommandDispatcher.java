@@ -255,16 +255,14 @@ final class CommandDispatcher {
     line.setErr(new PrintWriter(shell.err(), true, StandardCharsets.UTF_8));
     line.setExecutionExceptionHandler(
         (failure, ignored, parsed) -> fail(called + ": " + failure.getMessage()));
-    if (CLIENT_COMMANDS.contains(command.split(" ", 2)[0])) {
-      line.setParameterExceptionHandler(
-          (mistake, ignored) -> {
-            shell.err().println(called + ": " + mistake.getMessage());
-            if (!UnmatchedArgumentException.printSuggestions(mistake, shell.err())) {
-              shell.err().println("See " + called + " --help.");
-            }
-            return USAGE;
-          });
-    }
+    line.setParameterExceptionHandler(
+        (mistake, ignored) -> {
+          shell.err().println(called + ": " + mistake.getMessage());
+          if (!UnmatchedArgumentException.printSuggestions(mistake, shell.err())) {
+            shell.err().println("See " + called + " --help.");
+          }
+          return USAGE;
+        });
     return line.execute(arguments.toArray(String[]::new));
   }
 

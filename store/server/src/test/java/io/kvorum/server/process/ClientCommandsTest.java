@@ -182,6 +182,13 @@ class ClientCommandsTest {
       Map<String, String> there = at(guarded.url);
       CommandRun.of(there, "put", "k", "v", "--user", "root:" + password).output();
       Path file = Files.writeString(temp.resolve("password"), password + "\n");
+      CommandRun.of(
+              Map.of("ETCDCTL_PASSWORD_FILE", file.toString()),
+              "get",
+              "k",
+              "--user=root:" + password,
+              "--endpoints=" + guarded.url)
+          .output();
       CommandRun.of(there, "status", "--user=root", "--password-file=" + file).output();
       Map<String, String> variables = Map.of("ETCDCTL_USER", "root", "ETCDCTL_PASSWORD", password);
       try (CommandRun watch =

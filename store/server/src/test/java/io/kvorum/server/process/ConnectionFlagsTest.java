@@ -14,6 +14,8 @@ import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.server.cli.CommandContext;
+import io.kvorum.server.runtime.LoneMember;
+import io.kvorum.server.runtime.MemberFlags;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -211,6 +213,35 @@ class ConnectionFlagsTest {
       assertThat(cluster.firstToken()).as(run::err).isEqualTo("shell");
       awaitEnd(run);
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "backup --endpoints=URL --destination=DIR, --cacert",
+    "mirror --source=URL --destination=URL --source-insecure-skip-tls-verify, --destination-cacert",
+    "mirror --exact --source=URL --destination=URL, --source-cacert"
+  })
+  void anUnknownCaIsReportedWithTheFlagThatHelps(String command, String flag) throws Exception {
+    String url = LoneMember.freeUrl().replace("http", "https");
+    String peer = LoneMember.freeUrl();
+    var config = MemberFlags.config("m", temp.resolve("m"), url, peer, "m=" + peer, "--auto-tls");
+    String[] arguments =
+        command.replace("URL", url).replace("DIR", temp.resolve("backups").toString()).split(" ");
+    try (var _ = io.kvorum.server.runtime.Server.start(config);
+        CommandRun run = CommandRun.of(Map.of(), arguments)) {
+      run.await(run::err, flag);
+      assertThat(run.err())
+          .contains("certification path")
+          .doesNotContain("io exception", "Pipeline");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"backup", "verify", "restore", "mirror", "agent", "import"})
+  void aWrongArgumentIsReportedWithoutTheHelp(String command) throws Exception {
+    assertThat(CommandRun.of(Map.of(), command, "--zzz").error(2).lines())
+        .hasSize(2)
+        .endsWith("See kvorum " + command + " --help.");
   }
 
   /** A backup writes to its directory until it reports its result. */

@@ -8,6 +8,7 @@ import io.kvorum.server.backup.repository.BackupManifest;
 import io.kvorum.server.backup.repository.ObjectStore;
 import io.kvorum.server.backup.repository.PublishedBackup;
 import io.kvorum.server.backup.repository.Repository;
+import io.kvorum.server.base.ScratchDirectory;
 import io.kvorum.server.cli.ConnectionOptions;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -76,7 +77,7 @@ public final class BackupCommand extends RepositoryCommand {
   @Override
   protected JsonObject run() throws IOException {
     BackupManifest.Type wanted = type();
-    ConnectionSettings connection = source.given().withVariablesOfSameCluster(environment, note -> err.println("backup: " + note));
+    ConnectionSettings connection = source.given().withVariablesOfSameCluster(environment, ConnectionFlag::option, note -> err.println("backup: " + note));
     if (!connection.namesCluster()) {
       throw new IllegalArgumentException("--endpoints is missing; give it, or set ETCDCTL_ENDPOINTS");
     }

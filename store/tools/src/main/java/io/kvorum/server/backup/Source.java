@@ -9,6 +9,7 @@ import io.kvorum.client.Cluster;
 import io.kvorum.client.Connection;
 import io.kvorum.client.ConnectionLimits;
 import io.kvorum.client.EtcdError;
+import io.kvorum.client.TransportErrors;
 import io.kvorum.protocol.v1.AdminGrpc;
 import io.kvorum.protocol.v1.BackupGrpc;
 import io.kvorum.protocol.v1.DescribeRequest;
@@ -41,6 +42,7 @@ final class Source implements AutoCloseable {
 
   /** The deadline of a short request, rounded up. */
   final long callSeconds;
+  private volatile boolean responded;
 
   private final Connection connection;
 
@@ -74,7 +76,7 @@ final class Source implements AutoCloseable {
   /** What kind of failure it is. */
   IOException failure(StatusRuntimeException failed) {
     Status status = failed.getStatus();
-    String reason = status.getDescription() == null ? status.getCode().toString() : status.getDescription();
+    String reason = responded ? TransportErrors.withCause(status) : TransportErrors.ofFirstCall(status, endpoint, "--");
     if (status.getCode() == Status.Code.OUT_OF_RANGE && reason.startsWith(Handles.DELTA_GAP)) {
       return new BackupException(Reason.DELTA_GAP, endpoint + ": " + reason.substring(Handles.DELTA_GAP.length()));
     }
@@ -85,12 +87,13 @@ final class Source implements AutoCloseable {
       return new BackupException(Reason.SOURCE_UNAVAILABLE, endpoint + ": this server does not support backups, because it is not a Kvorum member or too old");
     }
     boolean temporary = TEMPORARY.contains(status.getCode()) || EtcdError.TOO_MANY_REQUESTS.is(status);
-    String cause = status.getCause() == null ? "" : " (" + status.getCause().getMessage() + ")";
-    return temporary ? new LostException(endpoint + ": " + reason + cause) : new BackupException(Reason.SOURCE_UNAVAILABLE, endpoint + ": " + reason);
+    return temporary ? new LostException(endpoint + ": " + reason) : new BackupException(Reason.SOURCE_UNAVAILABLE, endpoint + ": " + reason);
   }
 
   DescribeResponse describe() throws IOException {
-    return made(channel -> AdminGrpc.newBlockingStub(channel).withDeadlineAfter(callSeconds, TimeUnit.SECONDS).describe(DescribeRequest.getDefaultInstance()));
+    DescribeResponse facts = made(channel -> AdminGrpc.newBlockingStub(channel).withDeadlineAfter(callSeconds, TimeUnit.SECONDS).describe(DescribeRequest.getDefaultInstance()));
+    responded = true;
+    return facts;
   }
 
   /** What a single call answers, which takes no longer than that. */

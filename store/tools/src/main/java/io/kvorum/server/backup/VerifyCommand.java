@@ -9,6 +9,7 @@ import io.kvorum.server.backup.repository.Chain;
 import io.kvorum.server.backup.repository.Kind;
 import io.kvorum.server.backup.repository.PublishedBackup;
 import io.kvorum.server.backup.repository.Repository;
+import io.kvorum.server.base.ScratchDirectory;
 import io.kvorum.server.migrate.Progress;
 import java.io.IOException;
 import java.io.InputStream;

@@ -21,13 +21,13 @@ import io.kvorum.client.ConnectionLimits;
 import io.kvorum.client.ConnectionSettings;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.Headers;
+import io.kvorum.client.TransportErrors;
 import io.kvorum.protocol.health.HealthCheckRequest;
 import io.kvorum.protocol.health.HealthGrpc;
 import io.kvorum.server.config.GoSyntax;
 import io.kvorum.server.tls.ClientChannels;
 import java.io.IOException;
 import java.net.ConnectException;
-import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -54,7 +54,6 @@ import java.util.stream.Collectors;
  */
 final class Session implements AutoCloseable {
   private static final long RETRY_MILLIS = 100;
-  private static final int CAUSES_MAX = 16;
 
   /** The defaults as the help shows them. */
   static final Map<ConnectionFlag, String> DEFAULTS =
@@ -191,7 +190,7 @@ final class Session implements AutoCloseable {
           "lost the connection to "
               + member.address()
               + ": "
-              + reason(status)
+              + TransportErrors.reason(status)
               + (kind == Kind.WRITE ? "; the request may have taken effect" : "");
     } else {
       return failed;
@@ -231,7 +230,10 @@ final class Session implements AutoCloseable {
       } else if (probe.status().getCause() == null && code != Status.Code.UNAVAILABLE) {
         return probe.member();
       } else {
-        reasons.put(probe.member().address(), reason(probe.status()) + hint(probe));
+        reasons.put(
+            probe.member().address(),
+            TransportErrors.reason(probe.status())
+                + TransportErrors.hint(probe.status(), probe.member().address(), "--"));
         if (System.nanoTime() - began >= redialNanos) {
           pending--;
         } else {
@@ -259,38 +261,6 @@ final class Session implements AutoCloseable {
                 results.add(
                     new Probe(
                         member, failure == null ? Status.OK : Status.fromThrowable(failure))));
-  }
-
-  private static String hint(Probe probe) {
-    Throwable cause = probe.status().getCause();
-    if (cause instanceof ConnectException || rootCause(cause) instanceof UnknownHostException) {
-      return "";
-    }
-    return probe.member().address().secure()
-        ? "; check that it serves TLS, and --cacert, --cert and --key"
-        : "; if it serves TLS, use https:// and --cacert";
-  }
-
-  /** Returns the most specific text of a transport failure. */
-  static String reason(Status status) {
-    Throwable cause = rootCause(status.getCause());
-    if (cause instanceof UnknownHostException) {
-      return "unknown host";
-    }
-    String text =
-        cause == null || cause.getMessage() == null ? Calls.reason(status) : cause.getMessage();
-    if (text.startsWith("not an SSL/TLS record")) {
-      return "the response is not TLS";
-    }
-    return text.lines().findFirst().orElse("").replaceFirst("^\\w+\\(\\.\\.\\) failed.*?: ", "");
-  }
-
-  private static Throwable rootCause(Throwable failure) {
-    Throwable cause = failure;
-    for (int depth = 0; cause != null && cause.getCause() != null && depth < CAUSES_MAX; depth++) {
-      cause = cause.getCause();
-    }
-    return cause;
   }
 
   private synchronized Member member(Address endpoint) throws IOException {

@@ -12,6 +12,7 @@ import io.kvorum.client.Backoff;
 import io.kvorum.client.Calls;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.Headers;
+import io.kvorum.client.TransportErrors;
 import io.kvorum.client.WatchEnd;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.etcdserverpb.WatchGrpc;
@@ -91,7 +92,7 @@ public final class WatchCommand extends ClientCommand {
           }
           if (created && !interruptionReported) {
             interruptionReported = true;
-            warn(member.address() + ": " + Session.reason(status) + "; reconnecting");
+            warn(member.address() + ": " + TransportErrors.reason(status) + "; reconnecting");
           }
         }
         Thread.sleep(backoff.nextMillis());

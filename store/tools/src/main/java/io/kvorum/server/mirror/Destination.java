@@ -8,6 +8,7 @@ import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.protocol.etcdserverpb.TxnResponse;
+import io.kvorum.server.quota.PrefixText;
 import java.io.IOException;
 
 /**
@@ -68,7 +69,7 @@ final class Destination {
     } else {
       RangeResponse there = answer.getResponses(0).getResponseRange();
       if (there.getKvsCount() == 0 || !there.getKvs(0).getValue().equals(value)) {
-        throw new GapException("another process changed the position " + positionKey.toStringUtf8() + " in the destination; is another mirror running?");
+        throw new GapException("another process changed the position " + PrefixText.of(positionKey) + " in the destination; is another mirror running?");
       }
       // The transaction was made, and its answer lost.
       positionRevision = there.getKvs(0).getModRevision();

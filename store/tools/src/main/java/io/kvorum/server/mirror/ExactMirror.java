@@ -4,6 +4,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Backoff;
 import io.kvorum.client.Calls;
+import io.kvorum.client.TransportErrors;
 import io.kvorum.protocol.etcdserverpb.CompactionRequest;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.mvccpb.Event;
@@ -18,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import java.util.function.Consumer;
 
 /**
  * Keeps an ordinary cluster, usually etcd, identical to a source, with one transaction for each
@@ -77,7 +79,10 @@ final class ExactMirror {
       for (int turn = 0; ; turn++) {
         try (RemoteCluster source = from.open(turn);
             RemoteCluster destination = to.open(turn + turn / from.cluster().members().size())) {
-          awaitPromotion(source, destination);
+          // A wrong address or password should show now, not after the promotion.
+          firstCall("source", source, RemoteCluster::standbyStatus);
+          firstCall("destination", destination, RemoteCluster::header);
+          awaitPromotion(source);
           renewer.start();
           return follow(source, destination, new ExactLeases(source, destination, renewer));
         } catch (StatusRuntimeException failed) {
@@ -103,11 +108,22 @@ final class ExactMirror {
         || status.getCode() == Status.Code.INTERNAL;
   }
 
-  private void awaitPromotion(RemoteCluster source, RemoteCluster destination)
-      throws InterruptedException {
+  /** Makes a call, and names the side of the mirror if it cannot connect. */
+  private static void firstCall(String side, RemoteCluster cluster, Consumer<RemoteCluster> call) {
+    try {
+      call.accept(cluster);
+    } catch (StatusRuntimeException failed) {
+      Status status = failed.getStatus();
+      if (!TransportErrors.isTransportError(status)) {
+        throw failed;
+      }
+      String reason = TransportErrors.ofFirstCall(status, cluster.address(), "--" + side + "-");
+      throw status.withDescription(side + ": " + reason).asRuntimeException();
+    }
+  }
+
+  private void awaitPromotion(RemoteCluster source) throws InterruptedException {
     if (written == 0 && source.isStandby()) {
-      // A wrong address or password should show now, not after the promotion.
-      destination.header();
       err.println("mirror: waiting until the source is promoted");
       while (source.isStandby()) {
         worked();

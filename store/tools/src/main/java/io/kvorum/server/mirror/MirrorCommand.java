@@ -106,13 +106,11 @@ public final class MirrorCommand implements Callable<Integer> {
   }
 
   private static ConnectionOptions options(CommandSpec command, String side) {
-    return new ConnectionOptions(
-        command,
-        flag ->
-            new String[] {
-              flag == ConnectionFlag.ENDPOINTS ? side : side + flag.option().substring(1)
-            },
-        Map.of());
+    return new ConnectionOptions(command, flag -> new String[] {option(side, flag)}, Map.of());
+  }
+
+  private static String option(String side, ConnectionFlag flag) {
+    return flag == ConnectionFlag.ENDPOINTS ? side : side + flag.option().substring(1);
   }
 
   @Override
@@ -175,7 +173,8 @@ public final class MirrorCommand implements Callable<Integer> {
     ConnectionSettings settings =
         options
             .given()
-            .withVariablesOfSameCluster(variables, note -> err.println("mirror: " + note));
+            .withVariablesOfSameCluster(
+                variables, each -> option(flag, each), note -> err.println("mirror: " + note));
     if (!settings.namesCluster()) {
       throw new ParameterException(
           spec.commandLine(), "Missing required option: '" + flag + "=URL'");

@@ -13,6 +13,7 @@ import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveResponse;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
+import io.kvorum.server.quota.PrefixText;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -81,7 +82,7 @@ final class MirroredLeases {
       }
       for (ByteString key : live.getKeysList()) {
         if (span.contains(key) && hadKey(key, id, position)) {
-          throw new GapException("lease " + Long.toHexString(id) + " expired in the destination while no mirror was running, and its key " + key.toStringUtf8() + " was deleted");
+          throw new GapException("lease " + Long.toHexString(id) + " expired in the destination while no mirror was running, and its key " + PrefixText.of(key) + " was deleted");
         }
       }
     }

@@ -13,6 +13,7 @@ import io.kvorum.client.ConnectionLimits;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.Headers;
 import io.kvorum.client.HistoryTracker;
+import io.kvorum.client.TransportErrors;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
@@ -41,8 +42,9 @@ final class Remote implements AutoCloseable {
   private int turn;
   private Connection connection;
   private long failingSince;
+  private boolean responded;
 
-  /** @param name for messages */
+  /** @param name "source" or "destination", as in the flags */
   Remote(String name, Cluster cluster, ConnectionLimits limits, PrintStream err) {
     this.name = name;
     this.cluster = cluster;
@@ -51,10 +53,13 @@ final class Remote implements AutoCloseable {
     this.err = err;
   }
 
+  private Address member() {
+    return cluster.members().get(turn % cluster.members().size());
+  }
+
   private Connection connection() throws IOException {
     if (connection == null) {
-      Address member = cluster.members().get(turn % cluster.members().size());
-      ManagedChannel channel = limits.applyTo(ClientChannels.builder(member, cluster.tls()).maxInboundMessageSize(MESSAGE_BYTES_MAX).keepAliveTime(CALL_SECONDS, TimeUnit.SECONDS)).build();
+      ManagedChannel channel = limits.applyTo(ClientChannels.builder(member(), cluster.tls()).maxInboundMessageSize(MESSAGE_BYTES_MAX).keepAliveTime(CALL_SECONDS, TimeUnit.SECONDS)).build();
       connection = new Connection(channel, cluster.credentials(), timeout);
     }
     return connection;
@@ -107,6 +112,7 @@ final class Remote implements AutoCloseable {
 
   /** Something came back. */
   void worked() {
+    responded = true;
     failingSince = 0;
     backoff.reset();
   }
@@ -119,7 +125,7 @@ final class Remote implements AutoCloseable {
   void failed(Status status) throws IOException, InterruptedException {
     long now = System.nanoTime();
     failingSince = failingSince == 0 ? now : failingSince;
-    String reason = Calls.reason(status);
+    String reason = responded ? Calls.reason(status) : TransportErrors.ofFirstCall(status, member(), "--" + name + "-");
     if (!Calls.isTemporary(status) || now - failingSince > GIVE_UP_NANOS) {
       throw new RefusedException(name + ": " + reason, status);
     }

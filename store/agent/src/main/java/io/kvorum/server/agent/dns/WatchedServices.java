@@ -15,6 +15,7 @@ import io.kvorum.server.agent.registration.RegistrationSettings;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
+import io.kvorum.server.quota.PrefixText;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -87,7 +88,7 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
     public void put(KeyValue pair) {
       if (!present.put(pair.getKey(), pair.getValue())) {
         passedOver.increment();
-        LOG.debug("ignored an entry that DNS cannot serve", "key", pair.getKey().toStringUtf8());
+        LOG.debug("ignored an entry that DNS cannot serve", "key", PrefixText.of(pair.getKey()));
       }
     }
 

@@ -4,6 +4,7 @@ import io.grpc.ConnectivityState;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.kvorum.client.Calls;
 import io.kvorum.client.EtcdError;
 import io.kvorum.server.logging.Log;
 import java.util.ArrayList;
@@ -128,7 +129,7 @@ final class Members {
   synchronized void failed(Member member, Status status) {
     long now = nanoTime.getAsLong();
     if (!member.isAvoided(now)) {
-      LOG.info("a member failed to serve a request, using another one", "endpoint", member.toString(), "code", status.getCode().name(), "error", String.valueOf(status.getDescription()));
+      LOG.info("a member failed to serve a request, using another one", "endpoint", member.toString(), "code", status.getCode().name(), "error", Calls.reason(status));
     }
     member.avoidUntil(now + AVOID_NANOS);
     if (all.get(current) == member) {

@@ -1,6 +1,6 @@
-package io.kvorum.server.backup;
+package io.kvorum.server.base;
 
-import io.kvorum.server.base.FileTrees;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.channels.FileChannel;
@@ -13,6 +13,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
 
 /**
  * A private temporary directory for one run. It holds the store's data unencrypted, so it is
@@ -21,32 +23,56 @@ import java.time.Instant;
  * <p>A run holds the lock on a file in its directory. A directory whose lock is free is abandoned.
  * A directory without a lock file, as older releases created it, is abandoned after a day.
  */
-final class ScratchDirectory implements AutoCloseable {
+public final class ScratchDirectory implements Closeable {
   private static final String LOCK = "lock";
-  private static final String NAMES = "kvorum-{backup,verify,segment}-[0-9]*";
+
+  /** The random number is longer than a date and time in the name of a user's own directory. */
+  private static final Pattern NAMES = Pattern.compile("kvorum-(agent|backup|verify|segment)-[0-9]{15,20}(\\.tmp)?");
+
   private static final Duration UNLOCKED_AGE = Duration.ofDays(1);
   private static final int DELETE_ATTEMPTS = 5;
 
   private final Path directory;
   private final FileChannel lock;
-  private final PrintStream err;
+  private final Consumer<String> warnings;
   private final Thread onSignal = new Thread(this::remove, "scratch-cleanup");
 
-  private ScratchDirectory(Path directory, FileChannel lock, PrintStream err) {
+  private ScratchDirectory(Path directory, FileChannel lock, Consumer<String> warnings) {
     this.directory = directory;
     this.lock = lock;
-    this.err = err;
+    this.warnings = warnings;
   }
 
   /** Creates the directory of the command "backup" or "verify", and removes abandoned ones. */
-  static ScratchDirectory create(Path parent, String command, PrintStream err) throws IOException {
+  public static ScratchDirectory create(Path parent, String command, PrintStream err) throws IOException {
     if (!Files.isDirectory(parent) || !Files.isWritable(parent)) {
       throw new IOException(
           "cannot keep temporary files in "
               + parent.toAbsolutePath()
               + ": it is not a writable directory; choose another with --scratch");
     }
+    ScratchDirectory scratch = locked(parent, command, text -> err.println("warning: " + text));
+    Runtime.getRuntime().addShutdownHook(scratch.onSignal);
+    scratch.removeAbandoned(parent);
+    return scratch;
+  }
+
+  /** As {@link #create}, but a signal removes nothing, because an agent serves until it has drained. */
+  public static ScratchDirectory forAgent(Path parent, Consumer<String> warnings) throws IOException {
+    ScratchDirectory scratch = locked(parent, "agent", warnings);
+    scratch.removeAbandoned(parent);
+    return scratch;
+  }
+
+  /** Names a file in each directory of this process. In containers, the id alone repeats. */
+  private static String processMarker() {
+    ProcessHandle self = ProcessHandle.current();
+    return "process-" + self.pid() + "-" + self.info().startInstant().orElseGet(Instant::now).toEpochMilli();
+  }
+
+  private static ScratchDirectory locked(Path parent, String command, Consumer<String> warnings) throws IOException {
     Path directory = Files.createTempDirectory(parent, "kvorum-" + command + "-");
+    Files.createFile(directory.resolve(processMarker()));
     // The file gets its name only once it is locked, or another run could take it for abandoned.
     Path unlocked = directory.resolve(LOCK + ".new");
     FileChannel lock =
@@ -56,20 +82,17 @@ final class ScratchDirectory implements AutoCloseable {
       Files.move(unlocked, directory.resolve(LOCK));
     } catch (IOException unsupported) {
       // On a file system without locks, the directory is judged by its age.
-      err.println("warning: cannot lock " + directory + ": " + unsupported.getMessage());
+      warnings.accept("cannot lock " + directory + ": " + unsupported.getMessage());
     }
-    ScratchDirectory scratch = new ScratchDirectory(directory, lock, err);
-    Runtime.getRuntime().addShutdownHook(scratch.onSignal);
-    scratch.removeAbandoned(parent);
-    return scratch;
+    return new ScratchDirectory(directory, lock, warnings);
   }
 
-  Path directory() {
+  public Path directory() {
     return directory;
   }
 
   private void removeAbandoned(Path parent) {
-    try (DirectoryStream<Path> others = Files.newDirectoryStream(parent, NAMES)) {
+    try (DirectoryStream<Path> others = Files.newDirectoryStream(parent, path -> NAMES.matcher(path.getFileName().toString()).matches())) {
       for (Path other : others) {
         try {
           if (!other.equals(directory) && isAbandoned(other)) {
@@ -80,13 +103,17 @@ final class ScratchDirectory implements AutoCloseable {
         }
       }
     } catch (IOException failed) {
-      err.println("warning: cannot remove old temporary files in " + parent + ": " + failed);
+      warnings.accept("cannot remove old temporary files in " + parent + ": " + failed);
     }
   }
 
   private boolean isAbandoned(Path other) throws IOException {
     if (!Files.getOwner(other, LinkOption.NOFOLLOW_LINKS).equals(Files.getOwner(directory))
         || Files.isSymbolicLink(other)) {
+      return false;
+    }
+    // Closing a second channel to its own lock file would release this process's lock.
+    if (Files.exists(other.resolve(processMarker()))) {
       return false;
     }
     if (!Files.exists(other.resolve(LOCK))) {
@@ -107,8 +134,8 @@ final class ScratchDirectory implements AutoCloseable {
         FileTrees.delete(directory);
       } catch (IOException failed) {
         if (attempt >= DELETE_ATTEMPTS) {
-          err.println(
-              "warning: cannot remove the temporary directory " + directory + ": " + failed);
+          warnings.accept(
+              "cannot remove the temporary directory " + directory + ": " + failed);
           return;
         }
       }
