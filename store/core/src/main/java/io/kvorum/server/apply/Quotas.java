@@ -49,6 +49,11 @@ public final class Quotas implements MachinePart {
     return rejections.getOrDefault(prefix, 0L);
   }
 
+  /** Counts a write of this member's clients that a quota, or its prefix's share, has refused. */
+  public void countRejection(ByteString prefix) {
+    rejections.merge(prefix, 1L, Long::sum);
+  }
+
   Result apply(long index, QuotaChange change) {
     members.enterFeatureLevel(FeatureLevel.STANDBY_AND_QUOTAS);
     return switch (change.getChangeCase()) {
@@ -125,7 +130,7 @@ public final class Quotas implements MachinePart {
 
   private Result reject(Violation violation, boolean heard) {
     if (heard) {
-      rejections.merge(violation.quota().getPrefix(), 1L, Long::sum);
+      countRejection(violation.quota().getPrefix());
     }
     return new Result.Rejection(violation.status());
   }

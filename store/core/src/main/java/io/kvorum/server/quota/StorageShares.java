@@ -17,6 +17,7 @@ import io.kvorum.protocol.v1.Holding;
 import io.kvorum.protocol.v1.Quota;
 import io.kvorum.raft.MembershipChange;
 import io.kvorum.server.apply.PutCost;
+import io.kvorum.server.apply.Quotas;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.Proposals;
 import io.kvorum.server.share.Ledger;
@@ -32,7 +33,6 @@ import java.util.function.BiFunction;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.function.ToLongBiFunction;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -54,7 +54,7 @@ public final class StorageShares implements Proposals {
 
   private final Proposals log;
   private final MvccStore store;
-  private final Supplier<QuotaTable> quotas;
+  private final Quotas quotas;
   private final Predicate<PutRequest> permitted;
   private final Capacity capacity;
 
@@ -91,7 +91,7 @@ public final class StorageShares implements Proposals {
       Proposals log,
       Ledger ledger,
       MvccStore store,
-      Supplier<QuotaTable> quotas,
+      Quotas quotas,
       Predicate<PutRequest> permitted,
       Capacity capacity) {
     this.log = log;
@@ -105,7 +105,7 @@ public final class StorageShares implements Proposals {
 
   @Override
   public <T> void propose(LogRequest.Builder request, Completion<T> completion) {
-    QuotaTable table = quotas.get();
+    QuotaTable table = quotas.table();
     Map<Prefix, Long> costs = table.isEmpty() ? Map.of() : costs(table, request);
     if (costs.isEmpty()) {
       log.propose(request, completion);
@@ -114,6 +114,7 @@ public final class StorageShares implements Proposals {
     for (Map.Entry<Prefix, Long> cost : costs.entrySet()) {
       Status room = room(table, cost.getKey(), cost.getValue());
       if (!room.isOk()) {
+        quotas.countRejection(cost.getKey().name);
         completion.failed(room.asRuntimeException());
         return;
       }
@@ -241,7 +242,7 @@ public final class StorageShares implements Proposals {
   }
 
   private Stream<Holding> holdings(BiFunction<QuotaTable, Prefix, Holding> holding) {
-    QuotaTable table = quotas.get();
+    QuotaTable table = quotas.table();
     return table.all().stream().map(quota -> holding.apply(table, prefixOf(table, quota)));
   }
 

@@ -11,6 +11,7 @@ import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.protocol.internal.MemberContext;
+import io.kvorum.protocol.internal.QuotaChange;
 import io.kvorum.protocol.v1.Quota;
 import io.kvorum.raft.MembershipChange;
 import io.kvorum.server.apply.DirectLog;
@@ -19,8 +20,8 @@ import io.kvorum.server.base.Proposals;
 import io.kvorum.server.share.Ledger;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -29,11 +30,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class StorageSharesTest {
-  private final QuotaTable quotas =
-      new QuotaTable(
-          Stream.of("", "buggy/", "shop/")
-              .map(prefix -> Quota.newBuilder().setPrefix(ByteString.copyFromUtf8(prefix)).build())
-              .toList());
   private DirectLog log;
   private StorageShares shares;
 
@@ -43,6 +39,10 @@ class StorageSharesTest {
         new DirectLog(
             VersionedStore.open(
                 directory, new MvccOptions(0, true, MvccOptions.DEFAULT.failPoint())));
+    for (String prefix : List.of("", "buggy/", "shop/")) {
+      Quota.Builder quota = Quota.newBuilder().setPrefix(ByteString.copyFromUtf8(prefix)).setMaxKeys(10);
+      log.call(LogRequest.newBuilder().setQuotaChange(QuotaChange.newBuilder().setSet(quota)));
+    }
     shares = sharesBefore(log);
   }
 
@@ -51,7 +51,7 @@ class StorageSharesTest {
         next,
         new Ledger(),
         log.store,
-        () -> quotas,
+        log.machine.quotas(),
         put -> !put.getKey().toStringUtf8().endsWith("denied"),
         new StorageShares.Capacity(() -> 1_000_000, () -> 100_000, () -> 3));
   }
@@ -80,6 +80,7 @@ class StorageSharesTest {
     assertThatThrownBy(
             () -> IntStream.range(0, 5_000).forEach(_ -> put("buggy/state", valueBytes).get()))
         .hasMessageContainingAll("the prefix \"buggy/\" may hold at most", resource);
+    assertThat(log.machine.quotas().rejections(ByteString.copyFromUtf8("buggy/"))).isOne();
     assertThat(log.store.sizeBytes()).isLessThan(800_000);
     assertThat(log.store.heapBytes()).isLessThan(80_000);
     for (int i = 0; i < 5; i++) {

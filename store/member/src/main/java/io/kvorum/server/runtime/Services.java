@@ -158,7 +158,7 @@ final class Services {
     StorageShares.Capacity capacity =
         new StorageShares.Capacity(
             () -> kernel.limits().quotaBytes(), () -> dataBytes - HeapQuota.usedBytes(0, state.lessor().size()), () -> state.members().view().members().size());
-    Proposals storage = new StorageShares(log, state.ledger(), kernel.store(), state.machine().quotas()::table, access::mayWrite, capacity);
+    Proposals storage = new StorageShares(log, state.ledger(), kernel.store(), state.machine().quotas(), access::mayWrite, capacity);
     return new LeaseShares(storage, state.lessor(), () -> current.get().admission().leaseKeysMax());
   }
 
