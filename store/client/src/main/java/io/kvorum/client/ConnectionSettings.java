@@ -109,10 +109,6 @@ public final class ConnectionSettings {
   public ConnectionSettings withVariables(Map<String, String> environment) {
     Map<ConnectionFlag, String> all = variables(environment);
     values.keySet().forEach(flag -> all.keySet().removeAll(OVERRIDES.getOrDefault(flag, Set.of())));
-    // ETCDCTL_PASSWORD stays: with it, etcdctl takes the colon for a part of the name.
-    if (text(USER).contains(":")) {
-      all.remove(PASSWORD_FILE);
-    }
     all.putAll(values);
     return new ConnectionSettings(all);
   }

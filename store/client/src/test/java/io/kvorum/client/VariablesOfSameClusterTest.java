@@ -66,7 +66,7 @@ class VariablesOfSameClusterTest {
 
   @ParameterizedTest
   @CsvSource({
-    "USER, root:secret, PASSWORD_FILE, ''",
+    "USER, agent:shop:web, PASSWORD_FILE, shell",
     "USER, root, PASSWORD_FILE, shell",
     "USER, agent:shop:web, PASSWORD, shell",
     "PASSWORD_FILE, file, PASSWORD, ''",

@@ -48,14 +48,17 @@ final class KeepAliveForwarder implements LeaseSource {
     try {
       threads.execute(
           () -> {
+            long ttlSeconds;
             try {
-              completion.done(renew(id));
-            } catch (StatusRuntimeException failed) {
+              ttlSeconds = renew(id);
+            } catch (RuntimeException failed) {
               // The source's own status would be about the standby's login, not the client's.
-              completion.failed(unavailable(Calls.reason(failed.getStatus())));
+              completion.failed(unavailable(Calls.reason(Status.fromThrowable(failed))));
+              return;
             } finally {
               inFlight.release();
             }
+            completion.done(ttlSeconds);
           });
     } catch (RejectedExecutionException stopping) {
       inFlight.release();

@@ -150,7 +150,7 @@ public final class StandbySupervisor implements AutoCloseable {
 
   /** Returns what forwards keep-alives to the source. It takes a thread for each renewal. */
   public LeaseSource leaseSource(Executor threads) {
-    return new KeepAliveForwarder(local, connection::get, threads);
+    return new MergedRenewals(new KeepAliveForwarder(local, connection::get, threads));
   }
 
   boolean isSupported() {

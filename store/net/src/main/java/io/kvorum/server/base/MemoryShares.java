@@ -42,9 +42,9 @@ public record MemoryShares(long heapBytes) {
     return heapBytes / 4 / 4_096;
   }
 
-  /** How many login tokens users may share, at about 256 bytes each in 1/32 of the heap. */
+  /** How many login tokens users may share, at about 256 bytes each in 1/64 of the heap. */
   public long tokens() {
-    return heapBytes / 32 / 256;
+    return heapBytes / 64 / 256;
   }
 
   /** How many connections clients may share, at about 16 KiB each in a third of the heap. */

@@ -186,7 +186,7 @@ class ClientCommandsTest {
               Map.of("ETCDCTL_PASSWORD_FILE", file.toString()),
               "get",
               "k",
-              "--user=root:" + password,
+              "--user=root",
               "--endpoints=" + guarded.url)
           .output();
       CommandRun.of(there, "status", "--user=root", "--password-file=" + file).output();
