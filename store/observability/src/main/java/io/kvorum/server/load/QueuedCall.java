@@ -35,7 +35,7 @@ final class QueuedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements
   /** What it costs to visit a key that is not sent, in bytes of a response. */
   private static final long VISITED_KEY_BYTES = 128;
 
-  /** What an operation of a transaction costs beside its size, in the same unit. */
+  /** What an operation of a transaction takes of its client's window, at least. */
   private static final long OPERATION_BYTES = 1_024;
 
   // A client that repeats a refused large request at once would keep the event loop reading.
@@ -56,6 +56,7 @@ final class QueuedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements
   private ServerCall.Listener<Q> service;
   private Ticket.Kind kind = Ticket.Kind.POINT;
   private boolean visitsKeys;
+  private int operations;
   private long costBytes;
   private volatile boolean hasTurn;
   private volatile boolean ended;
@@ -82,7 +83,7 @@ final class QueuedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements
         if (ended) {
           super.onHalfClose();
         } else {
-          submit(kind, Math.max(call.requestBytes(), Math.min(costBytes, FairQueue.LARGE_BYTES)));
+          submit(kind, Math.max(call.requestBytes(), Math.min(operations * OPERATION_BYTES, FairQueue.LARGE_BYTES / 2)));
         }
       }
 
@@ -117,7 +118,7 @@ final class QueuedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements
     }
     costBytes = call.requestBytes();
     if (request instanceof TxnRequest txn) {
-      costBytes += OPERATION_BYTES * Math.max(txn.getSuccessCount(), txn.getFailureCount());
+      operations = Math.max(txn.getSuccessCount(), txn.getFailureCount());
     }
   }
 
