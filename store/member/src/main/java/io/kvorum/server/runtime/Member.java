@@ -139,7 +139,6 @@ final class Member implements AutoCloseable {
     SimpleTokens simple = new SimpleTokens(opened.ledger, System::nanoTime, config.auth().tokenTtlSeconds(), new SecureRandom(), opened.log.last().index());
     Tokens tokens = tokens(config, simple);
     this.replica = Replica.open(genesis, opened.store, opened.ledger, simple, limits, config.maintenance().warningApplyDuration(), threads, random, telemetry.listeners());
-    opened.ledger.enforceWhen(() -> current.get().admission().fairShares() || !replica.machine().quotas().table().isEmpty(), replica.auth()::isAdministrator);
     replica.members().listen(view -> directory.noteFeatureLevel(view.featureLevel()));
     current.listen(() -> replica.meter().warnAfter(current.get().maintenance().warningApplyDuration()));
     this.identity = new PeerIdentity(genesis.clusterId(), genesis.memberId(), this::ownPeerUrls, genesis.initialState());

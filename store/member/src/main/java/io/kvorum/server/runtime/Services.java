@@ -159,7 +159,7 @@ final class Services {
         new StorageShares.Capacity(
             () -> kernel.limits().quotaBytes(), () -> dataBytes - HeapQuota.usedBytes(0, state.lessor().size()), () -> state.members().view().members().size());
     Proposals storage = new StorageShares(log, state.ledger(), kernel.store(), state.machine().quotas(), access::mayWrite, capacity);
-    return new LeaseShares(storage, state.lessor(), () -> current.get().admission().leaseKeysMax());
+    return new LeaseShares(storage, state.lessor(), () -> load.admission().config().leaseKeysMax());
   }
 
   /**

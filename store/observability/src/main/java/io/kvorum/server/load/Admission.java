@@ -77,6 +77,11 @@ public final class Admission implements MetricSource, ConnectionShares.Schedulin
     announce(decided);
   }
 
+  /** Returns the current settings. Unlike the server's configuration, this parses no flags. */
+  public AdmissionConfig config() {
+    return config;
+  }
+
   boolean isEnabled() {
     AdmissionConfig now = config;
     return now.fairShares() || !now.userRates().isEmpty();

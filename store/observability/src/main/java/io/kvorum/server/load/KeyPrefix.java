@@ -17,6 +17,12 @@ final class KeyPrefix {
 
   /** The result shares the key's memory. It is empty for an empty key. */
   static ByteString of(ByteString key) {
+    int length = length(key);
+    return length > 0 || key.isEmpty() ? key.substring(0, length) : NO_DIRECTORY;
+  }
+
+  /** Returns the length of the prefix, or 0 for a key without a directory. */
+  static int length(ByteString key) {
     int size = Math.min(key.size(), BYTES_MAX);
     int end = 0;
     int directories = 0;
@@ -34,6 +40,6 @@ final class KeyPrefix {
         }
       }
     }
-    return end > 0 || size == 0 ? key.substring(0, end) : NO_DIRECTORY;
+    return end;
   }
 }

@@ -26,6 +26,7 @@ public final class LoadInterceptor implements ServerInterceptor {
   final SlowRequests slow;
   final Admission admission;
   final Ledger ledger;
+  final RowKeyCache rows = new RowKeyCache();
 
   private final Access access;
 

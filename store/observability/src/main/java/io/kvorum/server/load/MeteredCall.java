@@ -164,14 +164,12 @@ final class MeteredCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   private void received(Q message) {
     RequestSummary summary = RequestSummary.of(message);
     requestBytes = RequestSummary.bytes(message);
-    row = new RowKey(caller().client(), method.name(), KeyPrefix.of(summary.key()));
+    row = load.rows.of(caller().client(), method.name(), summary.key());
     unknownToken = null;
     if (method.timed()) {
       request = summary;
     }
     if (!method.unary()) {
-      // A stream stays open, and must not keep a large key alive.
-      row = row.prefix().isEmpty() ? row : row.detached();
       load.table.add(row, 1, requestBytes, 0, Counts.UNTIMED, 0);
     }
   }

@@ -38,8 +38,7 @@ final class MeteredWatch implements WatchClient {
     if (!Arrays.equals(key, lastKey)) {
       lastKey = key;
       lastRow =
-          new RowKey(
-              identity(), call.method().name(), KeyPrefix.of(UnsafeByteOperations.unsafeWrap(key)));
+          load.rows.of(identity(), call.method().name(), UnsafeByteOperations.unsafeWrap(key));
     }
     load.table.add(lastRow, 0, 0, bytes, Counts.UNTIMED, 0);
   }

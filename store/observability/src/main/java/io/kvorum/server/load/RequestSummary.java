@@ -1,7 +1,7 @@
 package io.kvorum.server.load;
 
+import com.google.protobuf.AbstractMessageLite;
 import com.google.protobuf.ByteString;
-import com.google.protobuf.MessageLite;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeResponse;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
@@ -52,11 +52,11 @@ record RequestSummary(ByteString key, ByteString rangeEnd, long limit) {
 
   /** The encoded size of a request or response. Watch responses are counted by their watcher. */
   static long bytes(Object message) {
-    return switch (message) {
-      case MessageLite decoded -> decoded.getSerializedSize();
-      case RangeReply reply -> reply.size();
-      default -> 0;
-    };
+    // Checks for classes are faster than a switch or a check for an interface.
+    if (message instanceof RangeReply reply) {
+      return reply.size();
+    }
+    return message instanceof AbstractMessageLite<?, ?> decoded ? decoded.getSerializedSize() : 0;
   }
 
   /** The number of keys in the ranges that a response has read or deleted. */

@@ -13,11 +13,6 @@ record RowKey(Client client, String method, ByteString prefix, boolean other) {
     this(client, method, prefix, false);
   }
 
-  /** Returns an equal key that does not keep a request's memory alive. */
-  RowKey detached() {
-    return new RowKey(client, method, ByteString.copyFrom(prefix.toByteArray()), other);
-  }
-
   RowKey withoutPrefix() {
     return new RowKey(client, method, ByteString.EMPTY, true);
   }

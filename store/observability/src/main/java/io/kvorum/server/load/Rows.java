@@ -30,7 +30,7 @@ final class Rows {
     }
     if (!key.other() && detailed < (heavy ? capacity : capacity - capacity / 4)) {
       detailed++;
-      return rows.computeIfAbsent(key.detached(), _ -> new Counts());
+      return rows.computeIfAbsent(key, _ -> new Counts());
     }
     RowKey coarse = key.withoutPrefix();
     boolean fits = rows.size() - detailed < capacity / 4 || rows.containsKey(coarse);
