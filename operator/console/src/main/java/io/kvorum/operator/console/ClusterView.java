@@ -103,8 +103,12 @@ final class ClusterView {
                 : "");
     String problem =
         prefixes.size() == 1
-            ? "The quota of the prefix " + names + " is full. Delete keys and compact, or raise the quota."
-            : "The quotas of the prefixes " + names + " are full. Delete keys and compact, or raise the quotas.";
+            ? "The quota of the prefix "
+                + names
+                + " is full. Delete keys and compact, or raise the quota."
+            : "The quotas of the prefixes "
+                + names
+                + " are full. Delete keys and compact, or raise the quotas.";
     String other = summary.message();
     return new Responses.Summary(
         summary.namespace(),

@@ -153,7 +153,8 @@ class ConsoleServerTest {
     while (found("clusters", "ann-token").findValuesAsText("healthy").contains("true")) {
       Thread.sleep(100);
     }
-    String problem = "The quota of the prefix \"app/\" is full. Delete keys and compact, or raise the quota.";
+    String problem =
+        "The quota of the prefix \"app/\" is full. Delete keys and compact, or raise the quota.";
     assertThat(found("clusters", "ann-token").findValuesAsText("message"))
         .containsExactly(problem, problem);
     assertThat(found("clusters/shop/kv", "ann-token").path("message").asText()).endsWith(problem);

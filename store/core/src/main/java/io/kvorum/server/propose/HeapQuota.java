@@ -68,7 +68,8 @@ public final class HeapQuota implements Proposals {
    * the limit, so that grants are refused well before puts.
    */
   public static long leaseCapacity(long limitBytes, long storeBytes, boolean shared) {
-    return Math.clamp(limitBytes - storeBytes, 0, shared ? limitBytes / 4 : limitBytes) / LEASE_BYTES;
+    return Math.clamp(limitBytes - storeBytes, 0, shared ? limitBytes / 4 : limitBytes)
+        / LEASE_BYTES;
   }
 
   @Override

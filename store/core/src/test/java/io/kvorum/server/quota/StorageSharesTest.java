@@ -40,7 +40,8 @@ class StorageSharesTest {
             VersionedStore.open(
                 directory, new MvccOptions(0, true, MvccOptions.DEFAULT.failPoint())));
     for (String prefix : List.of("", "buggy/", "shop/")) {
-      Quota.Builder quota = Quota.newBuilder().setPrefix(ByteString.copyFromUtf8(prefix)).setMaxKeys(10);
+      Quota.Builder quota =
+          Quota.newBuilder().setPrefix(ByteString.copyFromUtf8(prefix)).setMaxKeys(10);
       log.call(LogRequest.newBuilder().setQuotaChange(QuotaChange.newBuilder().setSet(quota)));
     }
     shares = sharesBefore(log);

@@ -51,7 +51,11 @@ record LoadControl(LoadInterceptor interceptor, Admission admission, LoadService
           admission.configure(config);
           replica.watches().shareHistory(config.fairShares());
         };
-    replica.ledger().enforceWhen(() -> admission.hasFairShares() || !replica.machine().quotas().table().isEmpty(), replica.auth()::isAdministrator);
+    replica
+        .ledger()
+        .enforceWhen(
+            () -> admission.hasFairShares() || !replica.machine().quotas().table().isEmpty(),
+            replica.auth()::isAdministrator);
     configure.run();
     current.listen(configure);
     LoadInterceptor interceptor =

@@ -16,7 +16,8 @@ class MergedRenewalsTest {
   void repeatsShareOneRenewalThatBeginsAfterThem() {
     List<Completion<Long>> calls = new ArrayList<>();
     MergedRenewals merged = new MergedRenewals((_, completion) -> calls.add(completion));
-    List<DirectLog.Answer<Long>> clients = Stream.generate(DirectLog.Answer<Long>::new).limit(10).toList();
+    List<DirectLog.Answer<Long>> clients =
+        Stream.generate(DirectLog.Answer<Long>::new).limit(10).toList();
     clients.forEach(client -> merged.renew(1, client));
     assertThat(calls).hasSize(1);
 

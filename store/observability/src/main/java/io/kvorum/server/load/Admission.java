@@ -202,7 +202,8 @@ public final class Admission implements MetricSource, ConnectionShares.Schedulin
   }
 
   private void announce(List<Ticket> decided) {
-    for (Ticket ticket : decided) {
+    for (int i = 0; i < decided.size(); i++) {
+      Ticket ticket = decided.get(i);
       if (ticket.refused) {
         refused.increment();
         ticket.waiter.refuse(ticket);

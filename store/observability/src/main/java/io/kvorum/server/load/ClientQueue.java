@@ -74,6 +74,9 @@ final class ClientQueue {
 
   /** Returns the next large or small ticket, or null. */
   Ticket next(boolean isLarge) {
+    if (waiting.isEmpty()) {
+      return null;
+    }
     Map.Entry<ByteString, SequencedSet<Ticket>> line = lines(isLarge).firstEntry();
     return line == null ? null : line.getValue().getFirst();
   }

@@ -69,9 +69,10 @@ final class FairQueue {
   private final SequencedMap<Client, ClientQueue> clients = new LinkedHashMap<>();
 
   private final SequencedSet<ClientQueue> backlogged = new LinkedHashSet<>();
-  private final SequencedSet<Ticket> running = new LinkedHashSet<>();
+  private final RunningTickets running = new RunningTickets();
   private List<Ticket> decided = new ArrayList<>();
   private AdmissionConfig config = AdmissionConfig.OFF;
+  private ClientQueue latest;
   private int runningLarge;
   private int waiting;
 
@@ -133,7 +134,10 @@ final class FairQueue {
       queue = clients.computeIfAbsent(known, _ -> new ClientQueue(known, now));
     }
     queue.lastUsedAt = now;
-    clients.putLast(queue.client, queue);
+    if (queue != latest) {
+      latest = queue;
+      clients.putLast(queue.client, queue);
+    }
     return queue;
   }
 
@@ -257,8 +261,8 @@ final class FairQueue {
   }
 
   private void expireRunning(long now) {
-    while (!running.isEmpty() && now - running.getFirst().startedAt >= RUNNING_NANOS_MAX) {
-      Ticket stuck = running.getFirst();
+    while (running.oldest() != null && now - running.oldest().startedAt >= RUNNING_NANOS_MAX) {
+      Ticket stuck = running.oldest();
       release(stuck);
       stuck.state = State.DONE;
       if (stuck.large && competes(stuck.owner, now)) {

@@ -56,6 +56,10 @@ final class QueuedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements
   private ServerCall.Listener<Q> service;
   private Ticket.Kind kind = Ticket.Kind.POINT;
   private boolean visitsKeys;
+
+  /** Whether the service leaves the event loop by itself, as it does for a linearizable read. */
+  private boolean leavesLoop;
+
   private int operations;
   private long costBytes;
   private volatile boolean hasTurn;
@@ -83,7 +87,11 @@ final class QueuedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements
         if (ended) {
           super.onHalfClose();
         } else {
-          submit(kind, Math.max(call.requestBytes(), Math.min(operations * OPERATION_BYTES, FairQueue.LARGE_BYTES / 2)));
+          submit(
+              kind,
+              Math.max(
+                  call.requestBytes(),
+                  Math.min(operations * OPERATION_BYTES, FairQueue.LARGE_BYTES / 2)));
         }
       }
 
@@ -110,6 +118,9 @@ final class QueuedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements
   }
 
   private void classify(Q request) {
+    if (request instanceof RangeRequest range) {
+      leavesLoop = !range.getSerializable();
+    }
     visitsKeys = visitsKeys(request);
     if (visitsKeys || listsKeys(request)) {
       kind = Ticket.Kind.RANGE;
@@ -155,7 +166,7 @@ final class QueuedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements
     if (!admission.submit(ticket)) {
       return;
     }
-    if (ticket.large || what == Ticket.Kind.PIECE) {
+    if ((ticket.large && !leavesLoop) || what == Ticket.Kind.PIECE) {
       start(ticket);
     } else {
       hasTurn = true;

@@ -40,6 +40,8 @@ final class Ticket {
   // These belong to the queue.
   State state = State.NEW;
   ClientQueue owner;
+  Ticket older;
+  Ticket newer;
   long expectedBytes;
   boolean large;
   boolean waited;

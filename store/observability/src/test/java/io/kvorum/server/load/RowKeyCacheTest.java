@@ -17,8 +17,16 @@ class RowKeyCacheTest {
     for (int i = 0; i < 20_000; i++) {
       Client client = Client.ofUser("user" + random.nextInt(20));
       String method = "method" + random.nextInt(3);
-      ByteString key = ByteString.copyFromUtf8(random.ints(random.nextInt(9), 0, 4).mapToObj(n -> "a*./".substring(n, n + 1)).collect(Collectors.joining()));
-      assertThat(cache.of(client, method, key)).as("seed %d", seed).isEqualTo(new RowKey(client, method, KeyPrefix.of(key))).isSameAs(cache.of(client, method, key));
+      ByteString key =
+          ByteString.copyFromUtf8(
+              random
+                  .ints(random.nextInt(9), 0, 4)
+                  .mapToObj(n -> "a*./".substring(n, n + 1))
+                  .collect(Collectors.joining()));
+      assertThat(cache.of(client, method, key))
+          .as("seed %d", seed)
+          .isEqualTo(new RowKey(client, method, KeyPrefix.of(key)))
+          .isSameAs(cache.of(client, method, key));
     }
   }
 }
