@@ -20,7 +20,10 @@ import java.util.concurrent.RejectedExecutionException;
  * other instances. Thread-safe.
  */
 public final class PasswordQueue {
-  static final int WAITING_MAX = 1_024;
+  private static final int WAITING_MAX = 1_024;
+
+  /** With shares, the rest of the threads' queue is for administrators. */
+  private static final int SHARED_MAX = 960;
 
   private final Ledger ledger;
   private final Pool pool;
@@ -29,10 +32,10 @@ public final class PasswordQueue {
 
   private record Check(Account account, Runnable work) {}
 
-  /** This class bounds the tasks, so the threads must refuse none until they stop. */
+  /** The threads' own queue must take {@value #WAITING_MAX} tasks. */
   public PasswordQueue(Ledger ledger, Executor threads) {
     this.ledger = ledger;
-    this.pool = ledger.pool(Resource.PASSWORD_CHECKS, WAITING_MAX);
+    this.pool = ledger.pool(Resource.PASSWORD_CHECKS, () -> ledger.isEnforced() ? SHARED_MAX : WAITING_MAX);
     this.threads = threads;
   }
 
@@ -44,21 +47,21 @@ public final class PasswordQueue {
   }
 
   /** Queues work, and returns why it will not run, or OK. */
-  Status submit(Account account, Runnable work) {
+  synchronized Status submit(Account account, Runnable work) {
     if (!pool.tryTake(account, 1)) {
       return pool.refusal(account, EtcdError.TOO_MANY_REQUESTS.status());
     }
-    synchronized (this) {
-      byUser
-          .computeIfAbsent(account.client().user(), _ -> new RoundRobin<>())
-          .add(account, new Check(account, work));
-    }
+    RoundRobin<Account, Check> addresses = byUser.computeIfAbsent(account.client().user(), _ -> new RoundRobin<>());
+    addresses.add(account, new Check(account, work));
     try {
       threads.execute(() -> next().run());
-    } catch (RejectedExecutionException stopping) {
-      // The ports close next, which cancels the waiting calls.
+      return Status.OK;
+    } catch (RejectedExecutionException full) {
+      addresses.removeNewest(account);
+      byUser.values().removeIf(RoundRobin::isEmpty);
+      pool.release(account, 1);
+      return EtcdError.TOO_MANY_REQUESTS.status();
     }
-    return Status.OK;
   }
 
   private synchronized Runnable next() {

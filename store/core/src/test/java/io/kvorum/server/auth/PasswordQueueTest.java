@@ -26,13 +26,13 @@ class PasswordQueueTest {
     ledger.enforceWhen(() -> true, _ -> false);
     IntStream.range(0, 2_000).forEach(_ -> logIn("buggy", "a"));
     assertThat(logIn("buggy", "a").getDescription())
-        .contains("at most 768 waiting password checks");
+        .contains("at most 720 waiting password checks");
     logIn("buggy", "b");
     logIn("shop", "a");
 
     tasks.forEach(Runnable::run);
 
-    assertThat(checked).hasSize(770).startsWith("buggy@a", "shop@a", "buggy@b");
+    assertThat(checked).hasSize(722).startsWith("buggy@a", "shop@a", "buggy@b");
     assertThat(logIn("buggy", "a").isOk()).isTrue();
   }
 }

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
  * @param workers what reads everything: hashes
  * @param usage walks the key index for usage by prefix
  * @param senders one for each snapshot that is being sent; no more than four at a time
- * @param passwords hashing, signing; {@code PasswordQueue} bounds what waits
+ * @param passwords hashing, signing
  * @param leases the lease keeper's work, in order
  * @param programs a virtual thread for each task; those who give tasks bound their number
  */
@@ -35,6 +35,7 @@ record Threads(
   private static final int WORK_WAITING_MAX = 16;
   private static final int SENDERS_MAX = 4;
   private static final long SENDER_REST_SECONDS = 10;
+  private static final int LOG_INS_WAITING_MAX = 1_024;
   private static final int LEASE_TASKS_MAX = 65_536;
   private static final long STOP_MILLIS = 500;
 
@@ -45,7 +46,7 @@ record Threads(
         timer, pool("reader", Math.max(1, cores), READS_WAITING_MAX), pool("worker", 1, WORK_WAITING_MAX),
         pool("usage", 1, WORK_WAITING_MAX),
         new ThreadPoolExecutor(0, SENDERS_MAX, SENDER_REST_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), named("snapshot")),
-        pool("passwords", Math.max(1, cores / 2), Integer.MAX_VALUE), pool("leases", 1, LEASE_TASKS_MAX),
+        pool("passwords", Math.max(1, cores / 2), LOG_INS_WAITING_MAX), pool("leases", 1, LEASE_TASKS_MAX),
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("program-", 0).factory()));
   }
 

@@ -24,6 +24,15 @@ public final class RoundRobin<K, V> {
     return item;
   }
 
+  /** Takes back the item that was added last for an owner. */
+  public void removeNewest(K owner) {
+    Deque<V> queue = queues.get(owner);
+    queue.removeLast();
+    if (queue.isEmpty()) {
+      queues.remove(owner);
+    }
+  }
+
   public boolean isEmpty() {
     return queues.isEmpty();
   }
