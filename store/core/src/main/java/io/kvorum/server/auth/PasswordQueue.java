@@ -35,7 +35,8 @@ public final class PasswordQueue {
   /** The threads' own queue must take {@value #WAITING_MAX} tasks. */
   public PasswordQueue(Ledger ledger, Executor threads) {
     this.ledger = ledger;
-    this.pool = ledger.pool(Resource.PASSWORD_CHECKS, () -> ledger.isEnforced() ? SHARED_MAX : WAITING_MAX);
+    this.pool =
+        ledger.pool(Resource.PASSWORD_CHECKS, () -> ledger.isEnforced() ? SHARED_MAX : WAITING_MAX);
     this.threads = threads;
   }
 
@@ -51,7 +52,8 @@ public final class PasswordQueue {
     if (!pool.tryTake(account, 1)) {
       return pool.refusal(account, EtcdError.TOO_MANY_REQUESTS.status());
     }
-    RoundRobin<Account, Check> addresses = byUser.computeIfAbsent(account.client().user(), _ -> new RoundRobin<>());
+    RoundRobin<Account, Check> addresses =
+        byUser.computeIfAbsent(account.client().user(), _ -> new RoundRobin<>());
     addresses.add(account, new Check(account, work));
     try {
       threads.execute(() -> next().run());

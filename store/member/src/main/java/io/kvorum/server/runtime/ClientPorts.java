@@ -24,11 +24,11 @@ import io.kvorum.server.front.PortTls;
 import io.kvorum.server.front.Redirects;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.CallMeter;
-import io.kvorum.server.share.Ledger;
 import io.kvorum.server.tls.IncomingTls;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /** The ports for clients and for metrics, all that the configuration names. */
@@ -65,11 +65,12 @@ final class ClientPorts implements AutoCloseable {
    * @param metrics answers of the metrics endpoints
    * @param clusterVersion empty before it is decided
    * @param entrance of the client ports; those for metrics are open at once
+   * @param connections creates the clients' shares of a number of connections
    */
   record Content(
       List<ServerServiceDefinition> services, List<ServerInterceptor> interceptors, CallMeter meter, OutboundBudget outbound, InboundBudget inbound, LocalPort local, HttpHandler gateway,
       HealthEndpoints health, ServerMetrics metrics,
-      Supplier<String> clusterVersion, AcceptGate entrance, Ledger ledger, ConnectionShares.Scheduling scheduling) {}
+      Supplier<String> clusterVersion, AcceptGate entrance, LongFunction<ConnectionShares> connections) {}
 
   /**
    * Listens on all of them, or on none. Clients are let in with {@link Content#entrance}.
@@ -106,7 +107,7 @@ final class ClientPorts implements AutoCloseable {
     HttpHandler client = new AccessRules(config.http().cors(), config.http().hostWhitelist(), all);
     boolean split = !config.listen().clientHttpUrls().isEmpty();
     DescriptorBudget descriptors = DescriptorBudget.ofThisProcess();
-    EventLoops held = loops.behind(content.entrance()).limitedBy(descriptors.clientPorts(content.ledger(), content.scheduling()));
+    EventLoops held = loops.behind(content.entrance()).limitedBy(descriptors.clientPorts(content.connections()));
     EventLoops forMetrics = loops.limitedBy(descriptors.metricsPorts());
     List<ServerInterceptor> interceptors = new ArrayList<>(content.interceptors());
     HeaderTrace.of(System.getenv(), System.err::println).ifPresent(interceptors::add);

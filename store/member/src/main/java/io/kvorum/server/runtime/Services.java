@@ -31,6 +31,7 @@ import io.kvorum.server.cluster.ReconfigRules;
 import io.kvorum.server.config.CurrentConfig;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.front.AcceptGate;
+import io.kvorum.server.front.ConnectionShares;
 import io.kvorum.server.front.HealthEndpoints;
 import io.kvorum.server.front.InboundBudget;
 import io.kvorum.server.front.LocalPort;
@@ -224,7 +225,7 @@ final class Services {
     ServerMetrics metrics = new ServerMetrics(all, node::status);
     return new ClientPorts.Content(
         services, interceptors(node, callRules), meter, outbound, inbound, local, new Gateway(local::channel, threads.programs(), kernel.limits().maxMessageBytes()), health, metrics,
-        () -> replica.members().view().clusterVersion(), entrance, replica.ledger(), load.admission());
+        () -> replica.members().view().clusterVersion(), entrance, capacity -> new ConnectionShares(replica.ledger(), capacity, load.admission(), access::userOf));
   }
 
   private List<ServerInterceptor> interceptors(RaftNode node, CallRules callRules) {

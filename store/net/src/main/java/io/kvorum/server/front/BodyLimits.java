@@ -1,6 +1,6 @@
 package io.kvorum.server.front;
 
-import io.kvorum.client.EtcdError;
+import io.grpc.Status;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -24,13 +24,10 @@ import java.util.concurrent.TimeUnit;
 /**
  * Counts the bodies of large HTTP/1.1 requests against the {@link InboundBudget}, from their first
  * byte until the response is written. This handler is between the HTTP codec and the aggregator. A
- * request that exceeds the budget gets an error in the gateway's format, and its connection is
- * closed.
+ * request that exceeds the budget, or its user's share of the connections, gets an error in the
+ * gateway's format, and its connection is closed.
  */
 final class BodyLimits extends ChannelDuplexHandler {
-  static final byte[] REFUSAL =
-      ("{\"code\":2,\"message\":\"" + EtcdError.TOO_MANY_REQUESTS.text() + "\"}")
-          .getBytes(StandardCharsets.UTF_8);
 
   /**
    * The time allowed for the rest of a rejected body to arrive. Closing a socket with unread bytes
@@ -62,11 +59,18 @@ final class BodyLimits extends ChannelDuplexHandler {
       }
       return;
     }
-    if (admits(message)) {
+    Status owner =
+        message instanceof HttpRequest request
+            ? ConnectionShares.identifyHttp(
+                context.channel(),
+                request.uri(),
+                request.headers().get(HttpHeaderNames.AUTHORIZATION))
+            : Status.OK;
+    if (admits(message) && owner.isOk()) {
       super.channelRead(context, message);
     } else {
       ReferenceCountUtil.release(message);
-      refuse(context);
+      refuse(context, owner.isOk() ? budget.refusal() : owner);
     }
   }
 
@@ -96,7 +100,20 @@ final class BodyLimits extends ChannelDuplexHandler {
     return true;
   }
 
-  private void refuse(ChannelHandlerContext context) {
+  static HttpResponseStatus httpStatus(Status refusal) {
+    return refusal.getCode() == Status.Code.RESOURCE_EXHAUSTED
+        ? HttpResponseStatus.TOO_MANY_REQUESTS
+        : HttpResponseStatus.INTERNAL_SERVER_ERROR;
+  }
+
+  /** Returns a refusal in the gateway's format. Its text has no control characters. */
+  static byte[] json(Status refusal) {
+    String text = refusal.getDescription().replace("\\", "\\\\").replace("\"", "\\\"");
+    return ("{\"code\":" + refusal.getCode().value() + ",\"message\":\"" + text + "\"}")
+        .getBytes(StandardCharsets.UTF_8);
+  }
+
+  private void refuse(ChannelHandlerContext context, Status refusal) {
     refused = true;
     if (held.size() > 1) {
       // Earlier requests still wait for their responses, which this one must not overtake.
@@ -105,14 +122,12 @@ final class BodyLimits extends ChannelDuplexHandler {
     }
     var response =
         new DefaultFullHttpResponse(
-            HttpVersion.HTTP_1_1,
-            HttpResponseStatus.INTERNAL_SERVER_ERROR,
-            Unpooled.wrappedBuffer(REFUSAL));
+            HttpVersion.HTTP_1_1, httpStatus(refusal), Unpooled.wrappedBuffer(json(refusal)));
     response
         .headers()
         .set(HttpHeaderNames.CONTENT_TYPE, HttpHeaderValues.APPLICATION_JSON)
         .set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
-    response.headers().setInt(HttpHeaderNames.CONTENT_LENGTH, REFUSAL.length);
+    response.headers().setInt(HttpHeaderNames.CONTENT_LENGTH, response.content().readableBytes());
     context.writeAndFlush(response);
     context.executor().schedule(() -> context.close(), CLOSE_SECONDS, TimeUnit.SECONDS);
   }

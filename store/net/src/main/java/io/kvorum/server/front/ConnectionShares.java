@@ -18,6 +18,7 @@ import java.util.SequencedSet;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -42,6 +43,7 @@ public final class ConnectionShares {
   private final Pool pool;
   private final long provisionalMax;
   private final Scheduling scheduling;
+  private final UnaryOperator<String> userOfToken;
   private final SequencedSet<Owner> provisional = new LinkedHashSet<>();
   private final Map<TurnKey, EventLoopTurn> turns = new MapMaker().weakValues().makeMap();
 
@@ -55,7 +57,10 @@ public final class ConnectionShares {
 
   private record TurnKey(Client client, ScheduledExecutorService loop) {}
 
-  public ConnectionShares(Ledger ledger, long capacity, Scheduling scheduling) {
+  /** {@code userOfToken} returns the empty name for a token that is not valid. */
+  public ConnectionShares(
+      Ledger ledger, long capacity, Scheduling scheduling, UnaryOperator<String> userOfToken) {
+    this.userOfToken = userOfToken;
     this.ledger = ledger;
     this.scheduling = scheduling;
     this.provisionalMax = Math.max(1, capacity / 8);
@@ -67,6 +72,24 @@ public final class ConnectionShares {
   /** Returns null for a connection of a port without shares. */
   static Owner ownerOf(Channel connection) {
     return connection.attr(OWNER).get();
+  }
+
+  /**
+   * Counts a connection for the user of an HTTP request, and returns why that failed, or OK.
+   *
+   * @param authorization the header, or null
+   */
+  static Status identifyHttp(Channel connection, CharSequence path, CharSequence authorization) {
+    Owner owner = ownerOf(connection);
+    if (owner == null || owner.identified) {
+      return Status.OK;
+    }
+    if (String.valueOf(path).endsWith("/auth/authenticate")) {
+      owner.loginBegins();
+    }
+    return authorization == null
+        ? Status.OK
+        : owner.identifyByToken(authorization.toString().replaceFirst("^Bearer ", ""));
   }
 
   /** Takes a connection that has been registered with its event loop and has read nothing yet. */
@@ -145,6 +168,11 @@ public final class ConnectionShares {
       }
       identified = counted || count();
       return identified ? Status.OK : pool.refusal(account);
+    }
+
+    private Status identifyByToken(String token) {
+      String user = userOfToken.apply(token);
+      return user.isEmpty() ? Status.OK : identify(ledger.account(Client.ofUser(user)));
     }
 
     private boolean count() {

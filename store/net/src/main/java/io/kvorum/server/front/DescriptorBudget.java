@@ -2,7 +2,7 @@ package io.kvorum.server.front;
 
 import io.kvorum.server.base.MemoryShares;
 import io.kvorum.server.metrics.ProcessMetrics;
-import io.kvorum.server.share.Ledger;
+import java.util.function.LongFunction;
 
 /**
  * Divides the free file descriptors of a process, so that clients cannot use up those needed for
@@ -29,10 +29,9 @@ public record DescriptorBudget(long limit, long open) {
   }
 
   /** A new limit, for all client ports together, that also gives each client its share. */
-  public ConnectionLimit clientPorts(Ledger ledger, ConnectionShares.Scheduling scheduling) {
+  public ConnectionLimit clientPorts(LongFunction<ConnectionShares> withCapacity) {
     long capacity = Math.min(clients(), MemoryShares.ofProcess().connections());
-    return new ConnectionLimit(
-        "client", clients(), limit, new ConnectionShares(ledger, capacity, scheduling)::opened);
+    return new ConnectionLimit("client", clients(), limit, withCapacity.apply(capacity)::opened);
   }
 
   /** A new limit, for all peer ports together. */

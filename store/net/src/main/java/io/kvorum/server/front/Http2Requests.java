@@ -1,5 +1,6 @@
 package io.kvorum.server.front;
 
+import io.grpc.Status;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
@@ -163,7 +164,14 @@ final class Http2Requests extends Http2FrameListenerDecorator {
                   "HEAD".contentEquals(String.valueOf(headers.method())),
                   outbound));
       requests.put(stream, known);
-      announced(known);
+      Status owner =
+          ConnectionShares.identifyHttp(
+              context.channel(), headers.path(), headers.get(HttpHeaderNames.AUTHORIZATION));
+      if (owner.isOk()) {
+        announced(known);
+      } else {
+        refuseAsGateway(known, owner);
+      }
       CharSequence expected = headers.get(HttpHeaderNames.EXPECT);
       if (!end
           && !known.answered
@@ -228,14 +236,18 @@ final class Http2Requests extends Http2FrameListenerDecorator {
       if (inbound.take(whole - request.heldBytes)) {
         request.heldBytes = whole;
       } else {
-        request.answered = true;
-        request.exchange.respond(
-            new HttpResponse(
-                HttpResponseStatus.INTERNAL_SERVER_ERROR.code(),
-                Map.of("Content-Type", HttpResponse.JSON),
-                BodyLimits.REFUSAL));
+        refuseAsGateway(request, inbound.refusal());
       }
     }
+  }
+
+  private static void refuseAsGateway(Request request, Status refusal) {
+    request.answered = true;
+    request.exchange.respond(
+        new HttpResponse(
+            BodyLimits.httpStatus(refusal).code(),
+            Map.of("Content-Type", HttpResponse.JSON),
+            BodyLimits.json(refusal)));
   }
 
   private void take(Request request, ByteBuf data) {

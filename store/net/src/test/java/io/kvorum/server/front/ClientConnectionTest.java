@@ -19,7 +19,8 @@ class ClientConnectionTest {
 
   private static EmbeddedChannel connect(boolean fair, ChannelHandler... handlers) {
     EmbeddedChannel channel = new EmbeddedChannel();
-    new ConnectionShares(new Ledger(), 100, new ConnectionSharesTest.Fixed(fair)).opened(channel);
+    new ConnectionShares(new Ledger(), 100, new ConnectionSharesTest.Fixed(fair), _ -> "")
+        .opened(channel);
     channel.pipeline().addLast(handlers);
     return channel;
   }

@@ -7,6 +7,11 @@ import io.kvorum.server.share.Client;
 import io.kvorum.server.share.Ledger;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.http.DefaultFullHttpRequest;
+import io.netty.handler.codec.http.FullHttpResponse;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpVersion;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -22,7 +27,8 @@ class ConnectionSharesTest {
   }
 
   private final Ledger ledger = new Ledger();
-  private final ConnectionShares shares = new ConnectionShares(ledger, 160, new Fixed(true));
+  private final ConnectionShares shares =
+      new ConnectionShares(ledger, 160, new Fixed(true), token -> token);
   private final List<EmbeddedChannel> all = new ArrayList<>();
 
   ConnectionSharesTest() {
@@ -70,6 +76,29 @@ class ConnectionSharesTest {
     assertThat(openAfter(ConnectionShares.PROVISIONAL_SECONDS)).isEqualTo(98);
     all.forEach(EmbeddedChannel::finish);
     assertThat(ledger.holdings()).allMatch(holding -> holding.getHeld() == 0);
+  }
+
+  private FullHttpResponse refusalOfHttpRequest(String token) {
+    connect();
+    EmbeddedChannel channel = all.getLast();
+    channel.pipeline().addLast(new BodyLimits(new InboundBudget(1, () -> 0)));
+    var request = new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.POST, "/v3/kv/range");
+    request.headers().set("Authorization", token);
+    channel.writeInbound(request);
+    return channel.readOutbound();
+  }
+
+  @Test
+  void aGatewayConnectionCountsForTheUserOfItsToken() {
+    IntStream.range(0, 98).forEach(_ -> assertThat(refusalOfHttpRequest("buggy")).isNull());
+
+    FullHttpResponse refusal = refusalOfHttpRequest("Bearer buggy");
+    assertThat(refusal.status().code()).isEqualTo(429);
+    assertThat(refusal.content().toString(StandardCharsets.UTF_8))
+        .startsWith("{\"code\":8,")
+        .contains("the user \\\"buggy\\\" may hold at most 98 connections");
+    assertThat(refusalOfHttpRequest("shop")).isNull();
+    assertThat(openAfter(ConnectionShares.PROVISIONAL_SECONDS)).isEqualTo(98 + 1);
   }
 
   @Test
