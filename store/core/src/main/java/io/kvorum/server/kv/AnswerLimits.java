@@ -158,6 +158,8 @@ public final class AnswerLimits implements ServerInterceptor {
     @Override
     public void close(Status status, Metadata trailers) {
       if (!refused) {
+        // An agent closes a call once more when the cluster confirms its cancellation.
+        refused = true;
         super.close(status, trailers);
       }
     }

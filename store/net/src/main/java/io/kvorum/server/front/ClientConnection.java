@@ -4,6 +4,7 @@ import io.grpc.Attributes;
 import io.grpc.Status;
 import io.kvorum.server.share.Account;
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
@@ -15,7 +16,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One gRPC connection of a client port, which can give up its event loop for the other connections.
+ * One connection of a client port, which can give up its event loop for the other connections.
  *
  * <p>Netty reads a busy connection again through the task queue, and runs dozens of such tasks
  * before it polls other sockets. A connection that has used its {@link EventLoopTurn} therefore
@@ -61,6 +62,8 @@ public final class ClientConnection extends ChannelDuplexHandler {
   private ChannelHandlerContext context;
   private int sliceBytes = WHOLE_READ_BYTES;
   private boolean paused;
+  private boolean wantsReads = true;
+  private boolean readRequested;
   private long writtenBytes;
   private Object attachment;
 
@@ -76,6 +79,15 @@ public final class ClientConnection extends ChannelDuplexHandler {
     if (owner != null) {
       owner.loginBegins();
     }
+  }
+
+  /** Sets autoRead for another handler, so that the end of a pause does not undo it. */
+  static void setAutoRead(Channel channel, boolean wanted) {
+    ClientConnection turns = channel.pipeline().get(ClientConnection.class);
+    if (turns != null) {
+      turns.wantsReads = wanted;
+    }
+    channel.config().setAutoRead(wanted && (turns == null || !turns.paused));
   }
 
   private boolean mustYield() {
@@ -113,7 +125,11 @@ public final class ClientConnection extends ChannelDuplexHandler {
       context.fireChannelReadComplete();
     }
     if (!paused) {
-      context.channel().config().setAutoRead(true);
+      context.channel().config().setAutoRead(wantsReads);
+      if (readRequested) {
+        readRequested = false;
+        context.read();
+      }
     }
   }
 
@@ -124,7 +140,10 @@ public final class ClientConnection extends ChannelDuplexHandler {
     if (paused) {
       context.channel().config().setAutoRead(false);
     } else if (turn.isOver()) {
-      // Most connections send nothing more meanwhile, so the system calls for autoRead can wait.
+      // After a small read, little more is likely, so the system calls for autoRead can wait.
+      if (unread.getLast().capacity() > SLICE_BYTES) {
+        context.channel().config().setAutoRead(false);
+      }
       paused = true;
       turn.await(this::resume);
     }
@@ -202,6 +221,8 @@ public final class ClientConnection extends ChannelDuplexHandler {
   public void read(ChannelHandlerContext from) {
     if (!paused || from.channel().config().isAutoRead()) {
       from.read();
+    } else {
+      readRequested = !wantsReads;
     }
   }
 }

@@ -72,6 +72,9 @@ final class Http1Connection extends ChannelDuplexHandler {
    */
   static void install(
       ChannelPipeline pipeline, HttpHandler handler, int maxBodyBytes, boolean secure, OutboundBudget outbound, InboundBudget inbound, InboundBudget headers) {
+    if (ConnectionShares.ownerOf(pipeline.channel()) != null) {
+      pipeline.addFirst(new ClientConnection());
+    }
     pipeline.addLast(new IdleStateHandler(0, 0, IDLE_SECONDS, TimeUnit.SECONDS));
     HeaderLimits.installCodec(pipeline, headers);
     InboundBudget requests = inbound == null ? null : inbound.forConnection(pipeline.channel());

@@ -92,7 +92,7 @@ final class WebSocketConnection extends ChannelDuplexHandler implements HttpHand
   public void handlerAdded(ChannelHandlerContext context) {
     this.context = context;
     this.waits = new ChannelWaits(context);
-    context.channel().config().setAutoRead(false);
+    ClientConnection.setAutoRead(context.channel(), false);
   }
 
   @Override
@@ -205,7 +205,7 @@ final class WebSocketConnection extends ChannelDuplexHandler implements HttpHand
   private void closeWith(WebSocketCloseStatus status, String reason) {
     if (!ended) {
       ended = true;
-      context.channel().config().setAutoRead(true);
+      ClientConnection.setAutoRead(context.channel(), true);
       context.writeAndFlush(new CloseWebSocketFrame(status, reason));
       context.executor().schedule(() -> context.close(), CLOSE_SECONDS, TimeUnit.SECONDS);
     }

@@ -81,6 +81,19 @@ class ClientConnectionTest {
     assertThat(channel.isWritable()).isTrue();
   }
 
+  @Test
+  void aHandlerThatReadsOnDemandGetsOneReadAfterThePause() {
+    EmbeddedChannel channel = readSlowly(true, slices(1));
+    ClientConnection.setAutoRead(channel, false);
+    channel.read();
+    assertThat(reads).isZero();
+
+    channel.advanceTimeBy(1, TimeUnit.MICROSECONDS);
+    channel.runScheduledPendingTasks();
+    assertThat(reads).isEqualTo(1);
+    assertThat(channel.config().isAutoRead()).isFalse();
+  }
+
   private static ByteBuf slices(int count) {
     return Unpooled.wrappedBuffer(new byte[count * ClientConnection.SLICE_BYTES]);
   }
