@@ -79,6 +79,8 @@ func allBugs() []bug {
 			resource: "event-loop", shown: used},
 		{name: "unread-responses", step: (*worker).ignoreResponse, workers: 8, connections: 8, stepsMin: 1, stepsMax: 2_000,
 			refusal: shareExceeded(user, "response"), resource: "response-memory", shown: fullAndRefused},
+		{name: "large-puts", step: (*worker).putLargeValue, workers: 96, connections: 24,
+			refusal: shareExceeded(user, "request memory"), resource: "event-loop", shown: used},
 		{name: "gateway-puts", step: (*worker).putThroughGateway, workers: 48, connections: 1,
 			refusal: `429 .*share exceeded: the user \\"buggy\\" .* request memory`, resource: "event-loop", shown: used},
 		{name: "logins", step: (*worker).logInAndGet, workers: 12, connections: 3, allMembers: true, anonymous: true, stepsMin: 1, stepsMax: 1_000_000,
@@ -111,7 +113,9 @@ type worker struct {
 
 func (w *worker) rewriteKey() error { return errorOf(w.put(w.ctx, "buggy/state", 100_000, 0)) }
 
-// putThroughGateway names a lease that does not exist, so that it adds no history.
+// putLargeValue and putThroughGateway name a lease that does not exist, so that they add no history.
+func (w *worker) putLargeValue() error { return errorOf(w.put(w.ctx, largeKey, catalogBytes, -1)) }
+
 func (w *worker) putThroughGateway() error {
 	put := map[string]any{"key": []byte(largeKey), "value": make([]byte, catalogBytes), "lease": "-1"}
 	return callJSON(w.ctx, w.endpoint+"/v3/kv/put", w.token, put, new(any))

@@ -70,6 +70,12 @@ public final class QuotaTable {
     return covering;
   }
 
+  /** Whether a quota of this table is inside another one, or contains one. */
+  boolean isNested(ByteString prefix) {
+    int i = Arrays.binarySearch(prefixes, prefix, KEY_ORDER);
+    return parents[i] != NONE || (i + 1 < parents.length && parents[i + 1] == i);
+  }
+
   /** Returns the prefixes of the quotas that are directly inside a quota of this table. */
   List<ByteString> children(ByteString prefix) {
     int parent = Arrays.binarySearch(prefixes, prefix, KEY_ORDER);

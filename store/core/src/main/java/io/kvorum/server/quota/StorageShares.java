@@ -40,7 +40,7 @@ import java.util.stream.Stream;
 /**
  * Refuses puts below a prefix with a quota before its history raises NOSPACE for everybody, or its
  * part of the key index fills the heap. The limit is a {@link Pool#share share}, and a key counts
- * for the innermost quota that covers it.
+ * for the innermost quota that covers it. Nested quotas divide the outer one's share of history.
  *
  * <p>Members compact at different times, so this is decided before a request is proposed. A member
  * cannot see what the others have in progress, and assumes that each has as much as itself.
@@ -160,12 +160,14 @@ public final class StorageShares implements Proposals {
     return prefixes.computeIfAbsent(quota.getPrefix(), Prefix::new);
   }
 
-  /** No prefix can have reached its share of something that is less than three quarters full. */
+  /**
+   * Prefixes are measured only when three quarters are in use, and nested ones from one quarter.
+   */
   private Status room(QuotaTable table, Prefix prefix, long cost) {
     long coming = prefix.pendingBytes.get() * capacity.members.getAsInt() + cost;
     try {
       long used = store.sizeBytes();
-      if (used + coming > databaseBytes(used) / 4 * 3) {
+      if (used + coming > databaseBytes(used) / 4 * (table.isNested(prefix.name) ? 1 : 3)) {
         Holding history = history(table, prefix);
         // A prefix without any history is not the reason why the database is full.
         if (history.getHeld() + coming > Math.max(cost, history.getLimit())) {
@@ -202,7 +204,17 @@ public final class StorageShares implements Proposals {
     long held =
         measure(table, prefix, (sizes, span) -> sizes.of(span.from(), span.to()).historyBytes());
     long used = store.sizeBytes();
-    long limit = Pool.share(databaseBytes(used), Math.max(0, used - held));
+    long limit = databaseBytes(used);
+    try (ReadView view = store.view()) {
+      for (Quota quota : table.covering(prefix.name).reversed()) {
+        long inside = Sizes.below(view.sizes(), quota.getPrefix()).getHistoryBytes();
+        limit = Pool.share(limit, Math.max(0, used - inside));
+        used = inside;
+      }
+    }
+    if (!table.children(prefix.name).isEmpty()) {
+      limit = Pool.share(limit, Math.max(0, used - held));
+    }
     return Resource.HISTORY
         .holding(held, limit, prefix.historyRefusals.sum())
         .setPrefix(prefix.name)

@@ -39,7 +39,7 @@ class StorageSharesTest {
         new DirectLog(
             VersionedStore.open(
                 directory, new MvccOptions(0, true, MvccOptions.DEFAULT.failPoint())));
-    for (String prefix : List.of("", "buggy/", "shop/")) {
+    for (String prefix : List.of("buggy/", "shop/", "team/", "team/a/", "team/b/")) {
       Quota.Builder quota =
           Quota.newBuilder().setPrefix(ByteString.copyFromUtf8(prefix)).setMaxKeys(10);
       log.call(LogRequest.newBuilder().setQuotaChange(QuotaChange.newBuilder().setSet(quota)));
@@ -94,6 +94,19 @@ class StorageSharesTest {
             .setCompaction(CompactionRequest.newBuilder().setRevision(log.store.revision())));
     log.store.physicalCompaction().get();
     assertThat(put("buggy/state", valueBytes).get()).isNotNull();
+  }
+
+  @Test
+  void nestedQuotasEachHaveRoomButOnlyOneShareTogether() {
+    for (String prefix : List.of("team/a/", "team/", "team/b/")) {
+      put(prefix + "state", 5_000).get();
+      put(prefix + "state", 5_000).get();
+      put(prefix + "state", 5_000).get();
+      assertThatThrownBy(
+              () -> IntStream.range(0, 500).forEach(_ -> put(prefix + "state", 5_000).get()))
+          .hasMessageContaining('"' + prefix + '"');
+    }
+    assertThat(log.store.sizeBytes()).isBetween(700_000L, 770_000L);
   }
 
   @Test

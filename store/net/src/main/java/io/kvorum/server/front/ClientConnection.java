@@ -45,6 +45,8 @@ public final class ClientConnection extends ChannelDuplexHandler {
   /** A whole read can hold thousands of calls, so it is passed on in slices. */
   static final int SLICE_BYTES = 4 << 10;
 
+  static final int UNREAD_MAX = 3;
+
   /** The size of the largest read of Netty. */
   private static final int WHOLE_READ_BYTES = 64 << 10;
 
@@ -56,7 +58,7 @@ public final class ClientConnection extends ChannelDuplexHandler {
 
   private EventLoopTurn ownTurn;
 
-  /** The rest of the read in which a pause began. It is bounded by the socket's buffer. */
+  /** What was read but not passed on because of a pause: at most {@value #UNREAD_MAX} reads. */
   private final Deque<ByteBuf> unread = new ArrayDeque<>(1);
 
   private ChannelHandlerContext context;
@@ -141,7 +143,7 @@ public final class ClientConnection extends ChannelDuplexHandler {
       context.channel().config().setAutoRead(false);
     } else if (turn.isOver()) {
       // After a small read, little more is likely, so the system calls for autoRead can wait.
-      if (unread.getLast().capacity() > SLICE_BYTES) {
+      if (unread.getLast().capacity() >= SLICE_BYTES) {
         context.channel().config().setAutoRead(false);
       }
       paused = true;
@@ -175,6 +177,10 @@ public final class ClientConnection extends ChannelDuplexHandler {
   @Override
   public void channelRead(ChannelHandlerContext from, Object message) {
     if (message instanceof ByteBuf bytes) {
+      // When a client hangs up, Netty reads all that is left in the socket, even without autoRead.
+      if (unread.size() >= UNREAD_MAX) {
+        from.fireChannelRead(unread.removeFirst());
+      }
       unread.add(bytes);
       deliver();
     } else {

@@ -8,7 +8,6 @@ import io.kvorum.server.share.Client;
 import io.kvorum.server.share.Ledger;
 import io.kvorum.server.share.Pool;
 import io.kvorum.server.share.Resource;
-import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.util.AttributeKey;
@@ -99,13 +98,7 @@ public final class ConnectionShares {
         new Owner(
             connection, ledger.account(Client.at(CallOrigin.address(connection.remoteAddress()))));
     connection.attr(OWNER).set(owner);
-    // A connection that waits for its turn holds one read, so only the first ones get large reads.
-    if (scheduling.hasFairShares() && pool.total() > pool.capacity() / 8) {
-      connection
-          .config()
-          .setRecvByteBufAllocator(
-              new AdaptiveRecvByteBufAllocator(64, 2 << 10, 8 << 10).maxMessagesPerRead(16));
-    }
+    connection.config().setRecvByteBufAllocator(new ReadSizes(owner::isCrowded));
     var _ = owner.count();
     var _ = connection.closeFuture().addListener(_ -> owner.closed());
   }
@@ -240,6 +233,11 @@ public final class ConnectionShares {
       identified = true;
       release();
       endProvisional();
+    }
+
+    private boolean isCrowded() {
+      EventLoopTurn shared = sharedTurn();
+      return shared != null && shared.isCrowded();
     }
 
     boolean mustYield() {

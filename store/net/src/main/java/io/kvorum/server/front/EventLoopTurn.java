@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
  * Only {@link #millisPerSecond} may be called from another thread.
  */
 final class EventLoopTurn {
+  private static final int CROWDED_CONNECTIONS = 16;
   private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final ScheduledExecutorService loop;
@@ -27,6 +28,10 @@ final class EventLoopTurn {
 
   boolean isOver() {
     return over;
+  }
+
+  boolean isCrowded() {
+    return waiting.size() >= CROWDED_CONNECTIONS;
   }
 
   /** Counts a read that has just ended. */

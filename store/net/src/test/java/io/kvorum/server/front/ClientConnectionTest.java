@@ -94,6 +94,16 @@ class ClientConnectionTest {
     assertThat(channel.config().isAutoRead()).isFalse();
   }
 
+  @Test
+  void readsThatCannotBeStoppedDoNotPileUpDuringAPause() {
+    EmbeddedChannel channel = readSlowly(true, slices(1));
+    for (int i = 1; i < 20; i++) {
+      channel.pipeline().fireChannelRead(slices(1));
+    }
+    assertThat(deliveredBytes)
+        .isEqualTo((20 - ClientConnection.UNREAD_MAX) * ClientConnection.SLICE_BYTES);
+  }
+
   private static ByteBuf slices(int count) {
     return Unpooled.wrappedBuffer(new byte[count * ClientConnection.SLICE_BYTES]);
   }
