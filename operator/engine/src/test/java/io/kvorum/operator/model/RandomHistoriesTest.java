@@ -18,7 +18,8 @@ class RandomHistoriesTest {
   @Test
   void noHistoryBreaksARuleAndAllEndAsSpecified() {
     int transfers = 0;
-    for (long seed = FIRST; seed < FIRST + HISTORIES; seed++) {
+    // Some seeds draw few transfers, so up to as many histories again are added until there are enough.
+    for (long seed = FIRST; seed < FIRST + (transfers > HISTORIES ? HISTORIES : 2L * HISTORIES); seed++) {
       History history = new History(seed);
       try {
         history.live(250);
