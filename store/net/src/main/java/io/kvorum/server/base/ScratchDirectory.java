@@ -27,7 +27,8 @@ public final class ScratchDirectory implements Closeable {
   private static final String LOCK = "lock";
 
   /** The random number is longer than a date and time in the name of a user's own directory. */
-  private static final Pattern NAMES = Pattern.compile("kvorum-(agent|backup|verify|segment)-[0-9]{15,20}(\\.tmp)?");
+  private static final Pattern NAMES =
+      Pattern.compile("kvorum-(agent|backup|verify|segment)-[0-9]{15,20}(\\.tmp)?");
 
   private static final Duration UNLOCKED_AGE = Duration.ofDays(1);
   private static final int DELETE_ATTEMPTS = 5;
@@ -44,7 +45,8 @@ public final class ScratchDirectory implements Closeable {
   }
 
   /** Creates the directory of the command "backup" or "verify", and removes abandoned ones. */
-  public static ScratchDirectory create(Path parent, String command, PrintStream err) throws IOException {
+  public static ScratchDirectory create(Path parent, String command, PrintStream err)
+      throws IOException {
     if (!Files.isDirectory(parent) || !Files.isWritable(parent)) {
       throw new IOException(
           "cannot keep temporary files in "
@@ -57,8 +59,11 @@ public final class ScratchDirectory implements Closeable {
     return scratch;
   }
 
-  /** As {@link #create}, but a signal removes nothing, because an agent serves until it has drained. */
-  public static ScratchDirectory forAgent(Path parent, Consumer<String> warnings) throws IOException {
+  /**
+   * As {@link #create}, but a signal removes nothing, because an agent serves until it has drained.
+   */
+  public static ScratchDirectory forAgent(Path parent, Consumer<String> warnings)
+      throws IOException {
     ScratchDirectory scratch = locked(parent, "agent", warnings);
     scratch.removeAbandoned(parent);
     return scratch;
@@ -67,10 +72,14 @@ public final class ScratchDirectory implements Closeable {
   /** Names a file in each directory of this process. In containers, the id alone repeats. */
   private static String processMarker() {
     ProcessHandle self = ProcessHandle.current();
-    return "process-" + self.pid() + "-" + self.info().startInstant().orElseGet(Instant::now).toEpochMilli();
+    return "process-"
+        + self.pid()
+        + "-"
+        + self.info().startInstant().orElseGet(Instant::now).toEpochMilli();
   }
 
-  private static ScratchDirectory locked(Path parent, String command, Consumer<String> warnings) throws IOException {
+  private static ScratchDirectory locked(Path parent, String command, Consumer<String> warnings)
+      throws IOException {
     Path directory = Files.createTempDirectory(parent, "kvorum-" + command + "-");
     Files.createFile(directory.resolve(processMarker()));
     // The file gets its name only once it is locked, or another run could take it for abandoned.
@@ -92,7 +101,9 @@ public final class ScratchDirectory implements Closeable {
   }
 
   private void removeAbandoned(Path parent) {
-    try (DirectoryStream<Path> others = Files.newDirectoryStream(parent, path -> NAMES.matcher(path.getFileName().toString()).matches())) {
+    try (DirectoryStream<Path> others =
+        Files.newDirectoryStream(
+            parent, path -> NAMES.matcher(path.getFileName().toString()).matches())) {
       for (Path other : others) {
         try {
           if (!other.equals(directory) && isAbandoned(other)) {
@@ -134,8 +145,7 @@ public final class ScratchDirectory implements Closeable {
         FileTrees.delete(directory);
       } catch (IOException failed) {
         if (attempt >= DELETE_ATTEMPTS) {
-          warnings.accept(
-              "cannot remove the temporary directory " + directory + ": " + failed);
+          warnings.accept("cannot remove the temporary directory " + directory + ": " + failed);
           return;
         }
       }
