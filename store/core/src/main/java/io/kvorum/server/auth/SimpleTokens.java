@@ -6,14 +6,17 @@ import io.kvorum.server.share.Client;
 import io.kvorum.server.share.Ledger;
 import io.kvorum.server.share.Pool;
 import io.kvorum.server.share.Resource;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.SequencedSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 
 /**
  * Tokens of 16 random letters and the log index of the log-in. Each member keeps them in memory, up to {@value #TOKENS_MAX}; the user with the most tokens loses those that end first. Each
@@ -24,9 +27,17 @@ public final class SimpleTokens implements Tokens, TokenEvents {
 
   private static final int LETTERS = 16;
   private static final int EVICTED_AT_ONCE = 8;
+
+  /** A token changes its place in the order at most once in this time, so that most uses take no lock. */
+  private static final long REORDER_NANOS = 250_000_000;
+
   private static final String ALPHABET = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
   private final Map<String, Token> tokens = new ConcurrentHashMap<>();
+
+  /** Each user's tokens, the least recently used first. No set is empty. The monitor guards this, and the changes of {@link #tokens}. */
+  private final Map<String, SequencedSet<Token>> byUser = new HashMap<>();
+
   private final LongSupplier nanoClock;
   private final long ttlNanos;
   private final Random random;
@@ -60,14 +71,20 @@ public final class SimpleTokens implements Tokens, TokenEvents {
   }
 
   private static final class Token {
+    private final String text;
     private final Account owner;
 
     /** When it was last used. */
     private volatile long used;
 
-    Token(Account owner, long used) {
+    Token(String text, Account owner, long used) {
+      this.text = text;
       this.owner = owner;
       this.used = used;
+    }
+
+    String user() {
+      return owner.client().user();
     }
   }
 
@@ -82,8 +99,17 @@ public final class SimpleTokens implements Tokens, TokenEvents {
     if (found == null || now - found.used >= ttlNanos) {
       return Caller.INVALID;
     }
+    if (now / REORDER_NANOS != found.used / REORDER_NANOS) {
+      moveToEnd(found);
+    }
     found.used = now;
-    return Caller.of(found.owner.client().user(), revision);
+    return Caller.of(found.user(), revision);
+  }
+
+  private synchronized void moveToEnd(Token token) {
+    if (tokens.get(token.text) == token) {
+      byUser.get(token.user()).addLast(token);
+    }
   }
 
   @Override
@@ -114,57 +140,54 @@ public final class SimpleTokens implements Tokens, TokenEvents {
   }
 
   @Override
-  public void issued(String user, String token) {
+  public synchronized void issued(String user, String token) {
     if (knownFrom(token) <= ended) {
       return;
     }
     Account owner = ledger.account(Client.ofUser(user));
-    if (!pool.admits(owner, 1)) {
-      makeRoom();
+    // More than one token ends only while a user is above its share, as after the shares were turned on.
+    for (int i = 0; i < EVICTED_AT_ONCE && !pool.admits(owner, 1); i++) {
+      end(oldestOfLargestHolder());
     }
-    if (tokens.putIfAbsent(token, new Token(owner, nanoClock.getAsLong())) == null) {
+    Token added = new Token(token, owner, nanoClock.getAsLong());
+    if (tokens.putIfAbsent(token, added) == null) {
+      byUser.computeIfAbsent(user, _ -> new LinkedHashSet<>()).add(added);
       pool.take(owner, 1);
     }
   }
 
-  /** Ends the older tokens of the users who hold at least half as many as the largest holder. */
-  private void makeRoom() {
-    long most = tokens.values().stream().mapToLong(token -> token.owner.held(Resource.TOKENS)).max().orElse(0);
+  private Token oldestOfLargestHolder() {
     long now = nanoClock.getAsLong();
-    record Idle(String token, long nanos) {}
-    List<Idle> candidates =
-        tokens.entrySet().stream()
-            .filter(entry -> 2 * entry.getValue().owner.held(Resource.TOKENS) >= most)
-            .map(entry -> new Idle(entry.getKey(), now - entry.getValue().used))
-            .sorted(Comparator.comparingLong(Idle::nanos).reversed())
-            .toList();
-    candidates.stream().limit(Math.ceilDiv(candidates.size(), EVICTED_AT_ONCE)).map(Idle::token).forEach(this::end);
+    Comparator<SequencedSet<Token>> bySize = Comparator.comparingInt(SequencedSet::size);
+    return Collections.max(byUser.values(), bySize.thenComparingLong(held -> now - held.getFirst().used)).getFirst();
   }
 
-  private void end(String token) {
-    Token removed = tokens.remove(token);
-    if (removed != null) {
-      pool.release(removed.owner, 1);
+  private synchronized void end(Token token) {
+    if (tokens.remove(token.text, token)) {
+      SequencedSet<Token> held = byUser.get(token.user());
+      held.remove(token);
+      if (held.isEmpty()) {
+        byUser.remove(token.user());
+      }
+      pool.release(token.owner, 1);
     }
   }
 
-  private void endIf(Predicate<Token> condition) {
-    tokens.entrySet().stream().filter(entry -> condition.test(entry.getValue())).map(Map.Entry::getKey).forEach(this::end);
-  }
-
   @Override
-  public void userChanged(String user) {
-    endIf(token -> token.owner.client().user().equals(user));
+  public synchronized void userChanged(String user) {
+    if (byUser.containsKey(user)) {
+      List.copyOf(byUser.get(user)).forEach(this::end);
+    }
   }
 
   @Override
   public void allEnd() {
-    endIf(_ -> true);
+    tokens.values().forEach(this::end);
   }
 
   @Override
   public void sweep() {
     long now = nanoClock.getAsLong();
-    endIf(token -> now - token.used >= ttlNanos);
+    tokens.values().stream().filter(token -> now - token.used >= ttlNanos).forEach(this::end);
   }
 }

@@ -83,6 +83,36 @@ class SimpleTokensTest {
   }
 
   @Test
+  void a_login_ends_only_as_many_tokens_as_it_needs() {
+    for (int i = 0; i <= 16; i++) {
+      tokens.issued("user" + i, token(i));
+      passSeconds(1);
+    }
+
+    assertThat(tokens.size()).isEqualTo(16);
+    assertThat(tokens.resolve(token(0), 1)).isEqualTo(Caller.INVALID);
+  }
+
+  @Test
+  void tokens_from_before_the_shares_end_a_few_at_a_time() {
+    Ledger ledger = new Ledger();
+    SimpleTokens shared = new SimpleTokens(ledger, clock::get, 300, new Random(1), 0, 1_000);
+    for (int i = 0; i < 1_000; i++) {
+      shared.issued("buggy", token(i));
+    }
+    ledger.enforceWhen(() -> true, _ -> false);
+    shared.issued("buggy", token(1_000));
+    assertThat(shared.size()).isBetween(990, 999);
+
+    for (int i = 1_001; i < 1_100; i++) {
+      shared.issued("buggy", token(i));
+    }
+    assertThat(shared.size()).isEqualTo(750);
+    shared.userChanged("buggy");
+    assertThat(ledger.holdings()).noneMatch(holding -> holding.getHeld() != 0);
+  }
+
+  @Test
   void the_log_ins_of_a_former_process_are_over_when_its_log_is_read_again() {
     SimpleTokens restarted = new SimpleTokens(new Ledger(), clock::get, 300, new Random(1), 2, 16);
     restarted.issued("bob", token(1));
