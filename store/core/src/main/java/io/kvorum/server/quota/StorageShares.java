@@ -27,6 +27,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiFunction;
@@ -46,17 +51,21 @@ import java.util.stream.Stream;
  * cannot see what the others have in progress, and assumes that each has as much as itself.
  */
 public final class StorageShares implements Proposals {
-  /**
-   * A prefix's part of the index is measured again when the index has changed by 1/256 of its
-   * capacity.
-   */
-  private static final int INDEX_DRIFT_DIVISOR = 256;
+  /** A sample is taken again when its total has changed by 1/256 of the capacity. */
+  private static final int DRIFT_DIVISOR = 256;
+
+  private static final long THREAD_IDLE_SECONDS = 10;
 
   private final Proposals log;
   private final MvccStore store;
   private final Quotas quotas;
   private final Predicate<PutRequest> permitted;
   private final Capacity capacity;
+
+  /**
+   * It walks the index, which takes too long for an event loop. Each prefix has at most one task.
+   */
+  private final Executor background;
 
   /** It has at most one entry for each quota. */
   private final Map<ByteString, Prefix> prefixes = new ConcurrentHashMap<>();
@@ -70,14 +79,19 @@ public final class StorageShares implements Proposals {
    */
   public record Capacity(LongSupplier backendBytes, LongSupplier indexBytes, IntSupplier members) {}
 
-  private record IndexSample(long prefixBytes, long storeBytes, long compactRevision) {}
+  /** A prefix's part of a total, where that is too expensive to measure for each put. */
+  private record Sample(QuotaTable table, long compactRevision, long totalBytes, long prefixBytes) {
+    static final Sample NONE = new Sample(QuotaTable.EMPTY, 0, 0, 0);
+  }
 
   private static final class Prefix {
     final ByteString name;
     final AtomicLong pendingBytes = new AtomicLong();
     final LongAdder historyRefusals = new LongAdder();
     final LongAdder indexRefusals = new LongAdder();
-    volatile IndexSample index;
+    final AtomicBoolean measuring = new AtomicBoolean();
+    volatile Sample index = Sample.NONE;
+    volatile Sample history = Sample.NONE;
 
     Prefix(ByteString name) {
       this.name = name;
@@ -94,13 +108,38 @@ public final class StorageShares implements Proposals {
       Quotas quotas,
       Predicate<PutRequest> permitted,
       Capacity capacity) {
+    this(
+        log,
+        ledger,
+        store,
+        quotas,
+        permitted,
+        capacity,
+        new ThreadPoolExecutor(
+            0,
+            1,
+            THREAD_IDLE_SECONDS,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            Thread.ofPlatform().daemon().name("index-shares").factory()));
+  }
+
+  StorageShares(
+      Proposals log,
+      Ledger ledger,
+      MvccStore store,
+      Quotas quotas,
+      Predicate<PutRequest> permitted,
+      Capacity capacity,
+      Executor background) {
+    this.background = background;
     this.log = log;
     this.store = store;
     this.quotas = quotas;
     this.permitted = permitted;
     this.capacity = capacity;
     ledger.report(Resource.HISTORY, () -> holdings(this::history));
-    ledger.report(Resource.KEY_INDEX, () -> holdings(this::index));
+    ledger.report(Resource.KEY_INDEX, () -> holdings(this::measuredIndex));
   }
 
   @Override
@@ -176,7 +215,7 @@ public final class StorageShares implements Proposals {
         }
       }
       if (store.heapBytes() > capacity.indexBytes.getAsLong() / 4 * 3) {
-        Holding index = index(table, prefix);
+        Holding index = knownIndex(table, prefix);
         if (index.getHeld() > index.getLimit()) {
           prefix.indexRefusals.increment();
           return exceeded(Resource.KEY_INDEX, index);
@@ -201,8 +240,6 @@ public final class StorageShares implements Proposals {
   }
 
   private Holding history(QuotaTable table, Prefix prefix) {
-    long held =
-        measure(table, prefix, (sizes, span) -> sizes.of(span.from(), span.to()).historyBytes());
     long used = store.sizeBytes();
     long limit = databaseBytes(used);
     try (ReadView view = store.view()) {
@@ -212,7 +249,17 @@ public final class StorageShares implements Proposals {
         used = inside;
       }
     }
+    long held = used;
     if (!table.children(prefix.name).isEmpty()) {
+      if (!isCurrent(prefix.history, table, used, limit)) {
+        prefix.history =
+            measure(
+                table,
+                prefix,
+                used,
+                (sizes, span) -> sizes.of(span.from(), span.to()).historyBytes());
+      }
+      held = prefix.history.prefixBytes;
       limit = Pool.share(limit, Math.max(0, used - held));
     }
     return Resource.HISTORY
@@ -221,35 +268,68 @@ public final class StorageShares implements Proposals {
         .build();
   }
 
-  private Holding index(QuotaTable table, Prefix prefix) {
+  /** Returns the least that the prefix is known to hold, and never waits for a measurement. */
+  private Holding knownIndex(QuotaTable table, Prefix prefix) {
     long all = capacity.indexBytes.getAsLong();
     long used = store.heapBytes();
-    long compacted = store.compactRevision();
-    IndexSample sample = prefix.index;
-    if (sample == null
-        || sample.compactRevision != compacted
-        || Math.abs(used - sample.storeBytes) > all / INDEX_DRIFT_DIVISOR) {
-      sample =
-          new IndexSample(
-              measure(table, prefix, (sizes, span) -> sizes.heapBytes(span.from(), span.to())),
-              used,
-              compacted);
-      prefix.index = sample;
+    if (!isCurrent(prefix.index, table, used, all) && prefix.measuring.compareAndSet(false, true)) {
+      background.execute(
+          () -> {
+            try {
+              measureIndex(table, prefix);
+            } catch (StoreClosedException stopping) {
+              // No later put needs the result.
+            } finally {
+              prefix.measuring.set(false);
+            }
+          });
     }
-    long limit = Pool.share(all, Math.max(0, used - sample.prefixBytes));
+    Sample sample = prefix.index;
+    return index(prefix, isLowerBound(sample, table, used, all) ? sample.prefixBytes : 0);
+  }
+
+  private Holding measuredIndex(QuotaTable table, Prefix prefix) {
+    measureIndex(table, prefix);
+    return index(prefix, prefix.index.prefixBytes);
+  }
+
+  private void measureIndex(QuotaTable table, Prefix prefix) {
+    long used = store.heapBytes();
+    if (!isCurrent(prefix.index, table, used, capacity.indexBytes.getAsLong())) {
+      prefix.index =
+          measure(table, prefix, used, (sizes, span) -> sizes.heapBytes(span.from(), span.to()));
+    }
+  }
+
+  private Holding index(Prefix prefix, long held) {
+    long limit = Pool.share(capacity.indexBytes.getAsLong(), Math.max(0, store.heapBytes() - held));
     return Resource.KEY_INDEX
-        .holding(sample.prefixBytes, limit, prefix.indexRefusals.sum())
+        .holding(held, limit, prefix.indexRefusals.sum())
         .setPrefix(prefix.name)
         .build();
   }
 
+  /** Whether the prefix has at most grown since the sample. */
+  private boolean isLowerBound(Sample sample, QuotaTable table, long total, long all) {
+    return sample.table == table
+        && sample.compactRevision == store.compactRevision()
+        && sample.totalBytes - total <= Math.max(0, all) / DRIFT_DIVISOR;
+  }
+
+  private boolean isCurrent(Sample sample, QuotaTable table, long total, long all) {
+    return isLowerBound(sample, table, total, all)
+        && total - sample.totalBytes <= Math.max(0, all) / DRIFT_DIVISOR;
+  }
+
   /** Measures a prefix without the quotas inside it. */
-  private long measure(QuotaTable table, Prefix prefix, ToLongBiFunction<KeySizes, KeySpan> size) {
+  private Sample measure(
+      QuotaTable table, Prefix prefix, long total, ToLongBiFunction<KeySizes, KeySpan> size) {
     try (ReadView view = store.view()) {
       ToLongFunction<ByteString> below =
           name -> size.applyAsLong(view.sizes(), KeySpan.ofPrefix(name.toByteArray()));
-      return below.applyAsLong(prefix.name)
-          - table.children(prefix.name).stream().mapToLong(below).sum();
+      long inner = table.children(prefix.name).stream().mapToLong(below).sum();
+      return new Sample(
+          table, view.compactRevision(), total, below.applyAsLong(prefix.name) - inner);
     }
   }
 

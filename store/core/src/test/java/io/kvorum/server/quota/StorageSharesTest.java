@@ -20,7 +20,9 @@ import io.kvorum.server.base.Proposals;
 import io.kvorum.server.share.Ledger;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -32,6 +34,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class StorageSharesTest {
   private DirectLog log;
   private StorageShares shares;
+  private Executor background = Runnable::run;
 
   @BeforeEach
   void start(@TempDir Path directory) throws IOException {
@@ -54,7 +57,8 @@ class StorageSharesTest {
         log.store,
         log.machine.quotas(),
         put -> !put.getKey().toStringUtf8().endsWith("denied"),
-        new StorageShares.Capacity(() -> 1_000_000, () -> 100_000, () -> 3));
+        new StorageShares.Capacity(() -> 1_000_000, () -> 100_000, () -> 3),
+        background);
   }
 
   @AfterEach
@@ -94,6 +98,24 @@ class StorageSharesTest {
             .setCompaction(CompactionRequest.newBuilder().setRevision(log.store.revision())));
     log.store.physicalCompaction().get();
     assertThat(put("buggy/state", valueBytes).get()).isNotNull();
+  }
+
+  @Test
+  void noPutWaitsForAWalkOfTheIndexOrIsRefusedForAnOutdatedOne() {
+    List<Runnable> walks = new ArrayList<>();
+    background = walks::add;
+    shares = sharesBefore(log);
+    IntStream.range(0, 3_300).forEach(_ -> put("buggy/x/state", 1).get());
+    assertThat(walks).hasSize(1);
+    walks.removeFirst().run();
+    IntStream.range(0, 100).forEach(_ -> put("other", 1).get());
+    assertThatThrownBy(() -> put("buggy/state", 1).get()).hasMessageContaining("key index");
+    walks.removeFirst().run();
+
+    Quota.Builder inner =
+        Quota.newBuilder().setPrefix(ByteString.copyFromUtf8("buggy/x/")).setMaxKeys(10);
+    log.call(LogRequest.newBuilder().setQuotaChange(QuotaChange.newBuilder().setSet(inner)));
+    assertThat(put("buggy/state", 1).get()).isNotNull();
   }
 
   @Test
