@@ -25,11 +25,28 @@ public final class LeaseOwners {
   private final Pool renewals;
   private final Set<Lease> withManyKeys = ConcurrentHashMap.newKeySet();
 
+  /** The last owner that a grant has made the largest one. */
+  private volatile Account largest;
+
   /** The capacity is the number of leases that fit into the heap at the moment. */
   public LeaseOwners(Ledger ledger, LongSupplier capacity) {
     this.ledger = ledger;
-    this.leases = ledger.pool(Resource.LEASES, capacity);
+    this.largest = ledger.nobody();
+    this.leases = ledger.pool(Resource.LEASES, () -> poolCapacity(capacity.getAsLong()));
     this.renewals = ledger.pool(Resource.RENEWALS, KeepAliveStream.PIPELINED_MAX);
+  }
+
+  /**
+   * With shares, the leases get half of the room, so that grants are refused well before puts. An
+   * owner may have more than a full share from before the shares, or from before the index grew.
+   * That excess comes out of the other half, because it would leave nothing for other clients.
+   */
+  private long poolCapacity(long fitting) {
+    if (!ledger.isEnforced()) {
+      return fitting;
+    }
+    long half = fitting / 2;
+    return half + Math.clamp(largest.held(Resource.LEASES) - Pool.share(half, 0), 0, half);
   }
 
   Ledger ledger() {
@@ -46,18 +63,24 @@ public final class LeaseOwners {
 
   void added(Lease lease, String user) {
     Account owner = user.isEmpty() ? ledger.nobody() : ledger.account(Client.ofUser(user));
-    lease.owner = owner;
     // All leases of a user share one copy of the name.
     lease.user = owner.client().user();
+    charge(lease, owner);
+  }
+
+  private void charge(Lease lease, Account owner) {
+    lease.owner = owner;
     leases.take(owner, 1);
+    if (owner.held(Resource.LEASES) > largest.held(Resource.LEASES)) {
+      largest = owner;
+    }
   }
 
   /** Gives a lease without a user to the client that was granted it. Raft thread only. */
   void assign(Lease lease, Account owner) {
     if (lease.owner == ledger.nobody()) {
       leases.release(lease.owner, 1);
-      lease.owner = owner;
-      leases.take(owner, 1);
+      charge(lease, owner);
     }
   }
 

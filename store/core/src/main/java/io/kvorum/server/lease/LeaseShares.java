@@ -92,7 +92,9 @@ public final class LeaseShares implements Proposals {
         byte[] key = put.getKey().toByteArray();
         if (!Arrays.equals(lease.keyAtOrAfter(key), key)) {
           lease.owner.countRefusal(Resource.LEASE_KEYS);
-          Client caller = Client.ofUser(request.getHeader().getUsername());
+          String user = request.getHeader().getUsername();
+          // A caller without a user must not learn the name of one.
+          Client caller = new Client(user, lease.owner.client().address());
           return Resource.LEASE_KEYS.exceeded(caller.describe(), keysMax.getAsLong());
         }
       }

@@ -63,13 +63,9 @@ public final class HeapQuota implements Proposals {
     return storeBytes + LEASE_BYTES * leases;
   }
 
-  /**
-   * Returns how many leases fit beside the store's data. With shares, they get at most a quarter of
-   * the limit, so that grants are refused well before puts.
-   */
-  public static long leaseCapacity(long limitBytes, long storeBytes, boolean shared) {
-    return Math.clamp(limitBytes - storeBytes, 0, shared ? limitBytes / 4 : limitBytes)
-        / LEASE_BYTES;
+  /** Returns how many leases fit beside the store's data. */
+  public static long leaseCapacity(long limitBytes, long storeBytes) {
+    return Math.max(0, limitBytes - storeBytes) / LEASE_BYTES;
   }
 
   @Override

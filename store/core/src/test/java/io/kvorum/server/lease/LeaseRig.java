@@ -45,7 +45,7 @@ final class LeaseRig implements Proposals, WaitingCalls, LinearizableReads {
   final ModelStore store = new ModelStore();
   volatile long nanos = 77_000_000_000L;
   final Ledger ledger = new Ledger();
-  final Lessor lessor = new Lessor(() -> nanos, new LeaseOwners(ledger, () -> 4_000));
+  final Lessor lessor = new Lessor(() -> nanos, new LeaseOwners(ledger, () -> 8_000));
   final Machine machine = new Machine(new Machine.Parts(store, lessor, new ModelMembers(), new Alarms(), new AuthState()), this, List.of());
   volatile RaftStatus status = status(Role.FOLLOWER, 1, 0, 0, 0);
   final Kernel kernel = new Kernel(0xc, 0xa, store, () -> status, this, this, LIMITS);

@@ -45,8 +45,12 @@ class LeaseSharesTest {
   }
 
   private LeaseRig.Answer<Object> attach(String key) {
+    return attach(BUGGY, key);
+  }
+
+  private LeaseRig.Answer<Object> attach(Client client, String key) {
     return propose(
-        BUGGY,
+        client,
         LogRequest.newBuilder()
             .setTxn(
                 TxnRequest.newBuilder()
@@ -90,6 +94,29 @@ class LeaseSharesTest {
 
     assertThat(rig.lessor.contains(5_000)).isFalse();
     assertThat(rig.lessor.size()).isPositive();
+  }
+
+  /** Leases of a version before 0.4.0 have no user. */
+  @ParameterizedTest
+  @ValueSource(strings = {"buggy", ""})
+  void leasesFromBeforeTheSharesLeaveRoomForOtherUsers(String user) {
+    Client early = Client.ofUser(user);
+    rig.ledger.enforceWhen(() -> false, _ -> false);
+    LongStream.rangeClosed(1, 6_000).forEach(id -> grant(early, id, 10).get());
+    rig.ledger.enforceWhen(() -> true, _ -> false);
+
+    assertThat(grant(early, 9_000, 10).error()).contains("share exceeded");
+    LongStream.rangeClosed(6_001, 6_750).forEach(id -> grant(SHOP, id, 10).get());
+    assertThat(grant(SHOP, 9_000, 10).error()).contains("may hold at most 750 leases");
+  }
+
+  @Test
+  void withoutAuthenticationTheErrorOfAFullLeaseNamesItsAddress() {
+    Client address = Client.at("127.0.0.2:1234");
+    grant(address, 1, 10).get();
+    attach(address, "a").get();
+    attach(address, "b").get();
+    assertThat(attach(address, "c").error()).contains("the address 127.0.0.2 may");
   }
 
   @Test

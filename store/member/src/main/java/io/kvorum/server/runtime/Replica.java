@@ -66,7 +66,7 @@ record Replica(
   static Replica open(Genesis genesis, MvccStore store, Ledger ledger, SimpleTokens tokens, Limits limits, Duration slowApply, Threads threads, RandomGenerator random, List<ChangeListener> more) {
     Members members = new Members(genesis);
     long dataBytes = MemoryShares.ofProcess().dataBytes();
-    Lessor lessor = new Lessor(System::nanoTime, new LeaseOwners(ledger, () -> HeapQuota.leaseCapacity(dataBytes, store.heapBytes(), ledger.isEnforced())));
+    Lessor lessor = new Lessor(System::nanoTime, new LeaseOwners(ledger, () -> HeapQuota.leaseCapacity(dataBytes, store.heapBytes())));
     Alarms alarms = new Alarms();
     AuthState auth = new AuthState(tokens);
     StandbyState standby = new StandbyState();
