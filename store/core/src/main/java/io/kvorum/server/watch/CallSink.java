@@ -51,7 +51,7 @@ final class CallSink implements WatchSink {
       return true;
     }
     if (connection == null) {
-      return memory.reserveLocal(this, bytes);
+      return memory.reserveLocal(this, memory.ledger().accountOf(call), bytes);
     }
     held = connection.tryHoldEvents(call, bytes);
     return held != null;

@@ -39,10 +39,10 @@ final class WatchMemory {
   private final Ledger ledger;
   private final Pool backlogs;
   private final Pool watchers;
-  private long localBytes;
+  private final Pool local;
   private long retriedNanos;
 
-  private record LocalResponse(long bytes, long sinceNanos) {}
+  private record LocalResponse(Account account, long bytes, long sinceNanos) {}
 
   WatchMemory(MemoryShares shares, LongSupplier nanoClock) {
     this(new Ledger(), shares, nanoClock);
@@ -52,6 +52,7 @@ final class WatchMemory {
     this.ledger = ledger;
     this.backlogs = ledger.pool(Resource.WATCH_BACKLOG, shares.watchQueueBytes());
     this.watchers = ledger.pool(Resource.WATCHERS, shares.watcherBytes());
+    this.local = ledger.pool(Resource.GATEWAY_EVENTS, shares.watchQueueBytes() / 2);
     this.shares = shares;
     this.nanoClock = nanoClock;
   }
@@ -66,27 +67,31 @@ final class WatchMemory {
   }
 
   /** Reserves heap for a response that a caller in this process is about to decode. */
-  boolean reserveLocal(Object sink, long bytes) {
+  boolean reserveLocal(Object sink, Account account, long bytes) {
     long now = nanoClock.getAsLong();
     for (Iterator<LocalResponse> rest = localResponses.values().iterator(); rest.hasNext(); ) {
       LocalResponse oldest = rest.next();
       if (now - oldest.sinceNanos() < LOCAL_NANOS_MAX) {
         break;
       }
-      localBytes -= oldest.bytes();
+      local.release(oldest.account(), oldest.bytes());
       rest.remove();
     }
-    if (localBytes > 0 && localBytes + bytes > shares.watchQueueBytes() / 2) {
+    if (local.total() > 0 && !local.admits(account, bytes)) {
       return false;
     }
-    localResponses.put(sink, new LocalResponse(bytes, now));
-    localBytes += bytes;
+    // The only response may have any size. It counts as a full share, so that others keep theirs.
+    long counted = Math.min(bytes, local.limit(account));
+    localResponses.put(sink, new LocalResponse(account, counted, now));
+    local.take(account, counted);
     return true;
   }
 
   void releaseLocal(Object sink) {
     LocalResponse response = localResponses.remove(sink);
-    localBytes -= response == null ? 0 : response.bytes();
+    if (response != null) {
+      local.release(response.account(), response.bytes());
+    }
   }
 
   boolean hasRoomForBacklog(Account account, long bytes) {

@@ -30,6 +30,7 @@ public enum Resource {
   RESPONSE_MEMORY(
       "bytes", "bytes of response memory", "read the earlier responses, or ask for less"),
   EVENT_MEMORY("bytes", "bytes of event memory", "read the events"),
+  GATEWAY_EVENTS("bytes", "bytes of gateway events", "read the events"),
   EVENT_LOOP("ms/s", "ms/s of event loop time", "send fewer requests"),
   AUDIT_QUEUE(
       "bytes", "bytes of the audit queue", "write less, or give the audit log a faster disk");
