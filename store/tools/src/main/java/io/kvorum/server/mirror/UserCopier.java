@@ -1,6 +1,7 @@
 package io.kvorum.server.mirror;
 
 import com.google.protobuf.ByteString;
+import io.grpc.MethodDescriptor;
 import io.kvorum.protocol.authpb.Permission;
 import io.kvorum.protocol.authpb.Role;
 import io.kvorum.protocol.authpb.User;
@@ -38,8 +39,16 @@ import java.util.stream.Collectors;
  * reads both sides from snapshots, because nothing else has the hashes.
  */
 final class UserCopier {
+  private static final String ROOT = "root";
+
   private final Path downloads;
   private AuthStatusResponse copied;
+
+  /** The Auth API of the destination. */
+  @FunctionalInterface
+  interface AuthCalls {
+    <Q> void call(MethodDescriptor<Q, ?> method, Q request);
+  }
 
   UserCopier(Path downloads) {
     this.downloads = downloads;
@@ -53,7 +62,7 @@ final class UserCopier {
     }
     AuthStatusResponse unused = RemoteCluster.authStatus(false, 1);
     if (!destination.authStatus().equals(unused) || !status.equals(unused)) {
-      copy(read(source), read(destination), destination);
+      copy(read(source), read(destination), destination::call);
     }
     copied = status;
   }
@@ -64,8 +73,63 @@ final class UserCopier {
     }
   }
 
+  /**
+   * After each call, a user has all access that it has both before and after the change, because
+   * even a short gap ends its watches. It never has access that it has in neither state. No order
+   * of edits gives both if a user and a permission move between two roles. The users of such a role
+   * therefore move to a temporary copy, and back when the role has been created again.
+   */
+  static void copy(StoredAuth wanted, StoredAuth found, AuthCalls to) {
+    StoredAuth interim =
+        wanted.getEnabled() && found.getEnabled() ? withTemporaryRoles(wanted, found) : found;
+    converge(interim, found, to);
+    converge(wanted, interim, to);
+  }
+
+  private static StoredAuth withTemporaryRoles(StoredAuth wanted, StoredAuth found) {
+    Map<ByteString, Role> roles =
+        found.getRolesList().stream().collect(Collectors.toMap(Role::getName, role -> role));
+    StoredAuth.Builder interim = wanted.toBuilder();
+    Map<String, String> renamed = new HashMap<>();
+    for (Role.Builder role : interim.getRolesBuilderList()) {
+      String name = role.getName().toStringUtf8();
+      Set<Permission> after = Set.copyOf(role.getKeyPermissionList());
+      Set<Permission> before =
+          Set.copyOf(roles.getOrDefault(role.getName(), role.build()).getKeyPermissionList());
+      boolean safeInPlace =
+          name.equals(ROOT)
+              || after.equals(before)
+              || (after.containsAll(before)
+                  && holders(wanted, name).containsAll(holders(found, name)));
+      if (!safeInPlace) {
+        // The name depends on the content, so a retry continues with the same copy.
+        renamed.put(name, "kvorum-mirror-" + UUID.nameUUIDFromBytes(role.build().toByteArray()));
+        role.setName(ByteString.copyFromUtf8(renamed.get(name)));
+      }
+    }
+    for (User.Builder user : interim.getUsersBuilderList()) {
+      List<String> held =
+          user.getRolesList().stream().map(role -> renamed.getOrDefault(role, role)).toList();
+      user.clearRoles().addAllRoles(held);
+      if (user.getName().toStringUtf8().equals(ROOT)) {
+        // The mirror needs its login for the second pass.
+        found.getUsersList().stream()
+            .filter(old -> old.getName().equals(user.getName()))
+            .forEach(old -> user.setPassword(old.getPassword()));
+      }
+    }
+    return interim.build();
+  }
+
+  private static Set<ByteString> holders(StoredAuth auth, String role) {
+    return auth.getUsersList().stream()
+        .filter(user -> user.getRolesList().contains(role))
+        .map(User::getName)
+        .collect(Collectors.toSet());
+  }
+
   /** Each step follows from the difference, so the next call finishes an interrupted one. */
-  private static void copy(StoredAuth wanted, StoredAuth found, RemoteCluster to) {
+  private static void converge(StoredAuth wanted, StoredAuth found, AuthCalls to) {
     if (found.getEnabled() && !wanted.getEnabled()) {
       to.call(AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance());
     }
@@ -81,7 +145,7 @@ final class UserCopier {
     // Root comes last, because a new password ends the mirror's own login.
     for (User user :
         wanted.getUsersList().stream()
-            .sorted(Comparator.comparing(user -> user.getName().toStringUtf8().equals("root")))
+            .sorted(Comparator.comparing(user -> user.getName().toStringUtf8().equals(ROOT)))
             .toList()) {
       copyUser(user, Optional.ofNullable(users.remove(user.getName())), to);
     }
@@ -98,7 +162,7 @@ final class UserCopier {
     }
   }
 
-  private static void copyRole(Role wanted, Optional<Role> found, RemoteCluster to) {
+  private static void copyRole(Role wanted, Optional<Role> found, AuthCalls to) {
     if (found.isEmpty()) {
       to.call(
           AuthGrpc.getRoleAddMethod(),
@@ -134,7 +198,7 @@ final class UserCopier {
     return List.of(permission.getKey(), permission.getRangeEnd());
   }
 
-  private static void copyUser(User wanted, Optional<User> existing, RemoteCluster to) {
+  private static void copyUser(User wanted, Optional<User> existing, AuthCalls to) {
     ByteString name = wanted.getName();
     boolean noPassword = wanted.getOptions().getNoPassword();
     Optional<User> found = existing.filter(user -> user.getOptions().getNoPassword() == noPassword);
@@ -182,7 +246,7 @@ final class UserCopier {
     }
   }
 
-  private static void deleteUser(ByteString name, RemoteCluster to) {
+  private static void deleteUser(ByteString name, AuthCalls to) {
     to.call(
         AuthGrpc.getUserDeleteMethod(),
         AuthUserDeleteRequest.newBuilder().setNameBytes(name).build());
