@@ -133,7 +133,12 @@ public interface MvccStore extends AutoCloseable {
    *
    * @throws StoreCorruptException if a file does not match its checksum; the old state stays
    */
-  void install(Path receivedDirectory) throws IOException;
+  default void install(Path receivedDirectory) throws IOException {
+    install(receivedDirectory, _ -> {});
+  }
+
+  /** As {@link #install(Path)}. {@code beforePublish} receives the snapshot's checkpoint while readers still see the old state. */
+  void install(Path receivedDirectory, Consumer<Checkpoint> beforePublish) throws IOException;
 
   @Override
   void close();

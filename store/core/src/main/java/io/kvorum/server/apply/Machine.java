@@ -129,14 +129,17 @@ public final class Machine implements StateMachine {
     restore();
   }
 
-  private void restore() {
-    MvccStore.Checkpoint checkpoint = parts.store().checkpoint();
-    MachineState state;
+  private static MachineState stateOf(MvccStore.Checkpoint checkpoint) {
     try {
-      state = MachineState.parseFrom(checkpoint.machineState());
+      return MachineState.parseFrom(checkpoint.machineState());
     } catch (InvalidProtocolBufferException damaged) {
       throw new IllegalStateException("the checkpoint at index " + checkpoint.index() + " does not contain a readable state", damaged);
     }
+  }
+
+  private void restore() {
+    MvccStore.Checkpoint checkpoint = parts.store().checkpoint();
+    MachineState state = stateOf(checkpoint);
     for (MachinePart part : parts.all()) {
       part.restore(state);
     }
@@ -282,7 +285,8 @@ public final class Machine implements StateMachine {
     listeners.forEach(listener -> listener.held(true));
     meter.installing(true);
     try {
-      parts.store().install(directory);
+      // As in a batch, the permissions are published before the keys that they protect.
+      parts.store().install(directory, checkpoint -> parts.auth().restore(stateOf(checkpoint)));
     } finally {
       meter.installing(false);
     }

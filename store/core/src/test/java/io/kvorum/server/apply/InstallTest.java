@@ -12,6 +12,8 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.SnapshotFiles;
 import io.kvorum.mvcc.store.VersionedStore;
+import io.kvorum.protocol.internal.MachineState;
+import io.kvorum.protocol.internal.StoredAuth;
 import io.kvorum.raft.Membership;
 import io.kvorum.raft.SnapshotMeta;
 import io.kvorum.server.kv.RandomLog;
@@ -117,6 +119,31 @@ class InstallTest {
       DirectLog.replay(sender.entries, receiver.machine, 11);
       assertThat(receiver.machine.state()).isEqualTo(sender.machine.state());
       assertThat(hash(behind)).isEqualTo(hash(ahead));
+    }
+  }
+
+  @Test
+  void theSnapshotsPermissionsAreInForceBeforeItsKeysCanBeRead() throws IOException {
+    try (MvccStore ahead = VersionedStore.open(directory.resolve("ahead"), OPTIONS);
+        MvccStore behind = VersionedStore.open(directory.resolve("behind"), OPTIONS)) {
+      DirectLog sender = member(ahead);
+      sender.call(log(put("secret", "1")));
+      StoredAuth enabled = StoredAuth.newBuilder().setEnabled(true).setRevision(2).build();
+      sender.auth.restore(MachineState.newBuilder().setAuth(enabled.toByteString()).build());
+      SnapshotMeta meta = sender.machine.checkpoint(new SnapshotMeta(1, 1, Membership.EMPTY));
+      DirectLog receiver = member(behind);
+      List<Long> readableAtTheChange = new ArrayList<>();
+      receiver.auth.onAccessChange(
+          _ -> {
+            try (ReadView view = behind.view()) {
+              readableAtTheChange.add(view.revision());
+            }
+          });
+
+      receiver.machine.install(meta, receive(ahead, behind));
+
+      assertThat(readableAtTheChange).containsExactly(1L);
+      assertThat(behind.revision()).isEqualTo(2);
     }
   }
 

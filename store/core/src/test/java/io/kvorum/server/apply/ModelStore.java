@@ -151,7 +151,7 @@ public final class ModelStore implements MvccStore {
   }
 
   @Override
-  public void install(Path receivedDirectory) {
+  public void install(Path receivedDirectory, Consumer<Checkpoint> beforePublish) {
     throw new UnsupportedOperationException();
   }
 

@@ -127,7 +127,7 @@ public final class VersionedStore implements MvccStore {
   public static VersionedStore open(RevisionLog log, Path directory) throws IOException {
     VersionedStore store = new VersionedStore(log);
     try {
-      store.load(directory);
+      store.load(directory, _ -> {});
     } catch (IOException | RuntimeException e) {
       store.close();
       throw e;
@@ -135,7 +135,7 @@ public final class VersionedStore implements MvccStore {
     return store;
   }
 
-  private void load(Path directory) throws StoreCorruptException {
+  private void load(Path directory, Consumer<Checkpoint> beforePublish) throws StoreCorruptException {
     RevisionLog.Manifest manifest = log.manifest();
     revision = manifest == null ? FIRST_REVISION : manifest.revision();
     floor = manifest == null ? NEVER_COMPACTED : manifest.compactRevision();
@@ -172,6 +172,12 @@ public final class VersionedStore implements MvccStore {
     indexBaseBytes = index.current().heapBytes();
     leasedKeyBytes = leased.heapBytes();
     updateHeapBytes();
+    try {
+      beforePublish.accept(checkpoint);
+    } catch (RuntimeException e) {
+      view.close();
+      throw e;
+    }
     swap(new StoreView(index.publish(), view, revision, floor));
     compactor.start();
   }
@@ -590,13 +596,13 @@ public final class VersionedStore implements MvccStore {
   }
 
   @Override
-  public void install(Path receivedDirectory) throws IOException {
+  public void install(Path receivedDirectory, Consumer<Checkpoint> beforePublish) throws IOException {
     writer.lock();
     try {
       log.install(receivedDirectory);
       generation = generation + 1;
       unpublished = false;
-      load(receivedDirectory);
+      load(receivedDirectory, beforePublish);
     } finally {
       writer.unlock();
     }

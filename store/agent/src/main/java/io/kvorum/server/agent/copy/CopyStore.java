@@ -172,7 +172,7 @@ final class CopyStore implements MvccStore {
   }
 
   @Override
-  public void install(Path receivedDirectory) {
+  public void install(Path receivedDirectory, Consumer<Checkpoint> beforePublish) {
     throw readOnly();
   }
 
