@@ -120,8 +120,8 @@ public final class LocalLeases implements LeaseLeader, MetricSource {
   }
 
   /**
-   * The source's answer also holds after a promotion, which starts the lease again later than this request came. A lease counts as ended only when this cluster has
-   * lost its keys too, because a promotion would keep them. NOT_PRIMARY_LESSOR makes the router ask again.
+   * The source's answer also holds after a promotion, which starts the lease again later than this request came. An ended lease is reported even if this cluster
+   * still has its keys: waiting for their deletion would hold back every later response of the stream. NOT_PRIMARY_LESSOR makes the router ask again.
    */
   private void forward(ResponseHeader header, long id, Completion<LeaseKeepAliveResponse> completion) {
     Lease lease = lessor.find(id);
@@ -133,7 +133,7 @@ public final class LocalLeases implements LeaseLeader, MetricSource {
         new Completion<>() {
           @Override
           public void done(Long ttlSeconds) {
-            if (!lessor.suspended() || (ttlSeconds == 0 && lessor.keyCount(id) > 0)) {
+            if (!lessor.suspended()) {
               completion.failed(EtcdError.NOT_PRIMARY_LESSOR.exception());
             } else {
               completion.done(renewed(header, id, ttlSeconds));

@@ -31,6 +31,11 @@ public final class LoneMember implements AutoCloseable {
     awaitReady();
   }
 
+  /** A cluster of its own that may not serve keys yet, such as a new standby. */
+  static LoneMember starting(Path directory, String... more) throws Exception {
+    return new LoneMember(directory, "m0", Map.of("m0", freeUrl()), more);
+  }
+
   /** Two members of one cluster, ready when both answer; the options are the first one's. */
   public static List<LoneMember> pair(Path directory, String... more) throws Exception {
     Map<String, String> peers = Map.of("m0", freeUrl(), "m1", freeUrl());

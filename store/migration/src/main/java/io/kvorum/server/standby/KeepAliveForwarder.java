@@ -7,11 +7,16 @@ import io.kvorum.client.EtcdError;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.lease.LeaseSource;
 import java.time.Duration;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionService;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorCompletionService;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -21,21 +26,23 @@ import java.util.function.Supplier;
 final class KeepAliveForwarder implements LeaseSource {
   private static final int IN_FLIGHT_MAX = 4_096;
   private static final Duration CALL_TIME = Duration.ofSeconds(3);
+  private static final long HEDGE_MILLIS = 500;
 
   private final LocalCluster local;
-  private final Supplier<Optional<RemoteCluster>> connection;
+  private final Supplier<List<RemoteCluster>> connections;
   private final Executor threads;
   private final Semaphore inFlight = new Semaphore(IN_FLIGHT_MAX);
+  private volatile Optional<RemoteCluster> respondedLast = Optional.empty();
 
   /**
    * Creates a forwarder.
    *
-   * @param connection has a value while the source responds
+   * @param connections has one for each endpoint of the source that responds
    */
   KeepAliveForwarder(
-      LocalCluster local, Supplier<Optional<RemoteCluster>> connection, Executor threads) {
+      LocalCluster local, Supplier<List<RemoteCluster>> connections, Executor threads) {
     this.local = local;
-    this.connection = connection;
+    this.connections = connections;
     this.threads = threads;
   }
 
@@ -66,15 +73,50 @@ final class KeepAliveForwarder implements LeaseSource {
     }
   }
 
+  /**
+   * Asks the endpoint that responded last, and one more after each failure and after every {@value
+   * #HEDGE_MILLIS} ms of silence. A lease would expire before a hung connection is given up.
+   */
   private long renew(long id) {
-    RemoteCluster source =
-        connection
-            .get()
-            .orElseThrow(
-                () ->
-                    Status.UNAVAILABLE
-                        .withDescription("it does not follow the source at the moment")
-                        .asRuntimeException());
+    CompletionService<Long> finished = new ExecutorCompletionService<>(threads);
+    IdentityHashMap<Future<Long>, RemoteCluster> asked = new IdentityHashMap<>();
+    Status failure =
+        Status.UNAVAILABLE.withDescription("it does not follow the source at the moment");
+    int failures = 0;
+    long deadline = System.nanoTime() + CALL_TIME.toNanos();
+    try {
+      while (System.nanoTime() - deadline < 0) {
+        List<RemoteCluster> unasked =
+            connections.get().stream().filter(source -> !asked.containsValue(source)).toList();
+        if (!unasked.isEmpty()) {
+          RemoteCluster next = respondedLast.filter(unasked::contains).orElse(unasked.getFirst());
+          asked.put(finished.submit(() -> renewAt(next, id)), next);
+        } else if (failures == asked.size()) {
+          throw failure.asRuntimeException();
+        }
+        Future<Long> attempt = finished.poll(HEDGE_MILLIS, TimeUnit.MILLISECONDS);
+        if (attempt == null) {
+          continue;
+        }
+        if (attempt.state() == Future.State.SUCCESS) {
+          respondedLast = Optional.of(asked.get(attempt));
+          return attempt.resultNow();
+        }
+        failure = Status.fromThrowable(attempt.exceptionNow());
+        failures++;
+      }
+      throw Status.UNAVAILABLE
+          .withDescription("no endpoint responded within " + CALL_TIME.toSeconds() + " seconds")
+          .asRuntimeException();
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+      throw EtcdError.SERVER_STOPPED.exception();
+    } finally {
+      asked.keySet().forEach(attempt -> attempt.cancel(true));
+    }
+  }
+
+  private long renewAt(RemoteCluster source, long id) {
     if (!source.follows(local.clusterId())) {
       return source.renew(List.of(id), CALL_TIME).getFirst().getTTL();
     }

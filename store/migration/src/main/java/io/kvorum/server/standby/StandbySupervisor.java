@@ -32,6 +32,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -68,11 +69,10 @@ public final class StandbySupervisor implements AutoCloseable {
   private long leaderTerm;
 
   /**
-   * The lag worker's connection. Each member has one, so a new leader can forward keep-alives at
-   * once.
+   * The lag workers' connections to the endpoints that respond. Each member has them, so a new
+   * leader can forward keep-alives at once.
    */
-  private final AtomicReference<Optional<RemoteCluster>> connection =
-      new AtomicReference<>(Optional.empty());
+  private final CopyOnWriteArrayList<RemoteCluster> connections = new CopyOnWriteArrayList<>();
 
   /** When the leader last had no problem. */
   private volatile long healthyAt = System.nanoTime();
@@ -150,7 +150,8 @@ public final class StandbySupervisor implements AutoCloseable {
 
   /** Returns what forwards keep-alives to the source. It takes a thread for each renewal. */
   public LeaseSource leaseSource(Executor threads) {
-    return new MergedRenewals(new KeepAliveForwarder(local, connection::get, threads));
+    return new MergedRenewals(
+        new KeepAliveForwarder(local, () -> List.copyOf(connections), threads));
   }
 
   boolean isSupported() {
@@ -215,7 +216,7 @@ public final class StandbySupervisor implements AutoCloseable {
     if (!active) {
       lagWorkers = stop(lagWorkers);
     } else if (lagWorkers.isEmpty()) {
-      lagWorkers = List.of(worker("standby-lag", this::measureLag));
+      lagWorkers = startLagWorkers();
     }
     boolean follows = active && raft.isLeader() && state.getDivergence().isEmpty();
     if (!follows || raft.term() != leaderTerm) {
@@ -283,7 +284,7 @@ public final class StandbySupervisor implements AutoCloseable {
     SourceWorker.Work state =
         (_, worked) -> StateFollower.run(local, following::get, schedule, worked);
     return List.of(
-        worker("standby-keys", keys),
+        worker("standby-keys", cluster(settings).orElseThrow(), keys),
         SourceWorker.start(
             "standby-state",
             cluster(settings).orElseThrow(),
@@ -305,13 +306,20 @@ public final class StandbySupervisor implements AutoCloseable {
     }
   }
 
-  private SourceWorker worker(String name, SourceWorker.Work work) {
-    return SourceWorker.start(
-        name, cluster(settings).orElseThrow(), local, endpoint -> "source " + endpoint, work);
+  private SourceWorker worker(String name, Cluster source, SourceWorker.Work work) {
+    return SourceWorker.start(name, source, local, endpoint -> "source " + endpoint, work);
+  }
+
+  /** Starts one for each endpoint, so that a checked connection is ready when another one hangs. */
+  private List<SourceWorker> startLagWorkers() {
+    Cluster source = cluster(settings).orElseThrow();
+    return source.members().stream()
+        .map(endpoint -> new Cluster(List.of(endpoint), source.tls(), source.credentials()))
+        .map(member -> worker("standby-lag", member, this::measureLag))
+        .toList();
   }
 
   private void measureLag(RemoteCluster source, Runnable worked) throws InterruptedException {
-    Optional<RemoteCluster> own = Optional.of(source);
     try {
       while (true) {
         // A source that is itself a standby has only what its primary had that much earlier.
@@ -327,15 +335,20 @@ public final class StandbySupervisor implements AutoCloseable {
             header.getClusterId() == state.getSourceCluster()
                 && header.getRevision() >= revision
                 && state.getDivergence().isEmpty();
-        connection.set(followed ? own : Optional.empty());
         if (followed) {
+          connections.addIfAbsent(source);
+        } else {
+          connections.remove(source);
+        }
+        // The meter needs its samples in order, so only the oldest connection gives them.
+        if (connections.indexOf(source) == 0) {
           lag.sourceWasAt(askedAt, header.getRevision());
         }
         worked.run();
         Thread.sleep(state.getSourceCluster() == 0 ? FIRST_CONTACT_POLL_TIME : LAG_POLL_TIME);
       }
     } finally {
-      connection.compareAndSet(own, Optional.empty());
+      connections.remove(source);
     }
   }
 
@@ -379,6 +392,11 @@ public final class StandbySupervisor implements AutoCloseable {
         .orElse("");
   }
 
+  /** One endpoint that responds is enough. */
+  private String lagProblem() {
+    return connections.isEmpty() ? problem(lagWorkers) : "";
+  }
+
   private StandbyStatus.State state() {
     StoredStandby state = local.state();
     if (!state.getDivergence().isEmpty()) {
@@ -400,7 +418,7 @@ public final class StandbySupervisor implements AutoCloseable {
     long nanos =
         Math.max(now - lag.completeAt(), state.getProblem().isEmpty() ? 0 : now - healthyAt);
     // A restart must not hide for how long the source has been unreachable.
-    boolean unreachable = caughtUpUnixMillis > 0 && !problem(lagWorkers).isEmpty();
+    boolean unreachable = caughtUpUnixMillis > 0 && !lagProblem().isEmpty();
     long millis = unreachable ? System.currentTimeMillis() - caughtUpUnixMillis : 0;
     return Duration.ofNanos(Math.max(nanos, TimeUnit.MILLISECONDS.toNanos(millis)));
   }
@@ -443,7 +461,7 @@ public final class StandbySupervisor implements AutoCloseable {
       Stream.of(
               state.getDivergence(),
               state.getProblem(),
-              problem(lagWorkers),
+              lagProblem(),
               unsupported,
               status.getStalled() ? behind : "")
           .filter(text -> !text.isEmpty())
