@@ -51,9 +51,11 @@ class HealingHistoriesTest {
   void theClusterIsWholeAgainWithinTheConfiguredTimes() {
     Set<Fault> seen = EnumSet.noneOf(Fault.class);
     for (long seed = FIRST; seed < FIRST + HISTORIES; seed++) {
-      Run run = new Run(seed, seen);
+      Run run = new Run(seed);
       try {
         run.check();
+        run.cover(Fault.values()[Math.floorMod(seed, Fault.values().length)]);
+        seen.addAll(run.seen);
       } catch (RuntimeException | AssertionError e) {
         throw new AssertionError(
             "seed "
@@ -74,14 +76,13 @@ class HealingHistoriesTest {
     private final Random random;
     private final History history;
     private final ModelWorld world;
-    private final Set<Fault> seen;
+    private final Set<Fault> seen = EnumSet.noneOf(Fault.class);
     private final Map<String, Instant> deadlines = new TreeMap<>();
 
-    Run(long seed, Set<Fault> seen) {
+    Run(long seed) {
       this.random = new Random(new SplittableRandom(seed).nextLong());
       this.history = new History(seed, List.of(3, 5, 5, 7).get(random.nextInt(4)));
       this.world = history.world;
-      this.seen = seen;
     }
 
     void check() {
@@ -104,6 +105,23 @@ class HealingHistoriesTest {
         }
         pass();
       }
+      awaitWhole();
+    }
+
+    /** Adds a fault that the history has not drawn, so that consecutive seeds cover all kinds. */
+    void cover(Fault fault) {
+      if (seen.contains(fault)) {
+        return;
+      }
+      for (int second = 0; second < TROUBLE_SECONDS && !seen.contains(fault); second++) {
+        inject(fault);
+        pass();
+      }
+      assertThat(seen).contains(fault);
+      awaitWhole();
+    }
+
+    private void awaitWhole() {
       // Each member may have to be replaced, and to be restarted for a rollout and an operation.
       int seconds =
           REPLACE_AFTER_SECONDS

@@ -19,6 +19,7 @@ public final class Fuzz {
   private static final long SEED = Long.getLong("kvorum.seed", 1);
   private static final Duration END_MAX = Duration.ofMinutes(1);
   private static final long ALLOCATED_BYTES_MAX = 24L << 20;
+  private static final int EXTRA_TRIES_MAX = 100;
   private static final int SHOWN_BYTES_MAX = 2_000;
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
@@ -97,7 +98,7 @@ public final class Fuzz {
         for (byte[] sample : samples) {
           assertThat(isRefused(sample)).as("a valid sample is refused").isFalse();
         }
-        for (long next = SEED; next < SEED + tries; next++) {
+        for (long next = SEED; next < SEED + tries + extraTries(); next++) {
           seed = next;
           Random random = new Random(next);
           byte[] sample = samples.get(random.nextInt(samples.size()));
@@ -106,6 +107,11 @@ public final class Fuzz {
       } catch (AssertionError e) {
         failure = e;
       }
+    }
+
+    /** Callers check that some input was refused, which a few tries can miss by chance. */
+    private int extraTries() {
+      return refused == 0 && !refusals.isEmpty() ? EXTRA_TRIES_MAX : 0;
     }
 
     private boolean isRefused(byte[] input) {
