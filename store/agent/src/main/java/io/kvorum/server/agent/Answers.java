@@ -1,6 +1,7 @@
 package io.kvorum.server.agent;
 
 import io.grpc.MethodDescriptor;
+import io.kvorum.server.base.BytesMarshaller;
 import io.kvorum.server.kv.RangeReply;
 import io.kvorum.server.kv.RangeReplyMarshaller;
 import java.io.InputStream;
@@ -12,7 +13,7 @@ enum Answers implements MethodDescriptor.Marshaller<Object> {
   @Override
   public InputStream stream(Object answer) {
     return switch (answer) {
-      case byte[] encoded -> Bytes.AS_THEY_ARE.stream(encoded);
+      case byte[] encoded -> BytesMarshaller.INSTANCE.stream(encoded);
       case RangeReply reply -> RangeReplyMarshaller.INSTANCE.stream(reply);
       default -> throw new IllegalArgumentException("not a response to a read: " + answer.getClass());
     };

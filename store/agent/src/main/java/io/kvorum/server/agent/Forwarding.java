@@ -9,6 +9,7 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.kvorum.server.agent.upstream.Seen;
+import io.kvorum.server.base.BytesMarshaller;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -52,7 +53,7 @@ final class Forwarding {
       if (other != null) {
         forwarded.addMethod(other);
       } else {
-        forwarded.addMethod(method.toBuilder(Bytes.AS_THEY_ARE, Bytes.AS_THEY_ARE).build(), this::forward);
+        forwarded.addMethod(method.toBuilder(BytesMarshaller.INSTANCE, BytesMarshaller.INSTANCE).build(), this::forward);
       }
     }
     return forwarded.build();
@@ -61,7 +62,7 @@ final class Forwarding {
   /** Passes on a call. */
   private ServerCall.Listener<byte[]> forward(ServerCall<byte[], byte[]> call, Metadata headers) {
     // The port reads requests in its own way, which is no way to write them.
-    MethodDescriptor<byte[], byte[]> method = call.getMethodDescriptor().toBuilder(Bytes.AS_THEY_ARE, Bytes.AS_THEY_ARE).build();
+    MethodDescriptor<byte[], byte[]> method = call.getMethodDescriptor().toBuilder(BytesMarshaller.INSTANCE, BytesMarshaller.INSTANCE).build();
     ForwardedCall forwarded = new ForwardedCall(call, upstream.newCall(method, CallOptions.DEFAULT), shown);
     forwarded.start(forUpstream(headers));
     return forwarded;

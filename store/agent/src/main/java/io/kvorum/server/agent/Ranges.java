@@ -13,6 +13,7 @@ import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.server.agent.upstream.Seen;
+import io.kvorum.server.base.BytesMarshaller;
 import io.kvorum.server.kv.RangeReply;
 import io.kvorum.server.kv.TxnKind;
 import io.kvorum.server.metrics.MetricSource;
@@ -45,9 +46,9 @@ final class Ranges implements MetricSource {
     this.shown = shown;
     this.copy = copy;
     MethodDescriptor<RangeRequest, byte[]> range =
-        KVGrpc.getRangeMethod().toBuilder(KVGrpc.getRangeMethod().getRequestMarshaller(), Bytes.AS_THEY_ARE).build();
+        KVGrpc.getRangeMethod().toBuilder(KVGrpc.getRangeMethod().getRequestMarshaller(), BytesMarshaller.INSTANCE).build();
     this.rangeWay = new Asking.Way<>(upstream, range, shown, Ranges::linearizable, ranges, madeAgain);
-    MethodDescriptor<byte[], byte[]> txn = KVGrpc.getTxnMethod().toBuilder(Bytes.AS_THEY_ARE, Bytes.AS_THEY_ARE).build();
+    MethodDescriptor<byte[], byte[]> txn = KVGrpc.getTxnMethod().toBuilder(BytesMarshaller.INSTANCE, BytesMarshaller.INSTANCE).build();
     this.txnWay = new Asking.Way<>(upstream, txn, shown, Ranges::linearizable, txns, madeAgain);
   }
 
@@ -55,8 +56,8 @@ final class Ranges implements MetricSource {
   Map<String, ServerMethodDefinition<?, ?>> methods() {
     MethodDescriptor<RangeRequest, Object> range =
         KVGrpc.getRangeMethod().toBuilder(KVGrpc.getRangeMethod().getRequestMarshaller(), Answers.OF_READS).build();
-    MethodDescriptor<byte[], Object> txn = KVGrpc.getTxnMethod().toBuilder(Bytes.AS_THEY_ARE, Answers.OF_READS).build();
-    MethodDescriptor<byte[], byte[]> stream = KVGrpc.getRangeStreamMethod().toBuilder(Bytes.AS_THEY_ARE, Bytes.AS_THEY_ARE).build();
+    MethodDescriptor<byte[], Object> txn = KVGrpc.getTxnMethod().toBuilder(BytesMarshaller.INSTANCE, Answers.OF_READS).build();
+    MethodDescriptor<byte[], byte[]> stream = KVGrpc.getRangeStreamMethod().toBuilder(BytesMarshaller.INSTANCE, BytesMarshaller.INSTANCE).build();
     return Map.of(
         "RangeStream", ServerMethodDefinition.create(stream, this::stream), "Range", ServerMethodDefinition.create(range, RangeCall::new),
         "Txn", ServerMethodDefinition.create(txn, (call, headers) -> new Asking<>(call, headers, txnWay)));
@@ -64,7 +65,7 @@ final class Ranges implements MetricSource {
 
   private ServerCall.Listener<byte[]> stream(ServerCall<byte[], byte[]> call, Metadata headers) {
     // The port reads requests in its own way, which is no way to write them.
-    MethodDescriptor<byte[], byte[]> method = call.getMethodDescriptor().toBuilder(Bytes.AS_THEY_ARE, Bytes.AS_THEY_ARE).build();
+    MethodDescriptor<byte[], byte[]> method = call.getMethodDescriptor().toBuilder(BytesMarshaller.INSTANCE, BytesMarshaller.INSTANCE).build();
     StreamedRange range = new StreamedRange(call, upstream.newCall(method, CallOptions.DEFAULT), shown);
     range.start(Forwarding.forUpstream(headers));
     return range;

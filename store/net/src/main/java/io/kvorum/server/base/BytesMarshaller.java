@@ -1,4 +1,4 @@
-package io.kvorum.server.agent;
+package io.kvorum.server.base;
 
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
@@ -9,9 +9,9 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 
-/** Messages as they are on the wire: what is passed on is not taken apart. */
-enum Bytes implements MethodDescriptor.Marshaller<byte[]> {
-  AS_THEY_ARE;
+/** Passes gRPC messages on as their encoded bytes, without parsing them. */
+public enum BytesMarshaller implements MethodDescriptor.Marshaller<byte[]> {
+  INSTANCE;
 
   @Override
   public InputStream stream(byte[] message) {
