@@ -3,6 +3,7 @@ package io.kvorum.operator.model;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -12,25 +13,34 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("randomized")
 class RandomHistoriesTest {
-  private static final int HISTORIES = Integer.getInteger("kvorum.histories", Boolean.getBoolean("kvorum.quick") ? 10 : 40);
+  private static final int HISTORIES = Integer.getInteger("kvorum.histories", Boolean.getBoolean("kvorum.quick") ? 20 : 40);
   private static final long FIRST = Long.getLong("kvorum.seed", 1);
 
   @Test
   void noHistoryBreaksARuleAndAllEndAsSpecified() {
     int transfers = 0;
-    // Some seeds draw few transfers, so up to as many histories again are added until there are enough.
-    for (long seed = FIRST; seed < FIRST + (transfers > HISTORIES ? HISTORIES : 2L * HISTORIES); seed++) {
-      History history = new History(seed);
-      try {
-        history.live(250);
-        if (!history.settle(2500)) {
-          fail("does not settle");
-        }
-      } catch (RuntimeException | AssertionError e) {
-        throw new AssertionError("seed " + seed + ": " + e.getMessage() + "\n" + history.tail(Integer.getInteger("kvorum.tail", 60)), e);
-      }
-      transfers += history.world.store.transfers;
+    for (long seed = FIRST; seed < FIRST + HISTORIES; seed++) {
+      transfers += run(seed).world.store.transfers;
     }
     assertThat(transfers).as("the histories are eventful").isGreaterThan(HISTORIES);
+  }
+
+  /** In these histories, the operator loses sight of the quorum just after it has removed a member. */
+  @Test
+  void aRemovedMemberIsNotStartedAgain() {
+    LongStream.of(53, 177, 220, 896).forEach(RandomHistoriesTest::run);
+  }
+
+  private static History run(long seed) {
+    History history = new History(seed);
+    try {
+      history.live(250);
+      if (!history.settle(2500)) {
+        fail("does not settle");
+      }
+    } catch (RuntimeException | AssertionError e) {
+      throw new AssertionError("seed " + seed + ": " + e.getMessage() + "\n" + history.tail(Integer.getInteger("kvorum.tail", 60)), e);
+    }
+    return history;
   }
 }

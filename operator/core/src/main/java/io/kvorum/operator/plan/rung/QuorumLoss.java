@@ -106,7 +106,7 @@ public final class QuorumLoss implements Rung {
 
   /**
    * A member that ran before and has no pod; a learner too, since its promotion may have been the last thing that happened. One that is being
-   * removed may be out of the member list already, and is started only when all others run and there is no quorum
+   * removed may be out of the member list already, and is started only when all others run and respond, and there is no quorum
    * without it: then it was not removed after all.
    */
   private static Optional<MemberView> missingPod(Situation situation) {
@@ -117,7 +117,8 @@ public final class QuorumLoss implements Rung {
     if (staying.isPresent()) {
       return staying;
     }
-    boolean othersRun = situation.voters().stream().allMatch(voter -> voter.podReady() || voter.volumeLost() || voter.status().phase() == Phase.REMOVING);
+    boolean othersRun = situation.voters().stream()
+        .allMatch(voter -> (voter.podReady() && voter.answer().isPresent()) || voter.volumeLost() || voter.status().phase() == Phase.REMOVING);
     boolean waited = situation.since(situation.status().memory().quorumLostSince()).compareTo(PATIENCE) >= 0;
     return othersRun && waited ? missing.stream().findFirst() : Optional.empty();
   }

@@ -70,10 +70,11 @@ public final class Upkeep implements Rung {
     return draft.acts();
   }
 
-  /** A voter without a pod does not wait for the procedure of another one. */
+  /** A voter without a pod does not wait for the procedure of another one. Without a member list, one that is being removed may be a voter no more. */
   private static boolean start(Situation situation, Draft draft, String busy) {
     Optional<MemberView> missing =
-        situation.voters().stream().filter(voter -> voter.pod().isEmpty() && !voter.volumeLost() && !voter.name().equals(busy)).findFirst();
+        situation.voters().stream().filter(voter -> voter.pod().isEmpty() && !voter.volumeLost() && !voter.name().equals(busy))
+            .filter(voter -> situation.listed() || voter.status().phase() != Phase.REMOVING).findFirst();
     missing.ifPresent(voter -> {
       draft.event(EventReason.POD_RECREATED, voter.name(), voter.name() + " had no pod and gets a new one");
       draft.act(new Action.StartPod(voter.name(), situation.initialPeers(), voter.spec().clusterToken(), StartMode.EXISTING));
