@@ -130,6 +130,12 @@ public final class AddMember implements Procedure {
     if (member.otherStorageClass()) {
       return Optional.of("its volume is of a storage class that is no longer wanted");
     }
+    boolean late = Api.time(action.deadline()).map(end -> situation.at().isAfter(end)).orElse(false);
+    return faultOf(situation, member).or(() -> late ? Optional.of("it did not catch up with the leader before the deadline") : Optional.empty());
+  }
+
+  /** Says why a new member can never vote. */
+  public static Optional<String> faultOf(Situation situation, MemberView member) {
     if (member.volumeLost() && member.listed().isPresent()) {
       return Optional.of("its volume is gone");
     }
@@ -139,8 +145,7 @@ public final class AddMember implements Procedure {
     if (isDown(member) && situation.since(member.status().unhealthySince()).compareTo(situation.spec().healing().untilReplace()) >= 0) {
       return Optional.of("it has not run for " + situation.spec().healing().replaceAfter());
     }
-    boolean late = Api.time(action.deadline()).map(end -> situation.at().isAfter(end)).orElse(false);
-    return late ? Optional.of("it did not catch up with the leader before the deadline") : Optional.empty();
+    return Optional.empty();
   }
 
   /** A learner that runs may be copying a large database, and one that waits for a node or an image would not be helped by another volume. */

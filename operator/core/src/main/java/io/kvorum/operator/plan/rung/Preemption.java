@@ -82,6 +82,9 @@ final class Preemption {
     List<Rung> rungs =
         new ArrayList<>(
             List.of(new CorruptMember(), new Replacement(), Operations::replaceUnhealthy));
+    if (running.type() != CurrentAction.Type.ADD_MEMBER) {
+      rungs.add(Preemption::removeFaultyLearner);
+    }
     boolean waits =
         running.type() == CurrentAction.Type.RESTART_MEMBER
             || running.type() == CurrentAction.Type.ADD_MEMBER;
@@ -93,6 +96,13 @@ final class Preemption {
       rungs.add(running.operation().isEmpty() ? new Operations() : Operations::restoreInPlace);
     }
     return rungs;
+  }
+
+  /** An interrupted addition leaves a learner, which holds back the procedure that followed it. */
+  private static boolean removeFaultyLearner(Situation idle, Draft draft) {
+    return idle.learners().stream()
+            .anyMatch(learner -> AddMember.faultOf(idle, learner).isPresent())
+        && new Unfinished().decide(idle, draft);
   }
 
   /** A healthy member whose KvorumMember was deleted can wait. */
