@@ -90,12 +90,14 @@ public final class KvService {
         KVGrpc.getRangeMethod().toBuilder(KVGrpc.getRangeMethod().getRequestMarshaller(), RangeReplyMarshaller.INSTANCE).build();
     MethodDescriptor<RangeRequest, RangeReply> stream =
         KVGrpc.getRangeStreamMethod().toBuilder(KVGrpc.getRangeStreamMethod().getRequestMarshaller(), RangeReplyMarshaller.INSTANCE).build();
+    MethodDescriptor<TxnRequest, TxnResponse> txn =
+        KVGrpc.getTxnMethod().toBuilder(new TxnMarshaller(() -> kernel.limits().maxTxnOps()), KVGrpc.getTxnMethod().getResponseMarshaller()).build();
     return ServerServiceDefinition.builder(KVGrpc.SERVICE_NAME)
         .addMethod(range, ServerCalls.asyncUnaryCall(this::range))
         .addMethod(stream, ServerCalls.asyncServerStreamingCall(this::rangeStream))
         .addMethod(KVGrpc.getPutMethod(), ServerCalls.asyncUnaryCall(this::put))
         .addMethod(KVGrpc.getDeleteRangeMethod(), ServerCalls.asyncUnaryCall(this::deleteRange))
-        .addMethod(KVGrpc.getTxnMethod(), ServerCalls.asyncUnaryCall(this::txn))
+        .addMethod(txn, ServerCalls.asyncUnaryCall(this::txn))
         .addMethod(KVGrpc.getCompactMethod(), ServerCalls.asyncUnaryCall(this::compact))
         .build();
   }

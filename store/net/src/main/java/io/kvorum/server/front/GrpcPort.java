@@ -20,6 +20,9 @@ import java.util.concurrent.TimeUnit;
  * failure names its address.
  */
 public final class GrpcPort implements AutoCloseable {
+  /** How deeply the messages of a request may be nested. Each nested transaction is two levels. */
+  public static final int NESTING_MAX = 1_000;
+
   private static final Log LOG = Log.of(GrpcPort.class);
   private static final int BACKLOG = 1_024;
 

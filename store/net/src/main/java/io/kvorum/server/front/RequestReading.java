@@ -25,9 +25,6 @@ import java.io.UncheckedIOException;
  * taken for those words: what is larger still gets grpc-java's.
  */
 final class RequestReading {
-  /** Each nested transaction is two levels. */
-  private static final int NESTING_MAX = 1_000;
-
   private static final String UNREADABLE = "grpc: error unmarshalling request: ";
 
   private static final int READ_TIMES_MORE = 4;
@@ -58,7 +55,7 @@ final class RequestReading {
 
   private static Marshaller<?> deep(Marshaller<?> marshaller) {
     return marshaller instanceof PrototypeMarshaller<?> prototype && prototype.getMessagePrototype() instanceof Message message
-        ? ProtoUtils.marshallerWithRecursionLimit(message, NESTING_MAX)
+        ? ProtoUtils.marshallerWithRecursionLimit(message, GrpcPort.NESTING_MAX)
         : marshaller;
   }
 
