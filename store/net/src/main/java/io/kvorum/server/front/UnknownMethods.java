@@ -1,45 +1,24 @@
 package io.kvorum.server.front;
 
-import com.google.common.io.ByteStreams;
 import io.grpc.HandlerRegistry;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
-import java.io.ByteArrayInputStream;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
+import io.kvorum.server.base.BytesMarshaller;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Refuses calls of methods that there are not in the words of grpc-go, before any interceptor sees them, as there. */
 final class UnknownMethods extends HandlerRegistry {
-  private static final Marshaller<byte[]> BYTES =
-      new Marshaller<>() {
-        @Override
-        public InputStream stream(byte[] value) {
-          return new ByteArrayInputStream(value);
-        }
-
-        @Override
-        public byte[] parse(InputStream stream) {
-          try {
-            return ByteStreams.toByteArray(stream);
-          } catch (IOException e) {
-            throw new UncheckedIOException(e);
-          }
-        }
-      };
 
   private static final MethodDescriptor<byte[], byte[]> UNKNOWN =
-      MethodDescriptor.newBuilder(BYTES, BYTES).setType(MethodDescriptor.MethodType.BIDI_STREAMING).setFullMethodName("unknown/unknown").build();
+      MethodDescriptor.newBuilder(BytesMarshaller.INSTANCE, BytesMarshaller.INSTANCE).setType(MethodDescriptor.MethodType.BIDI_STREAMING).setFullMethodName("unknown/unknown").build();
 
   private final Set<String> services;
 
