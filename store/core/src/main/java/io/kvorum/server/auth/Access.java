@@ -88,6 +88,11 @@ public final class Access {
     return token == null ? "" : tokens.resolve(token, state.view().revision()).name();
   }
 
+  /** Whether a token that is not valid here may be of a login that this member has yet to apply. */
+  public boolean mayBecomeValid(String token) {
+    return tokens.knownFrom(token) > 0;
+  }
+
   private KeyAccess keys(Caller caller) {
     return new KeyAccess(state.view(), caller);
   }

@@ -15,8 +15,6 @@ import java.util.concurrent.TimeUnit;
 
 /** The parts that count and admit the calls of clients, wired to the current configuration. */
 record LoadControl(LoadInterceptor interceptor, Admission admission, LoadService service) {
-  /** One client's waiting requests may hold this part of the memory for requests. */
-  private static final int WAITING_SHARE = 4;
 
   static LoadControl start(
       CurrentConfig current,
@@ -39,7 +37,7 @@ record LoadControl(LoadInterceptor interceptor, Admission admission, LoadService
     Admission admission =
         new Admission(
             Runtime.getRuntime().availableProcessors(),
-            inbound.totalBytes() / WAITING_SHARE,
+            inbound.waitingBytes(),
             kernel.limits().requestMillis(),
             threads.timer(),
             threads.readers(),
@@ -59,7 +57,8 @@ record LoadControl(LoadInterceptor interceptor, Admission admission, LoadService
     configure.run();
     current.listen(configure);
     LoadInterceptor interceptor =
-        new LoadInterceptor(access, replica.ledger(), table, slow, admission);
+        new LoadInterceptor(
+            access, replica.ledger(), table, slow, admission, replica.lessor()::keyCount);
     LoadService service =
         new LoadService(
             kernel,

@@ -48,6 +48,7 @@ import io.kvorum.server.lease.LeaseService;
 import io.kvorum.server.lease.LeaseShares;
 import io.kvorum.server.lease.LeasesService;
 import io.kvorum.server.lease.LocalLeases;
+import io.kvorum.server.load.JsonParsing;
 import io.kvorum.server.maintenance.ContentHash;
 import io.kvorum.server.maintenance.MaintenanceService;
 import io.kvorum.server.maintenance.Snapshots;
@@ -224,7 +225,7 @@ final class Services {
     all.add(load.admission());
     ServerMetrics metrics = new ServerMetrics(all, node::status);
     return new ClientPorts.Content(
-        services, interceptors(node, callRules), meter, outbound, inbound, local, new Gateway(local::channel, threads.programs(), kernel.limits().maxMessageBytes()), health, metrics,
+        services, interceptors(node, callRules), meter, outbound, inbound, local, new Gateway(local::channel, threads.programs(), kernel.limits().maxMessageBytes(), new JsonParsing(load.interceptor())), health, metrics,
         () -> replica.members().view().clusterVersion(), entrance, capacity -> new ConnectionShares(replica.ledger(), capacity, load.admission(), access::userOf));
   }
 

@@ -13,16 +13,22 @@ public final class TimeShare {
   /** One very large request must not lock its client out for long. */
   private static final long REST_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
 
+  private final long restNanosMax;
   private long readyAt;
 
   public TimeShare(long now) {
+    this(now, REST_NANOS_MAX);
+  }
+
+  public TimeShare(long now, long restNanosMax) {
+    this.restNanosMax = restNanosMax;
     readyAt = now - SAVED_NANOS_MAX;
   }
 
   /** Counts work that has just ended. */
   public void charge(long now, long workNanos, int percent) {
     long debt = Math.max(readyAt - now + workNanos, -SAVED_NANOS_MAX) - workNanos;
-    readyAt = now + Math.min(debt + workNanos * 100 / percent, REST_NANOS_MAX);
+    readyAt = now + Math.min(debt + workNanos * 100 / percent, restNanosMax);
   }
 
   /** How long the client must still rest. The less it has worked, the more negative this is. */

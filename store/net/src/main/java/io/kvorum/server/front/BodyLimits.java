@@ -43,7 +43,10 @@ final class BodyLimits extends ChannelDuplexHandler {
   /** Whether the length of the current body was known from its headers. */
   private boolean announced;
 
-  private boolean refused;
+  private long requestedBytes;
+
+  /** Completes when a refusal has been sent. It is null until a request is refused. */
+  private ChannelPromise refused;
 
   BodyLimits(InboundBudget budget) {
     this.budget = budget;
@@ -51,11 +54,11 @@ final class BodyLimits extends ChannelDuplexHandler {
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) throws Exception {
-    if (refused) {
+    if (refused != null) {
       boolean last = message instanceof LastHttpContent;
       ReferenceCountUtil.release(message);
       if (last) {
-        context.close();
+        refused.addListener(_ -> context.close());
       }
       return;
     }
@@ -94,6 +97,7 @@ final class BodyLimits extends ChannelDuplexHandler {
 
   private boolean take(long bytes) {
     if (!budget.take(bytes)) {
+      requestedBytes = bytes;
       return false;
     }
     held.add(held.removeLast() + bytes);
@@ -114,7 +118,7 @@ final class BodyLimits extends ChannelDuplexHandler {
   }
 
   private void refuse(ChannelHandlerContext context, Status refusal) {
-    refused = true;
+    refused = context.newPromise();
     if (held.size() > 1) {
       // Earlier requests still wait for their responses, which this one must not overtake.
       context.close();
@@ -128,8 +132,17 @@ final class BodyLimits extends ChannelDuplexHandler {
         .set(HttpHeaderNames.CONTENT_TYPE, HttpHeaderValues.APPLICATION_JSON)
         .set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
     response.headers().setInt(HttpHeaderNames.CONTENT_LENGTH, response.content().readableBytes());
-    context.writeAndFlush(response);
-    context.executor().schedule(() -> context.close(), CLOSE_SECONDS, TimeUnit.SECONDS);
+    Runnable send =
+        () -> {
+          context.writeAndFlush(response, refused);
+          context.executor().schedule(() -> context.close(), CLOSE_SECONDS, TimeUnit.SECONDS);
+        };
+    long delayNanos = budget.chargeRefusal(requestedBytes);
+    if (delayNanos == 0) {
+      send.run();
+    } else {
+      context.executor().schedule(send, delayNanos, TimeUnit.NANOSECONDS);
+    }
   }
 
   @Override

@@ -18,6 +18,7 @@ import java.util.SequencedSet;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
@@ -41,6 +42,11 @@ public final class ConnectionShares {
 
   private final Ledger ledger;
   private final Pool pool;
+  private final long sharedMax;
+
+  /** Connections above a full share, from before the enforcement. They take nothing from others. */
+  private final AtomicLong excess = new AtomicLong();
+
   private final long provisionalMax;
   private final Scheduling scheduling;
   private final UnaryOperator<String> userOfToken;
@@ -53,6 +59,9 @@ public final class ConnectionShares {
 
     /** Whether other clients need the member, so that this one must take short turns. */
     boolean mustYield(Client client);
+
+    /** Counts a refusal, and returns how long its error waits, which slows a loop of retries. */
+    long refusalDelayNanos(Client client, long requestBytes);
   }
 
   private record TurnKey(Client client, ScheduledExecutorService loop) {}
@@ -65,7 +74,8 @@ public final class ConnectionShares {
     this.scheduling = scheduling;
     this.provisionalMax = Math.max(1, capacity / 8);
     // The rest is for administrators, and for connections that are being closed.
-    this.pool = ledger.pool(Resource.CONNECTIONS, capacity - provisionalMax - capacity / 16);
+    this.sharedMax = capacity - provisionalMax - capacity / 16;
+    this.pool = ledger.pool(Resource.CONNECTIONS, () -> sharedMax + excess.get());
     ledger.report(Resource.EVENT_LOOP, this::eventLoopTimes);
   }
 
@@ -139,6 +149,7 @@ public final class ConnectionShares {
     private volatile Account account;
     private volatile boolean logsIn;
     private boolean counted;
+    private boolean isExcess;
     private boolean identified;
     private Future<?> deadline;
     private EventLoopTurn turn;
@@ -180,6 +191,8 @@ public final class ConnectionShares {
       if (ledger.isEnforced()) {
         counted = pool.tryTake(account, 1);
       } else {
+        isExcess = pool.total() - excess.get() >= Pool.share(sharedMax, 0);
+        excess.addAndGet(isExcess ? 1 : 0);
         pool.take(account, 1);
         counted = true;
       }
@@ -225,6 +238,8 @@ public final class ConnectionShares {
     private void release() {
       if (counted) {
         pool.release(account, 1);
+        excess.addAndGet(isExcess ? -1 : 0);
+        isExcess = false;
         counted = false;
       }
     }
@@ -238,6 +253,10 @@ public final class ConnectionShares {
     private boolean isCrowded() {
       EventLoopTurn shared = sharedTurn();
       return shared != null && shared.isCrowded();
+    }
+
+    long refusalDelayNanos(long requestBytes) {
+      return scheduling.refusalDelayNanos(account.client(), requestBytes);
     }
 
     boolean mustYield() {

@@ -183,6 +183,8 @@ final class GrpcRequestLimits extends Http2FrameListenerDecorator {
     }
 
     private void refuse(ByteBuf message) {
+      // The call delays its error by itself, but does not know the size.
+      var _ = budget.chargeRefusal(remaining);
       dropping = true;
       marker = message;
       markerBytes = message.readableBytes();

@@ -25,6 +25,9 @@ import java.util.function.Supplier;
 public final class InboundBudget implements MetricSource {
   static final int SMALL_BYTES = 4 << 10;
 
+  /** From this size on, a request waits for its client's share of the time. */
+  public static final int LARGE_BYTES = 64 << 10;
+
   /**
    * How long a request size limit learned from the upstream server is valid. The server's
    * configuration may change.
@@ -34,9 +37,13 @@ public final class InboundBudget implements MetricSource {
   private final Shared shared;
   private final Supplier<Account> owner;
 
+  /** Null unless this is the view of a connection with shares. */
+  private final ConnectionShares.Owner connection;
+
   // What was taken through this view, and for whom.
   private Account account;
   private long heldHere;
+  private boolean queueWasFull;
 
   private record UpstreamLimit(int messageBytes, long at) {}
 
@@ -58,10 +65,12 @@ public final class InboundBudget implements MetricSource {
             nanoTime,
             new LongAdder(),
             new AtomicReference<>()),
-        ledger::nobody);
+        ledger::nobody,
+        null);
   }
 
-  private InboundBudget(Shared shared, Supplier<Account> owner) {
+  private InboundBudget(Shared shared, Supplier<Account> owner, ConnectionShares.Owner connection) {
+    this.connection = connection;
     this.shared = shared;
     this.owner = owner;
     this.account = owner.get();
@@ -70,11 +79,16 @@ public final class InboundBudget implements MetricSource {
   /** Returns a view of the same memory that charges the connection's owner. */
   InboundBudget forConnection(Channel connection) {
     ConnectionShares.Owner known = ConnectionShares.ownerOf(connection);
-    return known == null ? this : new InboundBudget(shared, known::account);
+    return known == null ? this : new InboundBudget(shared, known::account, known);
   }
 
   public long totalBytes() {
     return shared.pool.capacity();
+  }
+
+  /** Returns the memory that one client's waiting requests may hold. */
+  public long waitingBytes() {
+    return totalBytes() / 4;
   }
 
   /** Rejects larger requests for one minute, because the upstream server would reject them. */
@@ -104,6 +118,19 @@ public final class InboundBudget implements MetricSource {
       pool.take(now, heldHere);
       account = now;
     }
+    // The client's queue would refuse this request too, but only after it has been parsed.
+    long heldByOtherRequests = account.held(Resource.REQUEST_MEMORY) - ownBytes;
+    queueWasFull =
+        bytes >= LARGE_BYTES
+            && heldByOtherRequests > 0
+            && heldByOtherRequests + ownBytes + bytes > waitingBytes()
+            && connection != null
+            && connection.mustYield();
+    if (queueWasFull) {
+      account.countRefusal(Resource.REQUEST_MEMORY);
+      shared.refused.increment();
+      return false;
+    }
     if (pool.total() == ownBytes) {
       pool.take(account, bytes);
     } else if (!pool.tryTake(account, bytes)) {
@@ -120,8 +147,16 @@ public final class InboundBudget implements MetricSource {
   }
 
   /** Returns the error for a request that found no room. */
-  Status refusal() {
+  synchronized Status refusal() {
+    if (queueWasFull) {
+      return Resource.REQUEST_MEMORY.exceeded(account.client().describe(), waitingBytes());
+    }
     return shared.pool.refusal(owner.get(), EtcdError.TOO_MANY_REQUESTS.status());
+  }
+
+  /** Counts a request that is dropped unparsed, and returns how long its error should wait. */
+  long chargeRefusal(long bytes) {
+    return connection == null ? 0 : connection.refusalDelayNanos(bytes);
   }
 
   long heldBytes() {

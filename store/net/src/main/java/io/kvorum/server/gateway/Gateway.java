@@ -47,6 +47,14 @@ public final class Gateway implements HttpHandler {
   private final Executor threads;
   private final Supplier<Parts> parts;
   private final int maxMessageBytes;
+  private final Parsing parsing;
+
+  /** Decides when the body of a request is parsed. */
+  @FunctionalInterface
+  public interface Parsing {
+    /** Runs the task beside the event loops, unless the client goes away first. */
+    void schedule(HttpRequest request, Responder responder, Runnable parse);
+  }
 
   /** What is only needed from the first request on. */
   private record Parts(Map<String, GatewayMethod> methods, JsonForms forms) {}
@@ -57,6 +65,12 @@ public final class Gateway implements HttpHandler {
    * @param maxMessageBytes largest request, as on the way of gRPC
    */
   public Gateway(Supplier<Channel> services, Executor threads, int maxMessageBytes) {
+    this(services, threads, maxMessageBytes, (_, _, parse) -> threads.execute(parse));
+  }
+
+  /** As the other constructor, for a server whose clients take turns. */
+  public Gateway(Supplier<Channel> services, Executor threads, int maxMessageBytes, Parsing parsing) {
+    this.parsing = parsing;
     this.maxMessageBytes = maxMessageBytes;
     this.services = services;
     this.threads = threads;
@@ -84,15 +98,17 @@ public final class Gateway implements HttpHandler {
     if (request.header("upgrade").equalsIgnoreCase("websocket")) {
       WebSocket socket = responder.webSocket();
       if (socket != null) {
-        work(socket, () -> serve(socketRequest(request), socket));
+        work(request, socket, () -> serve(socketRequest(request), socket));
       }
     } else {
-      work(responder, () -> serve(request, responder));
+      work(request, responder, () -> serve(request, responder));
     }
   }
 
-  private void work(Responder responder, Runnable task) {
-    threads.execute(
+  private void work(HttpRequest request, Responder responder, Runnable task) {
+    parsing.schedule(
+        request,
+        responder,
         () -> {
           try {
             task.run();
@@ -129,7 +145,7 @@ public final class Gateway implements HttpHandler {
       exchange.start(metadata(request));
     } else if (method != null) {
       socket.receive(
-          body -> work(socket, () -> serve(new HttpRequest("POST", request.path(), request.query(), request.headers(), body, request.secure(), request.origin()), (Responder) socket)));
+          body -> work(request, socket, () -> serve(new HttpRequest("POST", request.path(), request.query(), request.headers(), body, request.secure(), request.origin()), (Responder) socket)));
     } else {
       serve(request, (Responder) socket);
     }

@@ -127,6 +127,9 @@ final class JsonCheck {
     if (!raw.startsWith("\"")) {
       return raw;
     }
+    if (raw.indexOf('\\') < 0) {
+      return raw.substring(1, raw.length() - 1);
+    }
     StringBuilder out = new StringBuilder(raw.length());
     for (int i = 1; i < raw.length() - 1; i++) {
       char c = raw.charAt(i);

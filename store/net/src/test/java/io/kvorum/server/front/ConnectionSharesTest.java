@@ -8,9 +8,11 @@ import io.kvorum.server.share.Ledger;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http.DefaultFullHttpRequest;
+import io.netty.handler.codec.http.DefaultHttpRequest;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.LastHttpContent;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,6 +25,11 @@ class ConnectionSharesTest {
     @Override
     public boolean mustYield(Client client) {
       return hasFairShares;
+    }
+
+    @Override
+    public long refusalDelayNanos(Client client, long requestBytes) {
+      return requestBytes;
     }
   }
 
@@ -99,6 +106,37 @@ class ConnectionSharesTest {
         .contains("the user \\\"buggy\\\" may hold at most 98 connections");
     assertThat(refusalOfHttpRequest("shop")).isNull();
     assertThat(openAfter(ConnectionShares.PROVISIONAL_SECONDS)).isEqualTo(98 + 1);
+  }
+
+  @Test
+  void sharesThatAreTurnedOnDuringALeakRefuseOnlyTheLeak() {
+    ledger.enforceWhen(() -> false, _ -> false);
+    Account buggy = ledger.account(Client.ofUser("buggy"));
+    IntStream.range(0, 200).forEach(_ -> assertThat(connect().identify(buggy).isOk()).isTrue());
+    ledger.enforceWhen(() -> true, _ -> false);
+    assertThat(connect().identify(buggy).isOk()).isFalse();
+    assertThat(connect().identify(ledger.account(Client.ofUser("shop"))).isOk()).isTrue();
+  }
+
+  @Test
+  void aLargeBodyThatCouldNotWaitIsRefusedUnreadAndLate() {
+    int large = InboundBudget.LARGE_BYTES;
+    InboundBudget memory = new InboundBudget(ledger, 8L * large, () -> 0);
+    for (int bytes : new int[] {large, large, large - 1, large}) {
+      connect();
+      EmbeddedChannel channel = all.getLast();
+      channel.pipeline().addLast(new BodyLimits(memory.forConnection(channel)));
+      var request = new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.POST, "/v3/kv/put");
+      request.headers().set("Authorization", "buggy").setInt("Content-Length", bytes);
+      channel.writeInbound(request, LastHttpContent.EMPTY_LAST_CONTENT);
+    }
+    assertThat(memory.heldBytes()).isEqualTo(3L * large - 1);
+    assertThat(all.getLast().outboundMessages()).isEmpty();
+    assertThat(openAfter(0)).isEqualTo(4);
+    assertThat(openAfter(1)).isEqualTo(3);
+    FullHttpResponse refusal = all.getLast().readOutbound();
+    assertThat(refusal.content().toString(StandardCharsets.UTF_8))
+        .contains("buggy", "at most 131072 bytes of request memory");
   }
 
   @Test

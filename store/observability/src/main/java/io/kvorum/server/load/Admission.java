@@ -3,6 +3,7 @@ package io.kvorum.server.load;
 import io.kvorum.protocol.internal.ClientDemand;
 import io.kvorum.protocol.internal.Demands;
 import io.kvorum.server.config.AdmissionConfig;
+import io.kvorum.server.front.ClientConnection;
 import io.kvorum.server.front.ConnectionShares;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
@@ -23,7 +24,8 @@ public final class Admission implements MetricSource, ConnectionShares.Schedulin
   /** How often a member tells the others about its active clients. */
   public static final long DEMAND_MILLIS = 200;
 
-  private static final int DELAYED_REFUSALS_MAX = 1_024;
+  private static final int DELAYED_TASKS_MAX = 2_048;
+  private static final long REFUSAL_NANOS_PER_BYTE = 50;
   private static final int WAITING_REQUESTS_MAX = 4_096;
   private static final long TICK_MILLIS = 2;
 
@@ -37,7 +39,7 @@ public final class Admission implements MetricSource, ConnectionShares.Schedulin
   private final ScheduledExecutorService timer;
   private final LongAdder queued = new LongAdder();
   private final LongAdder refused = new LongAdder();
-  private final Semaphore delayedRefusals = new Semaphore(DELAYED_REFUSALS_MAX);
+  private final Semaphore delayedTasks = new Semaphore(DELAYED_TASKS_MAX);
   private volatile AdmissionConfig config = AdmissionConfig.OFF;
   private boolean ticking;
 
@@ -112,6 +114,10 @@ public final class Admission implements MetricSource, ConnectionShares.Schedulin
     return all.build();
   }
 
+  void setMembers(int count) {
+    queue.members = Math.max(1, count);
+  }
+
   /** Takes another member's {@link #demands}. */
   synchronized void addDemands(Demands demands) {
     for (ClientDemand demand : demands.getClientsList()) {
@@ -121,24 +127,39 @@ public final class Admission implements MetricSource, ConnectionShares.Schedulin
     }
   }
 
-  /** Sends an error, and does so late if the client keeps being refused while others are active. */
-  void sendRefusal(Client client, long requestBytes, ScheduledExecutorService loop, Runnable send) {
-    long nanos;
-    synchronized (this) {
-      nanos = queue.refusalDelayNanos(client, requestBytes, System.nanoTime());
+  @Override
+  public long refusalDelayNanos(Client client, long requestBytes) {
+    return delayNanos(
+        client, Expense.REFUSAL, Expense.REFUSAL.nanos + requestBytes * REFUSAL_NANOS_PER_BYTE);
+  }
+
+  long delayNanos(Client client, Expense expense, long workNanos) {
+    if (!mustYield(client)) {
+      return 0;
     }
-    if (nanos == 0 || !delayedRefusals.tryAcquire()) {
-      send.run();
+    synchronized (this) {
+      return queue.delayNanos(client, expense, workNanos, System.nanoTime());
+    }
+  }
+
+  /** Runs a short task after a delay, or at once if too many wait. The connection may be null. */
+  void runAfter(long nanos, ClientConnection connection, Runnable task) {
+    if (nanos == 0 || !delayedTasks.tryAcquire()) {
+      task.run();
       return;
     }
-    var _ =
-        loop.schedule(
-            () -> {
-              delayedRefusals.release();
-              send.run();
-            },
-            nanos,
-            TimeUnit.NANOSECONDS);
+    Runnable due =
+        () -> {
+          delayedTasks.release();
+          task.run();
+        };
+    try {
+      var _ =
+          (connection == null ? timer : connection.eventLoop())
+              .schedule(due, nanos, TimeUnit.NANOSECONDS);
+    } catch (RejectedExecutionException stopping) {
+      due.run();
+    }
   }
 
   synchronized int sharePercent(Client client) {

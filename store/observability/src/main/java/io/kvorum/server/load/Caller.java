@@ -17,9 +17,13 @@ import io.kvorum.server.share.Ledger;
  */
 record Caller(Account account, Client origin, String remote, Attributes attributes) {
   static Caller of(Ledger ledger, CallOrigin call, Attributes connection) {
+    Account origin = ledger.account(clientOf(call));
+    return of(origin, origin.client(), call.address(), connection);
+  }
+
+  static Client clientOf(CallOrigin call) {
     String name = AccessInterceptor.commonName(call.certificate());
-    Client origin = name == null ? Client.at(call.address()) : Client.ofUser(name);
-    return of(ledger.account(origin), origin, call.address(), connection);
+    return name == null ? Client.at(call.address()) : Client.ofUser(name);
   }
 
   private static Caller of(Account account, Client origin, String remote, Attributes connection) {

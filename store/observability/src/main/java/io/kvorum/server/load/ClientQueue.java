@@ -3,6 +3,7 @@ package io.kvorum.server.load;
 import com.google.protobuf.ByteString;
 import io.kvorum.server.base.TimeShare;
 import io.kvorum.server.share.Client;
+import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -22,7 +23,7 @@ final class ClientQueue {
 
   final Client client;
   final TimeShare share;
-  final TimeShare refusals;
+  final Map<Expense, TimeShare> expenses = new EnumMap<>(Expense.class);
 
   /** All waiting tickets, oldest first. */
   final SequencedSet<Ticket> waiting = new LinkedHashSet<>();
@@ -50,7 +51,6 @@ final class ClientQueue {
   ClientQueue(Client client, long now) {
     this.client = client;
     this.share = new TimeShare(now);
-    this.refusals = new TimeShare(now);
     this.neededUntil = now;
     this.rateReadyAt = now - BURST_NANOS;
   }

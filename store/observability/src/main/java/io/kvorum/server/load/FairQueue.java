@@ -2,6 +2,7 @@ package io.kvorum.server.load;
 
 import io.kvorum.server.base.TimeShare;
 import io.kvorum.server.config.AdmissionConfig;
+import io.kvorum.server.front.InboundBudget;
 import io.kvorum.server.load.Ticket.Kind;
 import io.kvorum.server.load.Ticket.State;
 import io.kvorum.server.share.Client;
@@ -34,7 +35,7 @@ import java.util.concurrent.TimeUnit;
  * </ol>
  */
 final class FairQueue {
-  static final long LARGE_BYTES = 64 << 10;
+  static final long LARGE_BYTES = InboundBudget.LARGE_BYTES;
   static final int SHARED_WINDOW = 64;
   static final long SHARED_WINDOW_BYTES = 256 << 10;
   static final long ACTIVE_NANOS_EACH = TimeUnit.MILLISECONDS.toNanos(50);
@@ -47,10 +48,8 @@ final class FairQueue {
 
   private static final int ALONE_LANE_FACTOR = 4;
 
-  // At a share of 10 %, these allow 100 small refusals or 2 MB of refused requests in a second.
-  private static final long REFUSAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
-  private static final long REFUSAL_NANOS_PER_BYTE = 50;
-  private static final long REFUSAL_DELAY_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+  /** Delays end together, so that their requests share a log write and a flush. */
+  private static final long DELAY_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private static final long FORGET_NANOS = TimeUnit.MINUTES.toNanos(5);
 
@@ -81,6 +80,9 @@ final class FairQueue {
 
   /** The active clients of the other members, which share the Raft log with this one. */
   final Demand remote;
+
+  /** A large write takes the time of all members, and its client has a share on each of them. */
+  volatile int members = 1;
 
   FairQueue(Bounds bounds, long now) {
     this.bounds = bounds;
@@ -185,9 +187,8 @@ final class FairQueue {
       if (served && costBytes < LARGE_BYTES && ticket.kind != Kind.PIECE) {
         markActive(ticket.owner, now);
       } else if (costBytes >= LARGE_BYTES && competes(ticket.owner, now)) {
-        // Sending takes about a nanosecond for each byte, after the request has ended here.
-        long workNanos = (ticket.large ? now - ticket.startedAt : 0) + costBytes;
-        ticket.owner.share.charge(now, workNanos, sharePercent(ticket.owner.client, now));
+        ticket.owner.share.charge(
+            now, workNanos(ticket, costBytes, now), sharePercent(ticket.owner.client, now));
       }
       startSmall(ticket.owner, now);
       if (ticket.large) {
@@ -195,6 +196,12 @@ final class FairQueue {
       }
     }
     ticket.state = State.DONE;
+  }
+
+  private long workNanos(Ticket ticket, long costBytes, long now) {
+    // Sending takes about a nanosecond for each byte, after the request has ended here.
+    long nanos = (ticket.large ? now - ticket.startedAt : 0) + costBytes;
+    return ticket.bytes >= LARGE_BYTES ? nanos * members : nanos;
   }
 
   private void markActive(ClientQueue queue, long now) {
@@ -211,14 +218,15 @@ final class FairQueue {
         && (!isAlone(queue.client, now) || backlogged.size() > (queue.waiting.isEmpty() ? 0 : 1));
   }
 
-  /**
-   * Counts a refused request, and returns how long its error waits, which slows a loop of retries.
-   */
-  long refusalDelayNanos(Client client, long requestBytes, long now) {
-    TimeShare refusals = queueOf(client, now).refusals;
-    refusals.charge(
-        now, REFUSAL_NANOS + requestBytes * REFUSAL_NANOS_PER_BYTE, sharePercent(client, now));
-    return Math.clamp(refusals.restNanos(now), 0, REFUSAL_DELAY_NANOS_MAX);
+  /** Counts work, and returns how long the client must wait to stay within its share. */
+  long delayNanos(Client client, Expense expense, long workNanos, long now) {
+    TimeShare share =
+        queueOf(client, now)
+            .expenses
+            .computeIfAbsent(expense, _ -> new TimeShare(now, expense.delayNanosMax));
+    share.charge(now, workNanos, sharePercent(client, now));
+    long rest = share.restNanos(now);
+    return rest <= 0 ? 0 : rest + Math.floorMod(-now - rest, DELAY_STEP_NANOS);
   }
 
   /** Ends a ticket unless it runs: its work goes on although its client has gone. */

@@ -16,6 +16,7 @@ import io.kvorum.server.share.Ledger;
 import io.kvorum.server.watch.WatchClient;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongUnaryOperator;
 
 /**
  * Counts every call of the client ports, and lets it wait for its turn. It runs before the other
@@ -29,12 +30,19 @@ public final class LoadInterceptor implements ServerInterceptor {
   final RowKeyCache rows = new RowKeyCache();
 
   private final Access access;
+  private final LongUnaryOperator keysOfLease;
 
   /** Bounded, because unknown methods never reach an interceptor. */
   private final Map<String, MeteredMethod> methods = new ConcurrentHashMap<>();
 
   public LoadInterceptor(
-      Access access, Ledger ledger, LoadTable table, SlowRequests slow, Admission admission) {
+      Access access,
+      Ledger ledger,
+      LoadTable table,
+      SlowRequests slow,
+      Admission admission,
+      LongUnaryOperator keysOfLease) {
+    this.keysOfLease = keysOfLease;
     this.ledger = ledger;
     this.access = access;
     this.table = table;
@@ -51,31 +59,52 @@ public final class LoadInterceptor implements ServerInterceptor {
       methods.put(method.fullName(), method);
     }
     ClientConnection connection = call.getAttributes().get(ClientConnection.KEY);
-    Caller last = connection == null ? null : (Caller) connection.attachment();
-    if (last == null) {
-      last = Caller.of(ledger, CallOrigin.of(call, headers), call.getAttributes());
+    ConnectionState state = connection == null ? null : (ConnectionState) connection.attachment();
+    if (state == null) {
+      state =
+          new ConnectionState(
+              Caller.of(ledger, CallOrigin.of(call, headers), call.getAttributes()));
+      if (connection != null) {
+        connection.attach(state);
+      }
     }
     String token =
         access.enabled() && method.role() != MeteredMethod.Role.LOGIN
             ? AccessInterceptor.token(headers)
             : null;
     String user = userOf(token);
-    Caller caller = last.as(ledger, user);
-    String unknownToken = user.isEmpty() ? token : null;
+    Caller caller = state.latestCaller.as(ledger, user);
+    state.latestCaller = caller;
+    String unknownToken =
+        user.isEmpty() && token != null && access.mayBecomeValid(token) ? token : null;
     MeteredCall<Q, R> metered = new MeteredCall<>(this, call, method, caller, unknownToken);
-    if (connection != null) {
-      connection.attach(caller);
-      Status room = unknownToken == null ? identify(connection, caller, method) : Status.OK;
-      if (!room.isOk()) {
-        metered.close(room, new Metadata());
-        return metered.listener(new ServerCall.Listener<>() {});
-      }
+    Status room =
+        connection == null || (token != null && user.isEmpty())
+            ? Status.OK
+            : identify(connection, caller, method);
+    // Another client may become active while a stream is open.
+    if (method.unary() ? admission.mustYield(caller.client()) : admission.hasFairShares()) {
+      PacedCall<Q, R> paced = new PacedCall<>(metered, admission, keysOfLease, connection, state);
+      return metered.listener(paced.listener(admit(room, metered, paced, headers, next)));
     }
-    if (method.queues() && admission.isEnabled()) {
-      QueuedCall<Q, R> queued = new QueuedCall<>(metered, admission);
-      return metered.listener(queued.listener(start(metered, queued, headers, next)));
+    return metered.listener(admit(room, metered, metered, headers, next));
+  }
+
+  private <Q, R> ServerCall.Listener<Q> admit(
+      Status room,
+      MeteredCall<Q, R> metered,
+      ServerCall<Q, R> call,
+      Metadata headers,
+      ServerCallHandler<Q, R> next) {
+    if (!room.isOk()) {
+      call.close(room, new Metadata());
+      return new ServerCall.Listener<>() {};
     }
-    return metered.listener(start(metered, metered, headers, next));
+    if (metered.method().queues() && admission.isEnabled()) {
+      QueuedCall<Q, R> queued = new QueuedCall<>(call, metered, admission);
+      return queued.listener(start(metered, queued, headers, next));
+    }
+    return start(metered, call, headers, next);
   }
 
   /** Counts a connection for its client, as soon as a call shows who that is. */
@@ -103,7 +132,7 @@ public final class LoadInterceptor implements ServerInterceptor {
               call,
               headers,
               next);
-      case LEASE, LOGIN ->
+      case GRANT, KEEP_ALIVE, LOGIN ->
           Contexts.interceptCall(
               Context.current().withValue(Account.CURRENT, () -> metered.caller().account()),
               call,

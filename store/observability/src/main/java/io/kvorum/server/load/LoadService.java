@@ -106,6 +106,7 @@ public final class LoadService implements BindableService {
    * Admission#DEMAND_MILLIS}.
    */
   public void shareDemand() {
+    meter.admission.setMembers(members.view().members().size());
     Demands demands = meter.admission.demands();
     if (meter.admission.hasFairShares() && demands.getClientsCount() > 0) {
       members.view().members().keySet().stream()

@@ -11,6 +11,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.kvorum.protocol.v1.SlowRequest;
 import io.kvorum.server.front.ClientConnection;
+import io.kvorum.server.share.Client;
 
 /**
  * Counts one call. A unary call is counted once, when it ends. That happens on its event loop, and
@@ -25,7 +26,6 @@ final class MeteredCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   // counts of a cancelled call may therefore lack a response that was just being sent.
   private Caller caller;
   private String unknownToken;
-  private boolean closing;
   private RowKey row;
   private RequestSummary request = RequestSummary.NONE;
   private long requestBytes;
@@ -72,6 +72,15 @@ final class MeteredCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     return caller().attributes();
   }
 
+  /** Unlike {@link #caller}, this changes nothing, so any thread may call it. */
+  Client client() {
+    return caller.client();
+  }
+
+  long ageNanos() {
+    return System.nanoTime() - began;
+  }
+
   RowKey row() {
     if (row == null) {
       row = new RowKey(caller().client(), method.name(), ByteString.EMPTY);
@@ -94,9 +103,6 @@ final class MeteredCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
 
   @Override
   public void sendMessage(R response) {
-    if (closing) {
-      return;
-    }
     long bytes = RequestSummary.bytes(response);
     responseBytes += bytes;
     count += RequestSummary.count(response);
@@ -108,29 +114,8 @@ final class MeteredCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
 
   @Override
   public void close(Status status, Metadata trailers) {
-    if (closing) {
-      return;
-    }
     code = status.getCode();
-    ClientConnection connection =
-        isRefusal(code) ? getAttributes().get(ClientConnection.KEY) : null;
-    if (connection != null && load.admission.mustYield(caller.client())) {
-      closing = true;
-      load.admission.sendRefusal(
-          caller.client(),
-          requestBytes,
-          connection.eventLoop(),
-          () -> super.close(status, trailers));
-    } else {
-      super.close(status, trailers);
-    }
-  }
-
-  private static boolean isRefusal(Status.Code code) {
-    return switch (code) {
-      case RESOURCE_EXHAUSTED, PERMISSION_DENIED, UNAUTHENTICATED, INVALID_ARGUMENT -> true;
-      default -> false;
-    };
+    super.close(status, trailers);
   }
 
   ServerCall.Listener<Q> listener(ServerCall.Listener<Q> service) {
@@ -175,7 +160,7 @@ final class MeteredCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   }
 
   private void ended() {
-    long nanos = System.nanoTime() - began;
+    long nanos = ageNanos();
     // Clients end their watches and keep-alives by cancelling them.
     boolean failed = code != Status.Code.OK && (method.timed() || code != Status.Code.CANCELLED);
     int flags = outcome | (failed ? Counts.FAILED : 0);

@@ -18,8 +18,10 @@ record MeteredMethod(
     /** Its events are counted by watcher. */
     WATCH,
     /** Its service needs the caller's account in the context. */
-    LEASE,
-    /** As {@link #LEASE}, but its connection has no known client yet. */
+    GRANT,
+    /** As {@link #GRANT}. */
+    KEEP_ALIVE,
+    /** As {@link #GRANT}, but its connection has no known client yet. */
     LOGIN,
     /** It works also on a connection beyond its client's share. */
     HEALTH,
@@ -41,7 +43,8 @@ record MeteredMethod(
         kv || (unary && (name.startsWith("Lease/") || name.startsWith("Leases/"))),
         switch (name) {
           case "Watch/Watch" -> Role.WATCH;
-          case "Lease/LeaseGrant", "Lease/LeaseKeepAlive", "Leases/PutWithLease" -> Role.LEASE;
+          case "Lease/LeaseGrant", "Leases/PutWithLease" -> Role.GRANT;
+          case "Lease/LeaseKeepAlive" -> Role.KEEP_ALIVE;
           case "Auth/Authenticate" -> Role.LOGIN;
           case "Health/Check", "Health/Watch" -> Role.HEALTH;
           default -> Role.OTHER;

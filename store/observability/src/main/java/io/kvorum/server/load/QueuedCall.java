@@ -66,8 +66,8 @@ final class QueuedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements
   private volatile boolean ended;
   private volatile boolean served;
 
-  QueuedCall(MeteredCall<Q, R> call, Admission admission) {
-    super(call);
+  QueuedCall(ServerCall<Q, R> delegate, MeteredCall<Q, R> call, Admission admission) {
+    super(delegate);
     this.call = call;
     this.admission = admission;
     this.connection = call.getAttributes().get(ClientConnection.KEY);

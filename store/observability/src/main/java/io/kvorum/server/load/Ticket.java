@@ -13,7 +13,10 @@ final class Ticket {
     GET,
     /** It reads or deletes a range, whose size only earlier requests can tell. */
     RANGE,
-    /** It continues a streamed range. It is large, is never refused, and has paid its rate. */
+    /**
+     * It continues a streamed range, or parses JSON. It is large, is never refused, and has paid
+     * its rate.
+     */
     PIECE
   }
 

@@ -125,15 +125,34 @@ class FairQueueTest {
   }
 
   @Test
+  void aLargeWriteCountsOnceForEachMember() {
+    queue.members = 3;
+    for (Kind kind : List.of(Kind.RANGE, Kind.POINT)) {
+      queue.remote.extend(Client.ofUser("shop"), now + SECOND);
+      long requestBytes = kind == Kind.POINT ? MEBIBYTE : 10;
+      Ticket first = submit(kind.name(), "/a/", kind, requestBytes);
+      pass(50 * MILLISECOND);
+      queue.finish(first, MEBIBYTE, true, now);
+      Ticket second = submit(kind.name(), "/a/", kind, requestBytes);
+      assertThat(second.state).isEqualTo(kind == Kind.POINT ? State.WAITING : State.RUNNING);
+      queue.finish(second, MEBIBYTE, true, now);
+    }
+  }
+
+  @Test
   void onlyRepeatedRefusalsAreDelayed() {
     serve("quiet");
     long[] delays =
         LongStream.range(0, 1_000)
-            .map(_ -> queue.refusalDelayNanos(Client.ofUser("flood"), 10, now))
+            .map(
+                _ ->
+                    queue.delayNanos(
+                        Client.ofUser("flood"), Expense.REFUSAL, Expense.REFUSAL.nanos, now))
             .toArray();
     assertThat(delays[90]).isZero();
-    assertThat(delays[999]).isEqualTo(SECOND);
-    assertThat(queue.refusalDelayNanos(Client.ofUser("quiet"), 10, now)).isZero();
+    assertThat(delays[999]).isEqualTo(3 * SECOND);
+    assertThat(queue.delayNanos(Client.ofUser("quiet"), Expense.REFUSAL, 1, now)).isZero();
+    assertThat(queue.delayNanos(Client.ofUser("flood"), Expense.GRANT, 1, now)).isZero();
   }
 
   @Test

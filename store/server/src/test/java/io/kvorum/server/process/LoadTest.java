@@ -283,6 +283,13 @@ class LoadTest {
       String json = "{\"key\":\"YS8=\",\"range_end\":\"YTA=\",\"limit\":2}";
       assertThat(post(member, tokens.get("reader"), "/v3/kv/range", json)).isEqualTo(200);
 
+      // Large bodies take turns to be parsed, and a malformed one gives its turn back.
+      for (int i = 0; i < 8; i++) {
+        String padded = " ".repeat(100 << 10) + json;
+        assertThat(post(member, tokens.get("reader"), "/v3/kv/range", padded)).isEqualTo(200);
+        assertThat(post(member, tokens.get("reader"), "/v3/kv/range", "{" + padded)).isEqualTo(400);
+      }
+
       var watch = WatchGrpc.newBlockingV2Stub(reader).watch();
       watch.write(watchFromStart("a/", "a0"));
       List<String> keys = new ArrayList<>();
