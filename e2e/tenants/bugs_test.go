@@ -34,6 +34,8 @@ type bug struct {
 	anonymous bool
 	// At least stepsMin steps must succeed. stepsMax bounds a leak that the member does not stop.
 	stepsMin, stepsMax int64
+	// cycle is the shortest period of the benchmark that includes all that the bug does.
+	cycle time.Duration
 	// refusal is a regular expression that one of buggy's errors must match.
 	refusal string
 	// Top must have a row for the resource (or one of "a|b") and the owner (default: buggy) that shown accepts.
@@ -57,7 +59,7 @@ func shareExceeded(owner, noun string) string {
 func allBugs() []bug {
 	const user = `user "buggy"`
 	return []bug{
-		{name: "lease-keys", step: (*worker).attachKeys, workers: 1, connections: 1, stepsMin: 100,
+		{name: "lease-keys", step: (*worker).attachKeys, workers: 1, connections: 1, stepsMin: 100, cycle: 25 * time.Second,
 			refusal: shareExceeded(user, "keys"), resource: "lease-keys", shown: fullAndRefused},
 		{name: "unread-events", step: (*worker).ignoreEvents, workers: 1, connections: 1, stepsMin: ignoredStreams + 4, stepsMax: ignoredStreams + 32,
 			resource: "event-memory", shown: full},

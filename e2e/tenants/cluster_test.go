@@ -39,7 +39,7 @@ type cluster struct {
 	reusable bool
 }
 
-func startCluster(t testing.TB) *cluster {
+func startCluster(t testing.TB, extra ...string) *cluster {
 	must(t, require(*server != "", "name the server's executable with -server"), "start")
 	dir, err := os.MkdirTemp(*logs, "tenants")
 	must(t, err, "create a directory")
@@ -63,7 +63,7 @@ func startCluster(t testing.TB) *cluster {
 		// No token expires during a run, so a token that ends was evicted.
 		c.Extra = append([]string{"--fair-shares", "--quota-backend-bytes=67108864", "--bcrypt-cost=4", "--auth-token-ttl=86400",
 			"--audit-log-path=" + filepath.Join(auditDir(m), "audit.log"), "--audit-log-maxsize=16", "--audit-log-maxbackup=3"},
-			strings.Fields(*flags)...)
+			slices.Concat(extra, strings.Fields(*flags))...)
 		must(t, c.Start(m), "start "+m.Name)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), local.StartLimit)

@@ -12,10 +12,11 @@ import (
 )
 
 var (
-	phase  = flag.Duration("phase", 5*time.Second, "benchmark: the duration of each idle and each loaded period")
-	warmUp = flag.Duration("warm-up", 30*time.Second, "benchmark: how long shop works at full speed first")
-	ramp   = flag.Duration("ramp", time.Second, "benchmark: the unmeasured time before each period")
-	rate   = flag.Int("rate", 100, "benchmark: shop's gets per second, and its puts per second")
+	phase     = flag.Duration("phase", 5*time.Second, "benchmark: the duration of each idle and each loaded period")
+	warmUp    = flag.Duration("warm-up", 30*time.Second, "benchmark: how long shop works at full speed first")
+	ramp      = flag.Duration("ramp", time.Second, "benchmark: the unmeasured time before each period")
+	bugWarmUp = flag.Duration("bug-warm-up", 5*time.Second, "benchmark: how long each bug runs unmeasured, for the JIT compiler")
+	rate      = flag.Int("rate", 100, "benchmark: shop's gets per second, and its puts per second")
 )
 
 const (
@@ -74,22 +75,32 @@ func (s scenario) benchmark(b *testing.B, c *cluster) {
 			b.Errorf("harm: %s", line)
 		}
 	}()
-	for b.Loop() {
-		idle.measure(b.Context(), shop, &harm)
+	runBugs := func(into *latencies, duration time.Duration) {
 		applications := launch(b, s.bugs, members, lowestPriority)
 		for _, a := range applications {
 			must(b, a.begin(), "start the bug")
 		}
-		loaded.measure(b.Context(), shop, &harm)
+		into.measure(b.Context(), shop, duration, &harm)
 		for _, a := range applications {
 			must(b, a.stop(), "stop the bug")
 			p := a.progress.Load()
 			b.Logf("%s (leader: %t): %s", a.bug.name, s.target == 0, p)
-			if p.Steps == 0 && len(p.Errors) == 0 {
+			if p.Steps == 0 && (a.bug.stepsMin > 0 || len(p.Errors) == 0) {
 				b.Errorf("%s made no step; use a quiet machine or a longer -phase", a.bug.name)
 			}
 		}
 		must(b, c.cleanUp(b.Context(), func(int64) {}), "clean up after buggy")
+	}
+	var cycle time.Duration
+	for _, bug := range s.bugs {
+		cycle = max(cycle, bug.cycle)
+	}
+	if *bugWarmUp > 0 {
+		runBugs(new(latencies), max(*bugWarmUp, cycle))
+	}
+	for b.Loop() {
+		idle.measure(b.Context(), shop, *phase, &harm)
+		runBugs(&loaded, max(*phase, cycle))
 	}
 	b.ReportMetric(0, "ns/op")
 	for i, method := range []string{"get", "put"} {
@@ -105,13 +116,13 @@ func (s scenario) benchmark(b *testing.B, c *cluster) {
 }
 
 // measure adds one period. No request waits for an earlier one, so that a stall counts in full.
-func (l *latencies) measure(ctx context.Context, shop *client, harm *errorCounts) {
+func (l *latencies) measure(ctx context.Context, shop *client, duration time.Duration, harm *errorCounts) {
 	calls := [2]func(context.Context) error{
 		func(ctx context.Context) error { return shop.get(ctx, measuredKey, 0) },
 		func(ctx context.Context) error { return errorOf(shop.put(ctx, measuredKey, 256, 0)) },
 	}
 	interval := time.Second / time.Duration(2**rate)
-	took := make([]time.Duration, (*ramp+*phase)/interval)
+	took := make([]time.Duration, (*ramp+duration)/interval)
 	var all sync.WaitGroup
 	began := time.Now()
 	for n := range took {

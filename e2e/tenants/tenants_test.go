@@ -54,7 +54,8 @@ func TestAFaultyApplicationDoesNotHarmAnother(t *testing.T) {
 			if c != nil {
 				c.KillAll()
 			}
-			c = startCluster(t)
+			// With five times the default share, buggy causes more load and reaches its limits sooner.
+			c = startCluster(t, "--fair-share-percent=50")
 		}
 		t.Run(s.name, func(t *testing.T) { s.run(t, c) })
 	}
