@@ -34,9 +34,15 @@ final class StreamExchange extends ClientCall.Listener<Message> {
 
   void start(Metadata metadata) {
     call.start(this, metadata);
-    responder.onGone(() -> call.cancel("the HTTP connection was closed", null));
+    responder.onGone(() -> cancel("the HTTP connection was closed"));
     call.request(1);
     send();
+  }
+
+  /** gRPC forbids sending on a cancelled call. */
+  private synchronized void cancel(String reason) {
+    requestsDone = true;
+    call.cancel(reason, null);
   }
 
   /** Sends what there is to send. */
@@ -67,7 +73,7 @@ final class StreamExchange extends ClientCall.Listener<Message> {
     byte[] line = forms.resultLine(message);
     if (line.length > OutboundBudget.SMALL_BYTES && !responder.reserve(line.length)) {
       refused = true;
-      call.cancel("no memory for the response", null);
+      cancel("no memory for the response");
       return;
     }
     begin();

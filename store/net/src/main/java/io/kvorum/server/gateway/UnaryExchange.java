@@ -41,11 +41,11 @@ final class UnaryExchange extends ClientCall.Listener<Message> {
 
   void start(Metadata metadata, Message request) {
     call.start(this, metadata);
-    responder.onGone(() -> call.cancel("the HTTP connection was closed", null));
     // A second answer would be an error; asking for it lets the call end.
     call.request(2);
     call.sendMessage(request);
     call.halfClose();
+    responder.onGone(() -> call.cancel("the HTTP connection was closed", null));
   }
 
   /** What an agent says about its answer; members say nothing there. */
