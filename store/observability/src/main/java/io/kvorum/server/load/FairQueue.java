@@ -51,6 +51,9 @@ final class FairQueue {
   /** Delays end together, so that their requests share a log write and a flush. */
   private static final long DELAY_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
+  /** A request for single keys that takes longer has waited for the network or for other work. */
+  private static final long POINT_NANOS_PER_BYTE_MAX = 20;
+
   private static final long FORGET_NANOS = TimeUnit.MINUTES.toNanos(5);
 
   /**
@@ -199,8 +202,12 @@ final class FairQueue {
   }
 
   private long workNanos(Ticket ticket, long costBytes, long now) {
+    long elapsed = ticket.large ? now - ticket.startedAt : 0;
+    if (ticket.kind == Kind.POINT || ticket.kind == Kind.GET) {
+      elapsed = Math.min(elapsed, costBytes * POINT_NANOS_PER_BYTE_MAX);
+    }
     // Sending takes about a nanosecond for each byte, after the request has ended here.
-    long nanos = (ticket.large ? now - ticket.startedAt : 0) + costBytes;
+    long nanos = elapsed + costBytes;
     return ticket.bytes >= LARGE_BYTES ? nanos * members : nanos;
   }
 

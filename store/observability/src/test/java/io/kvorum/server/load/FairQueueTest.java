@@ -129,13 +129,25 @@ class FairQueueTest {
     queue.members = 3;
     for (Kind kind : List.of(Kind.RANGE, Kind.POINT)) {
       queue.remote.extend(Client.ofUser("shop"), now + SECOND);
-      long requestBytes = kind == Kind.POINT ? MEBIBYTE : 10;
+      long requestBytes = kind == Kind.POINT ? 2 * MEBIBYTE : 10;
       Ticket first = submit(kind.name(), "/a/", kind, requestBytes);
       pass(50 * MILLISECOND);
-      queue.finish(first, MEBIBYTE, true, now);
+      queue.finish(first, 2 * MEBIBYTE, true, now);
       Ticket second = submit(kind.name(), "/a/", kind, requestBytes);
       assertThat(second.state).isEqualTo(kind == Kind.POINT ? State.WAITING : State.RUNNING);
       queue.finish(second, MEBIBYTE, true, now);
+    }
+  }
+
+  @Test
+  void aSlowCommitIsNotTheFaultOfTheWrite() {
+    queue.members = 3;
+    for (int i = 0; i < 20; i++) {
+      queue.remote.extend(Client.ofUser("shop"), now + SECOND);
+      Ticket put = submit("burst", "/a/", Kind.POINT, 70_000);
+      assertThat(put.state).isEqualTo(State.RUNNING);
+      pass(50 * MILLISECOND);
+      queue.finish(put, 70_000, true, now);
     }
   }
 
