@@ -73,6 +73,11 @@ public record Selection(Iterable<Record> records, long count, boolean more) {
     return StreamSupport.stream(Spliterators.spliteratorUnknownSize(records, Spliterator.ORDERED), false);
   }
 
+  /** Whether a filter or an order may visit all keys of the range, whatever the limit is. */
+  public static boolean visitsAllKeys(RangeRequest request) {
+    return request.getSortTarget() != SortTarget.KEY || request.getSortOrder() == SortOrder.DESCEND || isFiltered(request);
+  }
+
   /** Whether revisions decide too. */
   public static boolean isFiltered(RangeRequest request) {
     return request.getMinModRevision() != 0

@@ -39,6 +39,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -58,6 +59,7 @@ public final class KvService {
   private final RevisionWaits waits;
   private final ExecutorService readers;
   private final ApplyMeter meter;
+  private final BooleanSupplier sharesEnforced;
   private final ResponseBudget responses = ResponseBudget.ofProcess();
 
   /**
@@ -67,7 +69,7 @@ public final class KvService {
    * @param readers a small pool for linearizable reads of ranges
    */
   public KvService(Kernel kernel, Access access, RevisionWaits waits, ExecutorService readers) {
-    this(kernel, access, waits, readers, new ApplyMeter(Duration.ofDays(1)));
+    this(kernel, access, waits, readers, new ApplyMeter(Duration.ofDays(1)), () -> false);
   }
 
   /**
@@ -75,7 +77,8 @@ public final class KvService {
    *
    * @param meter counts what is read
    */
-  public KvService(Kernel kernel, Access access, RevisionWaits waits, ExecutorService readers, ApplyMeter meter) {
+  public KvService(Kernel kernel, Access access, RevisionWaits waits, ExecutorService readers, ApplyMeter meter, BooleanSupplier sharesEnforced) {
+    this.sharesEnforced = sharesEnforced;
     this.meter = meter;
     this.kernel = kernel;
     this.access = access;
@@ -242,6 +245,9 @@ public final class KvService {
       return;
     }
     Caller caller = access.caller();
+    if (sharesEnforced.getAsBoolean() && !scansFit(caller, request, observer)) {
+      return;
+    }
     switch (TxnKind.of(request)) {
       case WRITE -> {
         if (responseFits(caller, request, observer)) {
@@ -250,6 +256,24 @@ public final class KvService {
       }
       case LINEARIZABLE_READ -> kernel.reads().await(new WhenReadable(observer, TxnKind.isSmall(request), () -> readTxn(caller, request, observer, false)));
       case SERIALIZABLE_READ -> readTxn(caller, request, observer, true);
+    }
+  }
+
+  /** Fails the call and returns false if it scans too much. A caller without permission learns nothing of the number of keys. */
+  private boolean scansFit(Caller caller, TxnRequest request, StreamObserver<?> observer) {
+    RepeatedScans scans = new RepeatedScans(request);
+    if (!scans.needsCheck() || access.readTxn(caller, request) != null) {
+      return true;
+    }
+    try (ReadView view = store.view()) {
+      Status status = scans.check(view, caller.name());
+      if (!status.isOk()) {
+        Reply.fail(observer, status.asRuntimeException());
+      }
+      return status.isOk();
+    } catch (RuntimeException failure) {
+      Reply.broken(observer, failure);
+      return false;
     }
   }
 

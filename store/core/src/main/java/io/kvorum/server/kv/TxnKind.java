@@ -14,6 +14,9 @@ public enum TxnKind {
   /** It only reads, has at least one range, and all its ranges are serializable: the local state at once. */
   SERIALIZABLE_READ;
 
+  /** Without nesting, a transaction has at most this many comparisons and operations by default. */
+  private static final int SMALL_OPERATIONS_MAX = 256;
+
   /** Looks at all operations, nested ones too. */
   public static TxnKind of(TxnRequest request) {
     Ops ops = new Ops();
@@ -24,8 +27,21 @@ public enum TxnKind {
     return ops.ranges > 0 && ops.ranges == ops.serializable ? SERIALIZABLE_READ : LINEARIZABLE_READ;
   }
 
-  /** Whether it reads, compares or deletes a range of keys. */
-  public static boolean hasRanges(TxnRequest request) {
+  /** Returns the most comparisons and operations that it may run, including nested ones. */
+  public static int operations(TxnRequest request) {
+    return request.getCompareCount() + Math.max(operations(request.getSuccessList()), operations(request.getFailureList()));
+  }
+
+  private static int operations(List<RequestOp> ops) {
+    int sum = ops.size();
+    for (RequestOp op : ops) {
+      sum += op.hasRequestTxn() ? operations(op.getRequestTxn()) : 0;
+    }
+    return sum;
+  }
+
+  /** Whether it reads, compares or deletes a range of keys, or has very many operations. */
+  public static boolean visitsManyKeys(TxnRequest request) {
     return !isSmall(request) || deletesRange(request.getSuccessList()) || deletesRange(request.getFailureList());
   }
 
@@ -40,19 +56,23 @@ public enum TxnKind {
     return false;
   }
 
-  /** Whether it reads or compares single keys only: cheap enough to be answered on any thread. */
+  /** Whether it reads or compares only a few single keys: cheap enough to be answered on any thread. */
   static boolean isSmall(TxnRequest request) {
+    return operations(request) <= SMALL_OPERATIONS_MAX && singleKeys(request);
+  }
+
+  private static boolean singleKeys(TxnRequest request) {
     for (Compare compare : request.getCompareList()) {
       if (!compare.getRangeEnd().isEmpty()) {
         return false;
       }
     }
-    return isSmall(request.getSuccessList()) && isSmall(request.getFailureList());
+    return singleKeys(request.getSuccessList()) && singleKeys(request.getFailureList());
   }
 
-  private static boolean isSmall(List<RequestOp> ops) {
+  private static boolean singleKeys(List<RequestOp> ops) {
     for (RequestOp op : ops) {
-      if (op.hasRequestTxn() ? !isSmall(op.getRequestTxn()) : !op.getRequestRange().getRangeEnd().isEmpty()) {
+      if (op.hasRequestTxn() ? !singleKeys(op.getRequestTxn()) : !op.getRequestRange().getRangeEnd().isEmpty()) {
         return false;
       }
     }

@@ -185,7 +185,7 @@ final class Services {
     LeaseService leaseService = new LeaseService(clients, access, replica.lessor(), localLeases, calls, threads.timer(), random);
     List<ServerServiceDefinition> services =
         GrpcReflection.addTo(List.of(
-            new KvService(clients, access, replica.waits(), threads.readers(), replica.meter()).bind(),
+            new KvService(clients, access, replica.waits(), threads.readers(), replica.meter(), replica.ledger()::isEnforced).bind(),
             new WatchService(replica.watches(), Audit.recordingDenials(access::watch), access::principal).bindService(),
             leaseService.bindService(),
             new LeasesService(clients, access, replica.lessor(), () -> replica.members().view().featureLevel(), random).bindService(),

@@ -129,19 +129,16 @@ final class QueuedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements
     }
     costBytes = call.requestBytes();
     if (request instanceof TxnRequest txn) {
-      operations = Math.max(txn.getSuccessCount(), txn.getFailureCount());
+      operations = TxnKind.operations(txn);
+      costBytes += visitsKeys ? operations * VISITED_KEY_BYTES : 0;
     }
   }
 
   /** Whether the work grows with the keys of a range, even if the response is small. */
   private static boolean visitsKeys(Object request) {
     return switch (request) {
-      case RangeRequest range ->
-          isRange(range)
-              && (range.getSortTarget() != RangeRequest.SortTarget.KEY
-                  || range.getSortOrder() == RangeRequest.SortOrder.DESCEND
-                  || Selection.isFiltered(range));
-      case TxnRequest txn -> TxnKind.hasRanges(txn);
+      case RangeRequest range -> isRange(range) && Selection.visitsAllKeys(range);
+      case TxnRequest txn -> TxnKind.visitsManyKeys(txn);
       case DeleteRangeRequest delete -> !delete.getRangeEnd().isEmpty();
       default -> false;
     };
