@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -20,6 +21,11 @@ const (
 	largeKey   = "buggy/large"
 	pagePrefix = "buggy/pages/"
 	pageKeys   = 16
+
+	reportBatches = 16
+
+	// jobUser has a password of the default bcrypt cost, so that its checks queue up.
+	jobUser = "buggy-job"
 )
 
 // bug is an ordinary mistake of an application, and the evidence that it has had its full effect.
@@ -59,6 +65,8 @@ func shareExceeded(owner, noun string) string {
 func allBugs() []bug {
 	const user = `user "buggy"`
 	return []bug{
+		{name: "nested-transactions", step: (*worker).sendNestedTransaction, workers: 1, connections: 1, stepsMin: reportBatches + 3,
+			refusal: `share exceeded: the ` + user + ` may scan at most \d+ keys`},
 		{name: "lease-keys", step: (*worker).attachKeys, workers: 1, connections: 1, stepsMin: 100, cycle: 25 * time.Second,
 			refusal: shareExceeded(user, "keys"), resource: "lease-keys", shown: fullAndRefused},
 		{name: "unread-events", step: (*worker).ignoreEvents, workers: 1, connections: 1, stepsMin: ignoredStreams + 4, stepsMax: ignoredStreams + 32,
@@ -90,7 +98,7 @@ func allBugs() []bug {
 		{name: "connections", step: (*worker).leakConnection, workers: 4, connections: 1, stepsMin: 1, stepsMax: 2 * openFilesMax,
 			refusal: shareExceeded(user, "connections"), resource: "connections", shown: fullAndRefused},
 		{name: "wrong-password", step: (*worker).retryWrongPassword, workers: 1_200, connections: 4, anonymous: true, stepsMin: 1,
-			refusal: shareExceeded(user, "password"), resource: "password-checks", shown: fullAndRefused},
+			refusal: shareExceeded(`user "`+jobUser+`"`, "password"), resource: "password-checks", owner: jobUser, shown: fullAndRefused},
 		// Listed in full, this many transactions would rotate all audit files away.
 		{name: "huge-transactions", step: (*worker).sendHugeTransaction, workers: 2, connections: 2, anonymous: true, stepsMin: 40},
 		{name: "silent-connections", step: (*worker).leakSilentConnection, workers: 1, connections: 1, anonymous: true, stepsMin: openFilesMax, stepsMax: 16 * openFilesMax,
@@ -107,6 +115,7 @@ type worker struct {
 
 	lease             int64
 	keys, refusals    int
+	batches           int
 	leakedConnections int
 	stream            pb.Watch_WatchClient
 	tokens            []string
@@ -255,8 +264,24 @@ func invalid(err error) error {
 	return cmp.Or(err, errors.New("an invalid request was accepted"))
 }
 
+// sendNestedTransaction writes some keys, and then nests its reads to get around --max-txn-ops.
+// It takes turns between many gets, and a write that scans all its keys many times.
+func (w *worker) sendNestedTransaction() error {
+	const prefix, end, width = "buggy/report/", "buggy/report0", 60
+	if w.batches++; w.batches <= reportBatches {
+		return errorOf(w.Txn(w.ctx, puts(prefix, w.batches*100, 100, 0)))
+	}
+	read, txn := &pb.RangeRequest{Key: []byte(smallKey)}, &pb.TxnRequest{}
+	if w.batches%2 == 0 {
+		read, txn = &pb.RangeRequest{Key: []byte(prefix), RangeEnd: []byte(end), MaxModRevision: 1}, puts(prefix, 0, 1, 0)
+	}
+	inner := &pb.TxnRequest{Success: slices.Repeat([]*pb.RequestOp{{Request: &pb.RequestOp_RequestRange{RequestRange: read}}}, width)}
+	txn.Success = append(txn.Success, slices.Repeat([]*pb.RequestOp{{Request: &pb.RequestOp_RequestTxn{RequestTxn: inner}}}, width)...)
+	return errorOf(w.Txn(w.ctx, txn))
+}
+
 func (w *worker) retryWrongPassword() error {
-	return invalid(errorOf(w.logIn(w.ctx, "buggy", "an old password")))
+	return invalid(errorOf(w.logIn(w.ctx, jobUser, "an old password")))
 }
 
 func (w *worker) sendHugeTransaction() error {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -105,6 +106,9 @@ func (c *cluster) setUp(ctx context.Context, t testing.TB) {
 	for i := range pageKeys + 1 {
 		must(t, errorOf(admin.put(ctx, fmt.Sprint(pagePrefix, i), 60<<10, 0)), "write buggy's data")
 	}
+	hash := base64.StdEncoding.EncodeToString([]byte("$2a$10$" + strings.Repeat("e", 53)))
+	must(t, errorOf(auth.UserAdd(ctx, &pb.AuthUserAddRequest{Name: jobUser})), "add a user")
+	must(t, errorOf(auth.UserChangePassword(ctx, &pb.AuthUserChangePasswordRequest{Name: jobUser, HashedPassword: hash})), "set a password that nobody knows")
 	must(t, errorOf(auth.AuthEnable(ctx, &pb.AuthEnableRequest{})), "enable authentication")
 }
 
