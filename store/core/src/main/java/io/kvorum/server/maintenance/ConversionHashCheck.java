@@ -32,7 +32,12 @@ public final class ConversionHashCheck {
     UNKNOWN
   }
 
-  private record Finding(Verdict verdict, String detail) {}
+  /** {@code behindAt} is the revision of a voter that has not reached this member's, or else 0. */
+  private record Finding(Verdict verdict, String detail, long behindAt) {
+    Finding(Verdict verdict, String detail) {
+      this(verdict, detail, 0);
+    }
+  }
 
   private final Kernel kernel;
   private final Membership membership;
@@ -46,7 +51,8 @@ public final class ConversionHashCheck {
   /**
    * Creates the check of a member that has just caught up.
    *
-   * @param patience how long a voter may stay behind before it counts as different
+   * @param patience how long a voter may stay behind without advancing before it counts as
+   *     different
    */
   public ConversionHashCheck(
       Kernel kernel, Membership membership, ContentHash own, PeerHashes peers, Duration patience) {
@@ -78,10 +84,12 @@ public final class ConversionHashCheck {
   private void follow(long voter) {
     long notBehindNanos = System.nanoTime();
     long retryMillis = FIRST_RETRY_MILLIS;
+    long highestRevision = 0;
     try {
       while (!outcome.isDone()) {
         Finding finding = compare(voter);
-        if (finding.verdict() != Verdict.BEHIND) {
+        if (finding.verdict() != Verdict.BEHIND || finding.behindAt() > highestRevision) {
+          highestRevision = Math.max(highestRevision, finding.behindAt());
           notBehindNanos = System.nanoTime();
         }
         boolean stuck =
@@ -113,7 +121,9 @@ public final class ConversionHashCheck {
       long revision = theirs.getHashRevision();
       if (revision < startRevision) {
         return new Finding(
-            Verdict.BEHIND, "its revision is " + revision + " instead of " + startRevision);
+            Verdict.BEHIND,
+            "its revision is " + revision + " instead of " + startRevision,
+            revision);
       }
       // After this read, this member has applied every entry that the voter had applied.
       CorruptionCheck.<Void>await(kernel.reads()::await);

@@ -9,6 +9,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.SnapshotFiles;
+import io.kvorum.mvcc.WorkStep;
 import io.kvorum.protocol.internal.PeerGrpc;
 import io.kvorum.protocol.internal.SnapshotChunk;
 import io.kvorum.protocol.internal.SnapshotFile;
@@ -18,14 +19,18 @@ import io.kvorum.protocol.internal.SnapshotReply;
 import io.kvorum.raft.FailPoint;
 import io.kvorum.raft.Message;
 import io.kvorum.raft.node.RaftNode;
+import io.kvorum.server.base.WorkProgress;
+import io.kvorum.server.base.WorkProgress.Activity;
 import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.logging.Log;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
@@ -48,6 +53,7 @@ public final class SnapshotReceiver implements AutoCloseable {
   private final MvccStore store;
   private final RaftNode node;
   private final FailPoint failPoint;
+  private final WorkProgress progress;
   private final ExecutorService disk =
       Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name("kvorum-snapshot-receive").factory());
 
@@ -56,12 +62,18 @@ public final class SnapshotReceiver implements AutoCloseable {
   private IncomingFiles kept;
   private long directories;
 
+  /** The most bytes that were here in this leader's term, since the last installation. A transfer that fails and starts over advances only beyond them. */
+  private long mostBytes;
+
+  private long mostBytesTerm;
+
   /**
    * @param memberDirectory the directories {@code incoming-N} are made in it; leftovers are deleted now
    * @param failPoint reached with {@code peer.snapshot.offer-received}, {@code .chunk-written}, {@code .before-sync}, {@code .before-install} and
    *     {@code .installed}
    */
-  public SnapshotReceiver(Path memberDirectory, MvccStore store, RaftNode node, FailPoint failPoint) throws IOException {
+  public SnapshotReceiver(Path memberDirectory, MvccStore store, RaftNode node, FailPoint failPoint, WorkProgress progress) throws IOException {
+    this.progress = progress;
     this.memberDirectory = memberDirectory;
     this.store = store;
     this.node = node;
@@ -141,6 +153,7 @@ public final class SnapshotReceiver implements AutoCloseable {
     private final long began;
     private Message message;
     private boolean ended;
+    private long presentBytes;
 
     Transfer(long from, CallStreamObserver<SnapshotReply> out, PeerMeter.Transfers transfers) {
       this.transfers = transfers;
@@ -192,12 +205,20 @@ public final class SnapshotReceiver implements AutoCloseable {
       }
       failPoint.reached("peer.snapshot.offer-received");
       current = this;
+      progress.enter(Activity.RECEIVING_SNAPSHOT);
       if (kept == null) {
         kept = new IncomingFiles(memberDirectory.resolve("incoming-" + ++directories), failPoint);
       }
       List<SnapshotFiles.Entry> offered = offer.getFilesList().stream().map(Transfer::entry).toList();
       var missing = store.missing(offered).stream().collect(Collectors.toSet());
       List<SnapshotFiles.Entry> wanted = kept.expect(offered.stream().filter(e -> missing.contains(e.name())).toList());
+      if (message.term() != mostBytesTerm) {
+        mostBytesTerm = message.term();
+        mostBytes = 0;
+      }
+      presentBytes = bytes(offered) - bytes(wanted);
+      mostBytes = Math.max(mostBytes, presentBytes);
+      progress.begin(WorkStep.DOWNLOAD, Math.max(0, bytes(offered) - mostBytes));
       LOG.info(
           "receiving database snapshot",
           "snapshot-index", message.snapshot().index(),
@@ -205,6 +226,10 @@ public final class SnapshotReceiver implements AutoCloseable {
           "files-offered", offered.size(),
           "files-wanted", wanted.size());
       out.onNext(SnapshotReply.newBuilder().addAllWanted(wanted.stream().map(SnapshotFiles.Entry::name).toList()).build());
+    }
+
+    private static long bytes(List<SnapshotFiles.Entry> files) {
+      return files.stream().mapToLong(SnapshotFiles.Entry::length).sum();
     }
 
     private static SnapshotFiles.Entry entry(SnapshotFile file) {
@@ -216,6 +241,11 @@ public final class SnapshotReceiver implements AutoCloseable {
         throw new IOException("received a chunk before the offer");
       }
       kept.write(chunk.getName(), chunk.getOffset(), chunk.getData().asReadOnlyByteBuffer());
+      presentBytes += chunk.getData().size();
+      if (presentBytes > mostBytes) {
+        progress.advance(WorkStep.DOWNLOAD, presentBytes - mostBytes);
+        mostBytes = presentBytes;
+      }
     }
 
     private void done() throws IOException {
@@ -229,10 +259,25 @@ public final class SnapshotReceiver implements AutoCloseable {
       // From here on the directory belongs to consensus.
       kept = null;
       failPoint.reached("peer.snapshot.before-install");
+      progress.enter(Activity.INSTALLING_SNAPSHOT);
       node.receiveSnapshot(message, directory).whenComplete((installed, failure) -> run(() -> answer(failure == null && installed)));
+      endWhenStuck();
+    }
+
+    /** The sender waits for as long as the installation advances. */
+    private void endWhenStuck() {
+      if (progress.sample().isStuck()) {
+        end(Status.ABORTED.withDescription("the installation has made no progress for " + WorkProgress.STUCK_AFTER.toMinutes() + " minutes; check the member's disk"));
+      } else if (!ended) {
+        CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, SnapshotReceiver.this::run).execute(this::endWhenStuck);
+      }
     }
 
     private void answer(boolean installed) {
+      progress.leave(Activity.INSTALLING_SNAPSHOT);
+      if (installed) {
+        mostBytes = 0;
+      }
       if (!ended) {
         failPoint.reached("peer.snapshot.installed");
         LOG.info("applied snapshot", "snapshot-index", message.snapshot().index(), "installed", installed);
@@ -257,6 +302,7 @@ public final class SnapshotReceiver implements AutoCloseable {
       transfers.ended(began, installed);
       if (current == this) {
         current = null;
+        progress.leave(Activity.RECEIVING_SNAPSHOT);
         try {
           if (kept != null) {
             kept.closeFile();

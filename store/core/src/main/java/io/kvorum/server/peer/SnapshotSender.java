@@ -60,6 +60,10 @@ public final class SnapshotSender implements Consumer<Message>, AutoCloseable {
   static final int CHUNK_BYTES = 256 << 10;
   private static final long STALL_SECONDS = 30;
   private static final long INSTALL_SECONDS = 600;
+
+  /** A receiver ends an installation that does not advance. This rate only bounds the wait for one that cannot, such as an older release. */
+  private static final long INSTALL_BYTES_PER_SECOND_MIN = 256 << 10;
+
   private static final long CLOSE_MILLIS = 2_000;
 
   private final PeerIdentity self;
@@ -215,7 +219,8 @@ public final class SnapshotSender implements Consumer<Message>, AutoCloseable {
     }
     failPoint.reached("peer.snapshot.all-sent");
     write(call, SnapshotPart.newBuilder().setDone(SnapshotDone.getDefaultInstance()).build());
-    boolean installed = read(call, INSTALL_SECONDS).getInstalled();
+    long allBytes = files.entries().stream().mapToLong(SnapshotFiles.Entry::length).sum();
+    boolean installed = read(call, INSTALL_SECONDS + allBytes / INSTALL_BYTES_PER_SECOND_MIN).getInstalled();
     LOG.info("sent database snapshot", "snapshot-index", message.snapshot().index(), "remote-peer-id", peer, "bytes", bytes, "installed", installed);
     return installed;
   }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.Status;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.mvcc.store.VersionedStore;
 import io.kvorum.protocol.etcdserverpb.HashKVResponse;
 import io.kvorum.raft.Membership;
@@ -25,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -114,6 +116,24 @@ final class ConversionHashCheckTest {
     callTo(2).done(EMPTY_STORE.toBuilder().setHashRevision(0).build());
     callTo(3).done(EMPTY_STORE.toBuilder().setHashRevision(0).build());
     assertThat(outcome.get().orElseThrow()).contains("its revision is 0 instead of 1");
+  }
+
+  @Test
+  void aVoterThatIsBehindGetsTimeWhileItAdvances() throws Exception {
+    for (int i = 0; i < 9; i++) {
+      WriteTxn txn = store.begin();
+      txn.put(new byte[] {1}, new byte[0], 0);
+      txn.end();
+    }
+    store.publish();
+    // The pauses between the calls are 50, 100 and 200 ms.
+    var outcome = start(1, Duration.ofMillis(300));
+    callTo(3).done(EMPTY_STORE.toBuilder().setHashRevision(99).build());
+    for (int revision = 1; revision <= 4; revision++) {
+      callTo(2).done(EMPTY_STORE.toBuilder().setHashRevision(revision).build());
+    }
+    assertThat(calls.get(2L).poll(30, TimeUnit.SECONDS)).isNotNull();
+    assertThat(outcome).isNotDone();
   }
 
   @Test

@@ -21,11 +21,12 @@ import io.kvorum.raft.node.DriverOptions;
 import io.kvorum.raft.node.RaftDriver;
 import io.kvorum.raft.node.StateMachine;
 import io.kvorum.raft.node.TimeSource;
-import io.kvorum.server.auth.AuthState;
 import io.kvorum.server.apply.Alarms;
 import io.kvorum.server.apply.Machine;
+import io.kvorum.server.auth.AuthState;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.Limits;
+import io.kvorum.server.base.WorkProgress;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.Members;
 import io.kvorum.server.lease.Lessor;
@@ -87,7 +88,7 @@ final class RealMember implements AutoCloseable {
             RaftConfig.defaults(id), DriverOptions.of(100, 1_000), log, start, checkpointingOften(machine), transport, TimeSource.SYSTEM,
             bound -> ThreadLocalRandom.current().nextInt(bound), FailPoint.NONE);
     proposals = new LogProposals(id, node, calls, new SpaceQuota(new WalBacklog(() -> false, System::nanoTime), id, store, store::spaceLow, alarms, limits::quotaBytes, lease -> 0), limits, timer).start();
-    receiver = new SnapshotReceiver(directory, store, node, FailPoint.NONE);
+    receiver = new SnapshotReceiver(directory, store, node, FailPoint.NONE, new WorkProgress(System::nanoTime, point -> {}));
     PeerService service = new PeerService(self, members, transport, node, receiver, null, null, null, (chain, index) -> {});
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", port))

@@ -10,6 +10,7 @@ import io.kvorum.raft.Membership;
 import io.kvorum.raft.Message;
 import io.kvorum.raft.SnapshotMeta;
 import io.kvorum.server.base.FreePorts;
+import io.kvorum.server.base.WorkProgress;
 import io.kvorum.server.cluster.Member;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -163,6 +164,48 @@ class SnapshotTransferTest {
     Path received = two.node.snapshotDirectories.getFirst();
     assertThat(Files.readAllBytes(received.resolve("a-first"))).isEqualTo(source.files.get("a-first"));
     assertThat(Files.readAllBytes(received.resolve("b-second"))).isEqualTo(source.files.get("b-second"));
+  }
+
+  @Test
+  void aTransferThatAlwaysFailsAtTheSamePlaceAdvancesOnlyOnce() throws Exception {
+    source.files.put("a", random(1, 2 * MEBIBYTE));
+    start();
+    AtomicReference<String> activity = new AtomicReference<>();
+    for (int attempt = 1; attempt <= 3; attempt++) {
+      AtomicInteger chunks = new AtomicInteger();
+      receiverPoint.set(
+          point -> {
+            if (point.equals("peer.snapshot.chunk-written") && chunks.incrementAndGet() == 3) {
+              activity.set(two.progress.sample().activity());
+              throw new IllegalStateException("the disk is full");
+            }
+          });
+      announce();
+      awaitReports(attempt);
+      assertThat(two.progress.sample().workBytes()).isEqualTo(2L * SnapshotSender.CHUNK_BYTES);
+    }
+    assertThat(activity).hasValue("ReceivingSnapshot");
+    receiverPoint.set(FailPoint.NONE);
+    announce();
+    awaitReports(4);
+    assertThat(two.progress.sample().workBytes()).isEqualTo(2L * MEBIBYTE);
+    await("the activity has ended", () -> two.progress.sample().activity().isEmpty());
+  }
+
+  @Test
+  void theReceiverEndsAnInstallationThatDoesNotAdvance() throws Exception {
+    source.files.put("a", random(1, MEBIBYTE));
+    start();
+    receiverPoint.set(
+        point -> {
+          if (point.equals("peer.snapshot.before-install")) {
+            two.progress.sample();
+            two.nanos.addAndGet(WorkProgress.STUCK_AFTER.toNanos());
+          }
+        });
+    announce();
+    awaitReports(1);
+    assertThat(one.node.snapshotReports).containsExactly(false);
   }
 
   private static FailPoint afterTheFirstChunk(CountDownLatch until) {

@@ -9,6 +9,7 @@ import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryType;
 import io.kvorum.raft.FailPoint;
 import io.kvorum.raft.Message;
+import io.kvorum.server.base.WorkProgress;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.Member;
 import io.kvorum.server.cluster.Members;
@@ -22,10 +23,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
 /** One member's peer side on a real loopback socket, around a fake consensus. */
 final class TestPeer implements AutoCloseable {
+  final AtomicLong nanos = new AtomicLong();
+  final WorkProgress progress = new WorkProgress(nanos::get, point -> {});
   static final long CLUSTER = 0xc1;
 
   final long id;
@@ -48,7 +52,7 @@ final class TestPeer implements AutoCloseable {
     this.identity = new PeerIdentity(cluster, id, () -> List.of("http://127.0.0.1:" + port));
     PeerChannels channels = new NettyPeerChannels(loop, NioSocketChannel.class, null);
     transport = new PeerTransport(identity, channels, loop, new AdmitAll(), removals::incrementAndGet);
-    receiver = directory == null ? null : new SnapshotReceiver(directory, store, node, failPoint);
+    receiver = directory == null ? null : new SnapshotReceiver(directory, store, node, failPoint, progress);
     serve();
     sender = new SnapshotSender(identity, transport, channels, store, node, failPoint);
     transport.start(node, List.of(), sender);

@@ -62,6 +62,7 @@ final class ClientPorts implements AutoCloseable {
    * @param local the same for callers inside this process
    * @param gateway the services as JSON
    * @param health answers of the health endpoints
+   * @param progress the response of /progress
    * @param metrics answers of the metrics endpoints
    * @param clusterVersion empty before it is decided
    * @param entrance of the client ports; those for metrics are open at once
@@ -69,7 +70,7 @@ final class ClientPorts implements AutoCloseable {
    */
   record Content(
       List<ServerServiceDefinition> services, List<ServerInterceptor> interceptors, CallMeter meter, OutboundBudget outbound, InboundBudget inbound, LocalPort local, HttpHandler gateway,
-      HealthEndpoints health, ServerMetrics metrics,
+      HealthEndpoints health, Supplier<HttpResponse> progress, ServerMetrics metrics,
       Supplier<String> clusterVersion, AcceptGate entrance, LongFunction<ConnectionShares> connections) {}
 
   /**
@@ -95,6 +96,7 @@ final class ClientPorts implements AutoCloseable {
     content.health().install(probes);
     HttpHandler scrape = (request, responder) -> responder.respond(content.metrics().text());
     probes.route("/metrics", scrape);
+    probes.get(ProgressPorts.PATH, request -> content.progress().get());
     HttpRoutes all = new HttpRoutes();
     content.health().install(all);
     all.route("/metrics", scrape);

@@ -4,6 +4,7 @@ import io.kvorum.bbolt.BoltFormatException;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.VolumeBudget;
+import io.kvorum.mvcc.WorkStep;
 import io.kvorum.mvcc.store.VersionedStore;
 import io.kvorum.raft.FailPoint;
 import io.kvorum.raft.log.LogOptions;
@@ -12,6 +13,8 @@ import io.kvorum.server.apply.Alarms;
 import io.kvorum.server.apply.Machine;
 import io.kvorum.server.apply.WaitingCalls;
 import io.kvorum.server.auth.AuthState;
+import io.kvorum.server.base.WorkProgress;
+import io.kvorum.server.base.WorkProgress.Activity;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.cluster.Members;
@@ -65,9 +68,15 @@ final class EtcdConversion {
   private final PeerCheck peers;
   private final ToLongFunction<Path> freeBytes;
   private final FailPoint failPoint;
+  private final WorkProgress progress;
 
   EtcdConversion(
-      ServerConfig config, PeerCheck peers, ToLongFunction<Path> freeBytes, FailPoint failPoint) {
+      ServerConfig config,
+      PeerCheck peers,
+      ToLongFunction<Path> freeBytes,
+      FailPoint failPoint,
+      WorkProgress progress) {
+    this.progress = progress;
     this.config = config;
     this.files = new ConversionFiles(config.dataDir(), config.walDir(), failPoint);
     this.peers = peers;
@@ -81,7 +90,9 @@ final class EtcdConversion {
       LOG.info("finishing an interrupted conversion", "data-dir", config.dataDir().toString());
       files.finish();
     } else if (files.holdsOnlyEtcd()) {
+      progress.enter(Activity.CONVERTING);
       convert();
+      progress.leave(Activity.CONVERTING);
     }
     if (Files.exists(files.member().resolve(ConversionFiles.UNVERIFIED))) {
       LOG.warn(
@@ -183,7 +194,12 @@ final class EtcdConversion {
 
   private void importStore(EtcdMemberState state) throws IOException {
     EtcdImport work =
-        new EtcdImport(new LoggedProgress(), System::nanoTime, new EtcdImport.Options(true, 0));
+        new EtcdImport(
+            new LoggedProgress(),
+            System::nanoTime,
+            new EtcdImport.Options(true, 0),
+            auth -> auth,
+            progress);
     try (SnapshotFile database = SnapshotFile.open(state.database())) {
       EtcdImport.Result result =
           work.run(database, state.cluster(), files.stagedStore(), state.index(), state.term());
@@ -205,7 +221,8 @@ final class EtcdConversion {
   }
 
   private void importLog(EtcdWal wal, EtcdMemberState state, Genesis genesis) throws IOException {
-    try (MvccStore store = VersionedStore.open(files.stagedStore(), MvccOptions.DEFAULT);
+    try (MvccStore store =
+            VersionedStore.open(files.stagedStore(), MvccOptions.DEFAULT.reportingTo(progress));
         SegmentedLog log =
             WalBudget.open(files.stagedLog(), LogOptions.defaults(), files.stagedStore(), store)) {
       Members members = new Members(genesis);
@@ -213,6 +230,7 @@ final class EtcdConversion {
           new Machine.Parts(
               store, new Lessor(System::nanoTime), members, new Alarms(), new AuthState());
       Machine machine = new Machine(trial, WaitingCalls.NONE, List.of());
+      progress.begin(WorkStep.APPLY, 0);
       new EtcdLogImport(
               wal, state, config.cluster().maxLearners(), config.limits().minLeaseTtlSeconds())
           .run(

@@ -1,10 +1,13 @@
 package io.kvorum.server.runtime;
 
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Ends the process, as a power cut would, at a named durable boundary: for crash tests with real processes. Given by the environment variable {@link
- * #VARIABLE} as {@code name:count}; the process halts at the count-th time that the boundary is reached.
+ * #VARIABLE} as {@code name:count}; the process halts at the count-th time that the boundary is reached. With a time in place of the count, as in
+ * {@code name:200ms}, the thread pauses there each time, as on a slow disk.
  */
 public final class HaltingFailPoint implements io.kvorum.raft.FailPoint, io.kvorum.mvcc.FailPoint {
   public static final String VARIABLE = "KVORUM_FAIL_POINT";
@@ -13,13 +16,11 @@ public final class HaltingFailPoint implements io.kvorum.raft.FailPoint, io.kvor
   private static final int EXIT_STATUS = 137;
 
   private final String name;
-  private final AtomicInteger left;
-  private final Runnable halt;
+  private final Runnable action;
 
-  private HaltingFailPoint(String name, int count, Runnable halt) {
+  private HaltingFailPoint(String name, Runnable action) {
     this.name = name;
-    this.left = new AtomicInteger(count);
-    this.halt = halt;
+    this.action = action;
   }
 
   /**
@@ -32,14 +33,23 @@ public final class HaltingFailPoint implements io.kvorum.raft.FailPoint, io.kvor
 
   static HaltingFailPoint of(String specification, Runnable halt) {
     if (specification == null || specification.isEmpty()) {
-      return new HaltingFailPoint("", 1, halt);
+      return new HaltingFailPoint("", () -> {});
     }
     int colon = specification.lastIndexOf(':');
     String name = colon < 0 ? specification : specification.substring(0, colon);
     try {
+      if (colon > 0 && specification.endsWith("ms")) {
+        long millis = Integer.parseUnsignedInt(specification, colon + 1, specification.length() - "ms".length(), 10);
+        return new HaltingFailPoint(name, () -> LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(millis)));
+      }
       int count = colon < 0 ? 1 : Integer.parseInt(specification.substring(colon + 1));
       if (count > 0 && !name.isEmpty()) {
-        return new HaltingFailPoint(name, count, halt);
+        AtomicInteger left = new AtomicInteger(count);
+        return new HaltingFailPoint(name, () -> {
+          if (left.decrementAndGet() == 0) {
+            halt.run();
+          }
+        });
       }
     } catch (NumberFormatException e) {
       // Said below.
@@ -49,8 +59,8 @@ public final class HaltingFailPoint implements io.kvorum.raft.FailPoint, io.kvor
 
   @Override
   public void reached(String point) {
-    if (point.equals(name) && left.decrementAndGet() == 0) {
-      halt.run();
+    if (point.equals(name)) {
+      action.run();
     }
   }
 }

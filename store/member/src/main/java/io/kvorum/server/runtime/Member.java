@@ -4,6 +4,7 @@ import io.kvorum.client.HistoryId;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreCorruptException;
+import io.kvorum.mvcc.WorkStep;
 import io.kvorum.mvcc.store.VersionedStore;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.raft.SnapshotMeta;
@@ -28,6 +29,7 @@ import io.kvorum.server.backup.service.MemberState;
 import io.kvorum.server.base.Kernel;
 import io.kvorum.server.base.Limits;
 import io.kvorum.server.base.Version;
+import io.kvorum.server.base.WorkProgress;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.HistoryIdAssigner;
 import io.kvorum.server.cluster.LeaderDuties;
@@ -79,6 +81,9 @@ final class Member implements AutoCloseable {
   /** Hashing a large store takes longer than a request may. */
   private static final long CONVERSION_HASH_MILLIS = 300_000;
 
+  /** A peer reports no progress of its hash, so the time also grows with the size. */
+  private static final long HASH_BYTES_PER_MILLI_MIN = 1_000;
+
   private static final Duration CONVERSION_PATIENCE = Duration.ofMinutes(1);
 
   private final CurrentConfig current;
@@ -91,6 +96,7 @@ final class Member implements AutoCloseable {
   private final PeerNetwork network;
   private final Threads threads;
   private final Telemetry telemetry;
+  private final WorkProgress progress;
   private final Replica replica;
   private final PeerIdentity identity;
   private final PeerTransport transport;
@@ -114,7 +120,7 @@ final class Member implements AutoCloseable {
   private final CompletableFuture<Void> verified = new CompletableFuture<>();
 
   /** What was opened for this member before it is composed. */
-  private record Opened(Threads threads, MvccStore store, SegmentedLog log, DiskMeter disk, HaltingFailPoint failPoint, Telemetry telemetry, Ledger ledger) {
+  private record Opened(Threads threads, MvccStore store, SegmentedLog log, DiskMeter disk, HaltingFailPoint failPoint, Telemetry telemetry, Ledger ledger, WorkProgress progress) {
     boolean spaceLow() {
       return store.spaceLow() || log.spaceLow();
     }
@@ -136,6 +142,7 @@ final class Member implements AutoCloseable {
     this.network = network;
     this.threads = opened.threads;
     this.telemetry = opened.telemetry;
+    this.progress = opened.progress;
     SimpleTokens simple = new SimpleTokens(opened.ledger, System::nanoTime, config.auth().tokenTtlSeconds(), new SecureRandom(), opened.log.last().index());
     Tokens tokens = tokens(config, simple);
     this.replica = Replica.open(genesis, opened.store, opened.ledger, simple, limits, config.maintenance().warningApplyDuration(), threads, random, telemetry.listeners());
@@ -162,7 +169,7 @@ final class Member implements AutoCloseable {
     // No client can renew a lease before then.
     services.leases.holdUntil(verified);
     this.snapshots = new SnapshotSender(identity, transport, network.channels(), opened.store, node, opened.failPoint);
-    this.received = new SnapshotReceiver(directory.member(), opened.store, node, opened.failPoint);
+    this.received = new SnapshotReceiver(directory.member(), opened.store, node, opened.failPoint, progress);
     this.etcdPeers = new EtcdPeerGuard(network.etcdProbe(), replica.members(), genesis.memberId(), () -> isFounding(opened.log), id -> transport.connectedMillis(id) >= 0);
     this.damage = new DamageAlarm(genesis.memberId(), opened::damage, new OwnProposals(proposals), replica.alarms(), node);
     Certificates certificates = new Certificates(network.tls().files().client(), network.tls().files().peer());
@@ -170,7 +177,7 @@ final class Member implements AutoCloseable {
     this.chains = new ChainMarks(directory.member().resolve("chains"), opened.log.holds(), System::currentTimeMillis, threads.workers());
     MemberState state = new MemberState(opened.store, node, opened.log, genesis.toProto().toByteArray(), config.name());
     this.content =
-        services.content(node, List.of(opened.disk, transport.metrics(), proposals, reads), random, new Services.Own(certificates, files, opened.log::last, state, chains));
+        services.content(node, List.of(opened.disk, transport.metrics(), proposals, reads), random, new Services.Own(certificates, files, opened.log::last, state, chains, progress));
   }
 
   /**
@@ -178,7 +185,7 @@ final class Member implements AutoCloseable {
    *
    * @throws StartException when data is damaged
    */
-  static Member open(CurrentConfig current, DataDirectory directory, Genesis genesis, PeerNetwork network) throws StartException, IOException {
+  static Member open(CurrentConfig current, DataDirectory directory, Genesis genesis, PeerNetwork network, WorkProgress progress) throws StartException, IOException {
     HaltingFailPoint failPoint = HaltingFailPoint.of(System.getenv(HaltingFailPoint.VARIABLE));
     DiskMeter disk = new DiskMeter(System::currentTimeMillis);
     Threads threads = Threads.create(Runtime.getRuntime().availableProcessors());
@@ -187,15 +194,16 @@ final class Member implements AutoCloseable {
     Telemetry telemetry = null;
     boolean opened = false;
     try {
-      store = VersionedStore.open(directory.store(), new MvccOptions(MvccOptions.DEFAULT.reserveBytes(), false, failPoint));
+      store = VersionedStore.open(directory.store(), new MvccOptions(MvccOptions.DEFAULT.reserveBytes(), false, failPoint, progress));
       store.observe(disk);
+      progress.begin(WorkStep.APPLY, 0);
       ServerConfig.Maintenance maintenance = current.get().maintenance();
       LogOptions logOptions = LogOptions.defaults().withRetention(maintenance.maxLogFiles(), maintenance.keepEntries());
       log = WalBudget.open(directory.log(), logOptions.withFailPoint(failPoint).withObserver(disk), directory.store(), store);
       begun(directory);
       Ledger ledger = new Ledger();
       telemetry = Telemetry.open(current.get(), ledger, threads.timer());
-      Member member = new Member(current, directory, genesis, network, new Opened(threads, store, log, disk, failPoint, telemetry, ledger));
+      Member member = new Member(current, directory, genesis, network, new Opened(threads, store, log, disk, failPoint, telemetry, ledger, progress));
       opened = true;
       member.node.replay();
       return member;
@@ -307,7 +315,9 @@ final class Member implements AutoCloseable {
       return;
     }
     FirstCalls others = new FirstCalls(identity, network.channels(), replica.members(), config.limits().requestMillis());
+    progress.begin(WorkStep.HASH, replica.store().sizeBytes());
     String refusal = corruption(others).initial();
+    progress.begin(WorkStep.APPLY, 0);
     if (refusal != null) {
       throw new StartException("checkInitialHashKV failed", refusal);
     }
@@ -336,7 +346,7 @@ final class Member implements AutoCloseable {
   /** Completes when a majority has the same data as this member, which must have been published. If none can, the member fails. */
   CompletableFuture<Void> verifyConversion() {
     if (!isVerified()) {
-      FirstCalls others = new FirstCalls(identity, network.channels(), replica.members(), CONVERSION_HASH_MILLIS);
+      FirstCalls others = new FirstCalls(identity, network.channels(), replica.members(), CONVERSION_HASH_MILLIS + replica.store().sizeBytes() / HASH_BYTES_PER_MILLI_MIN);
       new ConversionHashCheck(kernel, replica.members().view().membership(), services.hash, others, CONVERSION_PATIENCE)
           .start(threads.programs())
           .thenAcceptAsync(difference -> difference.ifPresentOrElse(this::refuseConversion, this::acceptConversion), threads.programs());

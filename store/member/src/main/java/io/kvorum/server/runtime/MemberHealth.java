@@ -7,8 +7,10 @@ import io.kvorum.raft.Stall;
 import io.kvorum.server.apply.Alarms;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.Kernel;
+import io.kvorum.server.base.WorkProgress;
 import io.kvorum.server.cluster.Members;
 import io.kvorum.server.front.HealthSource;
+import io.kvorum.server.front.HttpResponse;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -23,10 +25,8 @@ final class MemberHealth implements HealthSource {
   /** A disk that has not answered for this long fails the liveness check. */
   private static final long DISK_LIVENESS_MILLIS = 5_000;
 
-  /** A restart would only begin a large request or snapshot again, so these get much longer. */
-  private static final long APPLY_LIVENESS_MILLIS = 600_000;
-
   private final Kernel kernel;
+  private final WorkProgress progress;
   private final Supplier<Optional<Stall>> stalls;
   private final Members members;
   private final Alarms alarms;
@@ -35,7 +35,8 @@ final class MemberHealth implements HealthSource {
   /**
    * @param serving whether clients are let in
    */
-  MemberHealth(Kernel kernel, Members members, Alarms alarms, BooleanSupplier serving, Supplier<Optional<Stall>> stalls) {
+  MemberHealth(Kernel kernel, Members members, Alarms alarms, BooleanSupplier serving, Supplier<Optional<Stall>> stalls, WorkProgress progress) {
+    this.progress = progress;
     this.stalls = stalls;
     this.kernel = kernel;
     this.members = members;
@@ -62,11 +63,17 @@ final class MemberHealth implements HealthSource {
 
   @Override
   public String lastingStall() {
-    return stalls.get().filter(MemberHealth::isLasting).map(Stall::describe).orElse(null);
+    return stalls.get().filter(stall -> isLasting(stall, progress.sample())).map(Stall::describe).orElse(null);
   }
 
-  private static boolean isLasting(Stall stall) {
-    return stall.millis() >= (stall.operation().waitsForDisk() ? DISK_LIVENESS_MILLIS : APPLY_LIVENESS_MILLIS);
+  /** A restart would only begin a large request or snapshot again, so these may last for as long as they advance. */
+  static boolean isLasting(Stall stall, WorkProgress.Sample work) {
+    return stall.operation().waitsForDisk() ? stall.millis() >= DISK_LIVENESS_MILLIS : stall.millis() >= WorkProgress.STUCK_AFTER.toMillis() && work.isStuck();
+  }
+
+  HttpResponse progressReport() {
+    boolean slowApply = stalls.get().filter(stall -> stall.operation() == Stall.Operation.APPLY).isPresent();
+    return ProgressPorts.report(progress, slowApply, kernel.raft().get().applied());
   }
 
   @Override

@@ -1,6 +1,8 @@
 package io.kvorum.server.runtime;
 
 import io.kvorum.raft.node.RemovedException;
+import io.kvorum.server.base.WorkProgress;
+import io.kvorum.server.base.WorkProgress.Activity;
 import io.kvorum.server.bootstrap.InitialMembers;
 import io.kvorum.server.cluster.Bootstrap;
 import io.kvorum.server.cluster.BootstrapException;
@@ -15,6 +17,7 @@ import io.kvorum.server.config.Parsed;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.config.StartupLogFields;
 import io.kvorum.server.front.BindException;
+import io.kvorum.server.front.PortTls;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.peer.GrpcPeerDirectory;
 import java.io.IOException;
@@ -31,6 +34,7 @@ import java.util.concurrent.TimeoutException;
  * <p>Start:
  *
  * <ol>
+ *   <li>the metrics URLs begin to report the progress ({@link ProgressPorts});
  *   <li>a data directory of etcd is converted ({@link EtcdConversion});
  *   <li>the data directory is opened and locked;
  *   <li>certificates are read, or made;
@@ -93,8 +97,16 @@ public final class Server implements AutoCloseable {
    * @throws StartException with a reason for its user
    */
   public static Server start(CurrentConfig current, Optional<String> rootPassword) throws StartException, IOException {
+    try (ProgressPorts starting = ProgressPorts.begin(Activity.STARTING, System.getenv())) {
+      return start(current, rootPassword, starting);
+    }
+  }
+
+  private static Server start(CurrentConfig current, Optional<String> rootPassword, ProgressPorts starting) throws StartException, IOException {
     ServerConfig config = current.get();
-    DataDirectory directory = open(config);
+    List<String> metricsUrls = config.listen().metricsUrls();
+    metricsUrls.stream().filter(url -> !ServerTls.isHttps(url)).forEach(url -> starting.listenIfFree(url, PortTls.NONE));
+    DataDirectory directory = open(config, starting.progress());
     ServerTls tls;
     try {
       tls = ServerTls.open(config);
@@ -105,6 +117,7 @@ public final class Server implements AutoCloseable {
     PeerNetwork network = network(config, tls);
     Member member = null;
     try {
+      metricsUrls.stream().filter(ServerTls::isHttps).forEach(url -> starting.listenIfFree(url, PortTls.only(tls.client())));
       Genesis genesis = genesis(config, directory, network);
       if (config.cluster().forceNew() && !config.cluster().forceNewToken().isEmpty()) {
         genesis = ForcedCluster.newIdentity(genesis, config.cluster().forceNewToken(), directory);
@@ -121,7 +134,7 @@ public final class Server implements AutoCloseable {
           "listen-client-urls", config.listen().clientUrls(), "listen-metrics-urls", config.listen().metricsUrls(),
           "max-request-bytes", config.limits().maxRequestBytes(), "quota-backend-bytes", config.maintenance().configuredQuotaBytes(),
           "pid", ProcessHandle.current().pid()));
-      member = Member.open(current, directory, genesis, network);
+      member = Member.open(current, directory, genesis, network, starting.progress());
       if (!directory.isNew()) {
         member.refuseEtcdPeers();
       }
@@ -131,9 +144,11 @@ public final class Server implements AutoCloseable {
       if (!config.warmUpTime().isZero()) {
         member.content().health().awaitWarmUp(warmUp::isFinished);
       }
+      starting.close();
       ClientPorts ports = ClientPorts.open(config, tls.client(), member.content());
       Server server = new Server(config, directory, member, ports, warmUp, rootPassword);
       server.begin();
+      member.afterReplay(0, () -> starting.progress().leave(Activity.STARTING));
       return server;
     } catch (BindException taken) {
       closeAll(member, network, directory);
@@ -163,10 +178,10 @@ public final class Server implements AutoCloseable {
     directory.close();
   }
 
-  private static DataDirectory open(ServerConfig config) throws StartException, IOException {
+  private static DataDirectory open(ServerConfig config, WorkProgress progress) throws StartException, IOException {
     try {
       HaltingFailPoint failPoint = HaltingFailPoint.of(System.getenv(HaltingFailPoint.VARIABLE));
-      new EtcdConversion(config, urls -> requireNoEtcd(config, urls), path -> path.toFile().getUsableSpace(), failPoint).runIfNeeded();
+      new EtcdConversion(config, urls -> requireNoEtcd(config, urls), path -> path.toFile().getUsableSpace(), failPoint, progress).runIfNeeded();
       DataDirectory directory = DataDirectory.open(config.dataDir(), config.walDir());
       for (String name : directory.strangers()) {
         LOG.warn("found invalid file under data directory", "filename", name, "data-dir", config.dataDir().toString());

@@ -24,6 +24,7 @@ import io.kvorum.server.backup.service.MemberState;
 import io.kvorum.server.base.Kernel;
 import io.kvorum.server.base.MemoryShares;
 import io.kvorum.server.base.Proposals;
+import io.kvorum.server.base.WorkProgress;
 import io.kvorum.server.cluster.ClusterService;
 import io.kvorum.server.cluster.MembershipProposals;
 import io.kvorum.server.cluster.Promotion;
@@ -171,7 +172,7 @@ final class Services {
    * @param state what backups are taken of
    * @param chains how far they are
    */
-  record Own(Certificates certificates, DataFiles files, Supplier<SegmentedLog.Position> last, MemberState state, ChainMarks chains) {}
+  record Own(Certificates certificates, DataFiles files, Supplier<SegmentedLog.Position> last, MemberState state, ChainMarks chains, WorkProgress progress) {}
 
   /**
    * All that the client ports serve.
@@ -207,7 +208,8 @@ final class Services {
             grpcHealth.bindService()));
     LeaderlessStreams streams = new LeaderlessStreams(node::status).start(threads.timer(), kernel.limits().electionMillis());
     AcceptGate entrance = new AcceptGate();
-    HealthEndpoints health = new HealthEndpoints(new MemberHealth(kernel, replica.members(), replica.alarms(), entrance::isOpen, node::stall)).checkProgress();
+    MemberHealth memberHealth = new MemberHealth(kernel, replica.members(), replica.alarms(), entrance::isOpen, node::stall, own.progress);
+    HealthEndpoints health = new HealthEndpoints(memberHealth).checkProgress();
     MemberMetrics member = new MemberMetrics(kernel, replica.members(), config.featureGates(), replica.calls()::leaderChanges);
     CallRules callRules = new CallRules(node::status, streams);
     CallMeter meter = new CallMeter(services, config.http().extensiveMetrics());
@@ -225,7 +227,7 @@ final class Services {
     all.add(load.admission());
     ServerMetrics metrics = new ServerMetrics(all, node::status);
     return new ClientPorts.Content(
-        services, interceptors(node, callRules), meter, outbound, inbound, local, new Gateway(local::channel, threads.programs(), kernel.limits().maxMessageBytes(), new JsonParsing(load.interceptor())), health, metrics,
+        services, interceptors(node, callRules), meter, outbound, inbound, local, new Gateway(local::channel, threads.programs(), kernel.limits().maxMessageBytes(), new JsonParsing(load.interceptor())), health, memberHealth::progressReport, metrics,
         () -> replica.members().view().clusterVersion(), entrance, capacity -> new ConnectionShares(replica.ledger(), capacity, load.admission(), access::userOf));
   }
 

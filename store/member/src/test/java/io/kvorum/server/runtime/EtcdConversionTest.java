@@ -15,6 +15,7 @@ import io.kvorum.raft.FailPoint;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.log.SegmentedLog;
+import io.kvorum.server.base.WorkProgress;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.GenesisFile;
 import io.kvorum.server.config.ServerConfig;
@@ -44,6 +45,7 @@ final class EtcdConversionTest {
 
   private Path home;
   private ServerConfig config;
+  private final WorkProgress progress = new WorkProgress(System::nanoTime, point -> {});
   private final EtcdWalWriter wal =
       new EtcdWalWriter()
           .snapshot(2, 10, MEMBER, 2)
@@ -87,7 +89,8 @@ final class EtcdConversionTest {
   }
 
   private void convert(FailPoint failPoint) throws Exception {
-    new EtcdConversion(config, urls -> {}, path -> Long.MAX_VALUE, failPoint).runIfNeeded();
+    new EtcdConversion(config, urls -> {}, path -> Long.MAX_VALUE, failPoint, progress)
+        .runIfNeeded();
   }
 
   private boolean crashes(int step) throws Exception {
@@ -185,7 +188,8 @@ final class EtcdConversionTest {
 
   private void assertRefused(String reason) throws IOException {
     assertRefused(
-        new EtcdConversion(config, urls -> {}, path -> Long.MAX_VALUE, FailPoint.NONE), reason);
+        new EtcdConversion(config, urls -> {}, path -> Long.MAX_VALUE, FailPoint.NONE, progress),
+        reason);
   }
 
   @ParameterizedTest
@@ -198,8 +202,19 @@ final class EtcdConversionTest {
             config,
             urls -> {},
             path -> left.getAndDecrement() > 0 ? Long.MAX_VALUE : 1_000,
-            FailPoint.NONE),
+            FailPoint.NONE,
+            progress),
         "too little disk space");
+  }
+
+  @Test
+  void aConversionReportsItsProgress() throws Exception {
+    create("");
+    List<WorkProgress.Sample> samples = new ArrayList<>();
+    convert(point -> samples.add(progress.sample()));
+    assertThat(samples).extracting(WorkProgress.Sample::activity).containsOnly("Converting");
+    assertThat(samples.getLast().workBytes()).isGreaterThan(samples.getFirst().workBytes());
+    assertThat(progress.sample().activity()).isEmpty();
   }
 
   @Test
@@ -210,7 +225,7 @@ final class EtcdConversionTest {
           throw new StartException("refused", "etcd runs at " + urls);
         };
     assertRefused(
-        new EtcdConversion(config, etcd, path -> Long.MAX_VALUE, FailPoint.NONE),
+        new EtcdConversion(config, etcd, path -> Long.MAX_VALUE, FailPoint.NONE, progress),
         "etcd runs at [http://127.0.0.1:2]");
   }
 

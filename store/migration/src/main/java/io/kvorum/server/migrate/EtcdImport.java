@@ -8,6 +8,8 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.RevisionLog;
+import io.kvorum.mvcc.WorkListener;
+import io.kvorum.mvcc.WorkStep;
 import io.kvorum.mvcc.segment.SegmentedRevisionLog;
 import io.kvorum.mvcc.store.VersionedStore;
 import io.kvorum.protocol.internal.MachineState;
@@ -37,6 +39,7 @@ public final class EtcdImport {
   private final LongSupplier nanoTime;
   private final Options options;
   private final AuthChange authChange;
+  private final WorkListener work;
 
   /** Changes the users and roles, in the form that MachineState.auth holds. */
   public interface AuthChange {
@@ -61,11 +64,12 @@ public final class EtcdImport {
 
   /** @param progress where to tell how far it is */
   public EtcdImport(PrintStream progress, LongSupplier nanoTime, Options options) {
-    this(progress, nanoTime, options, auth -> auth);
+    this(progress, nanoTime, options, auth -> auth, WorkListener.NONE);
   }
 
-  /** As the other constructor, with other users and roles than the snapshot's. */
-  public EtcdImport(PrintStream progress, LongSupplier nanoTime, Options options, AuthChange authChange) {
+  /** As the other constructor, with other users and roles than the snapshot's, and a listener for the progress. */
+  public EtcdImport(PrintStream progress, LongSupplier nanoTime, Options options, AuthChange authChange, WorkListener work) {
+    this.work = work;
     this.authChange = authChange;
     this.progress = progress;
     this.nanoTime = nanoTime;
@@ -90,7 +94,7 @@ public final class EtcdImport {
         if (!file.hasDigest()) {
           throw new RefusedFileException("no digest at its end, so this is not a snapshot; to import a bare data file, add --skip-hash-check");
         }
-        Progress checking = new Progress(progress, "checking", file.size(), nanoTime);
+        Progress checking = new Progress(progress, "checking", file.size(), nanoTime).reportingTo(work, WorkStep.CHECK_DIGEST);
         file.verify(checking);
         checking.end();
       }
@@ -106,7 +110,7 @@ public final class EtcdImport {
   }
 
   private HistoryImport append(BoltReader reader, EtcdState found, MachineState state, long size, Path store, long index, long term) throws IOException {
-    Progress importing = new Progress(progress, "importing", size, nanoTime);
+    Progress importing = new Progress(progress, "importing", size, nanoTime).reportingTo(work, WorkStep.IMPORT);
     try (RevisionLog log = SegmentedRevisionLog.open(store, MvccOptions.DEFAULT)) {
       HistoryImport history = new HistoryImport(log, importing);
       reader.forEach(EtcdBuckets.KEY, history);
@@ -124,9 +128,10 @@ public final class EtcdImport {
     }
   }
 
-  private static Result opened(Path store, HistoryImport history, EtcdState found) throws IOException {
-    try (MvccStore opened = VersionedStore.open(store, MvccOptions.DEFAULT);
+  private Result opened(Path store, HistoryImport history, EtcdState found) throws IOException {
+    try (MvccStore opened = VersionedStore.open(store, MvccOptions.DEFAULT.reportingTo(work));
         ReadView view = opened.view()) {
+      work.begin(WorkStep.HASH, opened.sizeBytes());
       ReadView.HashResult hash = view.hash(0);
       // From the smallest possible key to the end.
       long keys = view.range(new RangeQuery(new byte[1], new byte[1], 0, 0, true)).count();

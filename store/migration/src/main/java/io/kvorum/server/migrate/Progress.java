@@ -1,8 +1,11 @@
 package io.kvorum.server.migrate;
 
+import io.kvorum.mvcc.WorkListener;
+import io.kvorum.mvcc.WorkStep;
 import java.io.Console;
 import java.io.PrintStream;
 import java.util.Locale;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /** Tells in plain lines how far a long piece of work is: bytes, rate, time left. At most one line in two seconds (ten for what runs unattended), and one at the end. */
@@ -21,6 +24,7 @@ public final class Progress {
   private final long started;
   private long told;
   private long done;
+  private LongConsumer listener = bytes -> {};
 
   /**
    * @param what the work, as the lines begin
@@ -46,9 +50,17 @@ public final class Progress {
     this.told = started;
   }
 
+  /** Also reports this work as a step to the listener. */
+  public Progress reportingTo(WorkListener work, WorkStep step) {
+    work.begin(step, total);
+    listener = bytes -> work.advance(step, bytes);
+    return this;
+  }
+
   /** That many bytes more. */
   public void advance(long bytes) {
     done += bytes;
+    listener.accept(bytes);
     long now = nanoTime.getAsLong();
     if (now - told >= intervalNanos) {
       told = now;

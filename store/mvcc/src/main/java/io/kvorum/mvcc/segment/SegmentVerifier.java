@@ -1,6 +1,8 @@
 package io.kvorum.mvcc.segment;
 
 import io.kvorum.mvcc.StoreCorruptException;
+import io.kvorum.mvcc.WorkListener;
+import io.kvorum.mvcc.WorkStep;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -11,9 +13,11 @@ import java.nio.file.StandardOpenOption;
 /** Reads every record of a sealed segment and compares it with its checksum, and on wish with what Chronicle's own look-up gives. */
 final class SegmentVerifier {
   private final Path directory;
+  private final WorkListener work;
   private final RecordCheck check = new RecordCheck();
 
-  SegmentVerifier(Path directory) {
+  SegmentVerifier(Path directory, WorkListener work) {
+    this.work = work;
     this.directory = directory;
   }
 
@@ -25,6 +29,7 @@ final class SegmentVerifier {
     int count = segment.table().count();
     for (int i = 0; i < count; i++) {
       check.read(segment, i, directory);
+      work.advance(WorkStep.VERIFY, segment.table().length(i));
     }
     if (withChronicle) {
       compareWithChronicle(segment);

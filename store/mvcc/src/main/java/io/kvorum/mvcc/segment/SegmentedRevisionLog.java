@@ -6,6 +6,8 @@ import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.SnapshotFiles;
 import io.kvorum.mvcc.StoreCorruptException;
 import io.kvorum.mvcc.VolumeBudget;
+import io.kvorum.mvcc.WorkListener;
+import io.kvorum.mvcc.WorkStep;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -54,6 +56,7 @@ public final class SegmentedRevisionLog implements RevisionLog {
   private static final long STOP_SECONDS_MAX = 60;
 
   private final SegmentFiles files;
+  private final WorkListener work;
   private final SegmentChain chain = new SegmentChain();
   private final Checkpointer checkpointer;
   private final VolumeBudget volume;
@@ -86,6 +89,7 @@ public final class SegmentedRevisionLog implements RevisionLog {
     this.rewriteThread = thread("kvorum-segment-rewrite");
     long firstNumber = found.segments().stream().mapToLong(SegmentInfo::number).max().orElse(0) + 1;
     this.files = new SegmentFiles(directory, options.failPoint(), options.verify(), firstNumber, fileThread);
+    this.work = options.work();
     this.volume = VolumeBudget.of(directory);
     this.space = new SpaceWatch(directory, Math.min(options.reserveBytes(), volume.reserveBytes()), System::nanoTime);
     this.spares = new Spares(files, space, fileThread, System::nanoTime);
@@ -129,10 +133,12 @@ public final class SegmentedRevisionLog implements RevisionLog {
     List<Segment> segments = new ArrayList<>();
     boolean opened = false;
     try {
+      work.begin(WorkStep.OPEN, found.segments().stream().mapToLong(SegmentInfo::sideBytes).sum());
       for (SegmentInfo info : found.segments()) {
         named.add(info.dataName());
         named.add(info.sideName());
         segments.add(files.open(info));
+        work.advance(WorkStep.OPEN, info.sideBytes());
       }
       files.deleteRubbish(named);
       opened = true;
@@ -365,7 +371,7 @@ public final class SegmentedRevisionLog implements RevisionLog {
           Map<String, Segment> here = new HashMap<>();
           set.segments().stream().filter(Segment::sealed).forEach(segment -> here.put(segment.info().content(), segment));
           promised.forEach(segment -> here.put(segment.info().content(), segment));
-          SnapshotInstaller installer = new SnapshotInstaller(files);
+          SnapshotInstaller installer = new SnapshotInstaller(files, work);
           Checkpointer.Durable installed = await(checkpointer.install(() -> installer.install(receivedDirectory, here)));
           dropActive();
           continueAfter(installed.segments());
@@ -419,7 +425,8 @@ public final class SegmentedRevisionLog implements RevisionLog {
   public long verify(boolean withChronicle) throws IOException {
     SegmentSet set = chain.pin();
     try {
-      SegmentVerifier verifier = new SegmentVerifier(files.directory());
+      SegmentVerifier verifier = new SegmentVerifier(files.directory(), work);
+      work.begin(WorkStep.VERIFY, set.segments().stream().filter(Segment::sealed).mapToLong(segment -> segment.info().payloadBytes()).sum());
       long records = 0;
       for (Segment segment : set.segments()) {
         records += segment.sealed() ? verifier.verify(segment, withChronicle) : 0;

@@ -1,6 +1,8 @@
 package io.kvorum.mvcc.segment;
 
 import io.kvorum.mvcc.StoreCorruptException;
+import io.kvorum.mvcc.WorkListener;
+import io.kvorum.mvcc.WorkStep;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -28,8 +30,10 @@ final class SnapshotInstaller {
   private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
 
   private final SegmentFiles files;
+  private final WorkListener work;
 
-  SnapshotInstaller(SegmentFiles files) {
+  SnapshotInstaller(SegmentFiles files, WorkListener work) {
+    this.work = work;
     this.files = files;
   }
 
@@ -41,6 +45,7 @@ final class SnapshotInstaller {
    */
   Checkpointer.Durable install(Path received, Map<String, Segment> here) throws IOException {
     ManifestFile offered = readManifest(received);
+    work.begin(WorkStep.REBUILD, offered.segments().stream().filter(info -> !here.containsKey(info.content())).mapToLong(SegmentInfo::payloadBytes).sum());
     List<Segment> segments = new ArrayList<>();
     boolean installed = false;
     try {
@@ -92,10 +97,11 @@ final class SnapshotInstaller {
     }
   }
 
-  private static void requireChecksum(Path stream, MemorySegment bytes, int expected) throws StoreCorruptException {
+  private void requireChecksum(Path stream, MemorySegment bytes, int expected) throws StoreCorruptException {
     CRC32C crc = new CRC32C();
     for (long at = 0; at < bytes.byteSize(); at += BLOCK_BYTES) {
       crc.update(bytes.asSlice(at, Math.min(BLOCK_BYTES, bytes.byteSize() - at)).asByteBuffer());
+      work.advance(WorkStep.VERIFY, Math.min(BLOCK_BYTES, bytes.byteSize() - at));
     }
     if ((int) crc.getValue() != expected) {
       throw new StoreCorruptException(stream, "checksum mismatch");
@@ -121,6 +127,7 @@ final class SnapshotInstaller {
         }
         target.append(
             bytes.get(LONG, row(i)), bytes.get(INT, row(i) + 16), encoded, length & Integer.MAX_VALUE, length < 0, bytes.get(LONG, row(i) + 8));
+        work.advance(WorkStep.REBUILD, length & Integer.MAX_VALUE);
       }
       return files.seal(target, () -> {});
     } finally {

@@ -3,6 +3,8 @@ package io.kvorum.mvcc.store;
 import io.kvorum.mvcc.KeyValueCodec;
 import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.Record;
+import io.kvorum.mvcc.WorkListener;
+import io.kvorum.mvcc.WorkStep;
 import io.kvorum.mvcc.index.RevisionCursor;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -37,7 +39,7 @@ final class Hasher {
   /**
    * @param revision at or above the floor; a negative one hashes no rows
    */
-  ReadView.HashResult hash(long revision) {
+  ReadView.HashResult hash(long revision, WorkListener work) {
     crc.update(BUCKET);
     if (revision > 0) {
       view.log().verifySideFiles();
@@ -48,6 +50,7 @@ final class Hasher {
               0,
               revision,
               record -> {
+                work.advance(WorkStep.HASH, record.length());
                 if (record.main() > view.floor()
                     || (keepEmpty ? isNewest(record, view.floor()) : isNewest(record, revision) && !again.contains(ByteBuffer.wrap(record.key())))) {
                   feed(record);

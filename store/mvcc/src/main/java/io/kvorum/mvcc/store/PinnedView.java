@@ -7,6 +7,7 @@ import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.Record;
 import io.kvorum.mvcc.RevisionException;
 import io.kvorum.mvcc.RevisionLog;
+import io.kvorum.mvcc.WorkListener;
 import java.util.Iterator;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -15,13 +16,15 @@ final class PinnedView implements ReadView {
   private final StoreView view;
   private final Reader reader;
   private final Runnable onClose;
+  private final WorkListener work;
   private final AtomicBoolean closed = new AtomicBoolean();
 
   /**
    * @param view already acquired for this reader
    * @param onClose run once
    */
-  PinnedView(StoreView view, Runnable onClose) {
+  PinnedView(StoreView view, Runnable onClose, WorkListener work) {
+    this.work = work;
     this.view = view;
     this.onClose = onClose;
     this.reader = new Reader(view.index(), view.log()::find);
@@ -89,14 +92,14 @@ final class PinnedView implements ReadView {
     if (revision > 0) {
       Reader.check(revision, view.floor(), view.revision());
     }
-    return new Hasher(view).hash(revision == 0 ? view.revision() : revision);
+    return new Hasher(view).hash(revision == 0 ? view.revision() : revision, work);
   }
 
   @Override
   public HashResult hash(long revision, long floor) {
     StoreView compacted = new StoreView(view.index(), view.log(), view.revision(), Math.max(floor, view.floor()));
     Reader.check(revision, compacted.floor(), view.revision());
-    return new Hasher(compacted).hash(revision);
+    return new Hasher(compacted).hash(revision, work);
   }
 
   @Override

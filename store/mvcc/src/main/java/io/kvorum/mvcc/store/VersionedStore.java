@@ -13,6 +13,8 @@ import io.kvorum.mvcc.SnapshotFiles;
 import io.kvorum.mvcc.StoreClosedException;
 import io.kvorum.mvcc.StoreCorruptException;
 import io.kvorum.mvcc.StoreObserver;
+import io.kvorum.mvcc.WorkListener;
+import io.kvorum.mvcc.WorkStep;
 import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.mvcc.index.DropSink;
 import io.kvorum.mvcc.index.IndexBuilder;
@@ -49,6 +51,7 @@ public final class VersionedStore implements MvccStore {
   private static final int DEAD_RECORDS_MAX = 4_096;
 
   private final RevisionLog log;
+  private final WorkListener work;
   private final AppendedRecords records;
   private final Compactor compactor;
   private final CompactionHashes hashes = new CompactionHashes();
@@ -97,7 +100,8 @@ public final class VersionedStore implements MvccStore {
   private volatile StoreView published;
   private volatile DiskSpace.Keys publishedKeys = DiskSpace.Keys.NONE;
 
-  private VersionedStore(RevisionLog log) {
+  private VersionedStore(RevisionLog log, WorkListener work) {
+    this.work = work;
     this.log = log;
     this.records = new AppendedRecords(log);
     this.compactor = new Compactor(this, hashes);
@@ -116,7 +120,7 @@ public final class VersionedStore implements MvccStore {
       log.close();
       throw e;
     }
-    return open(log, directory);
+    return open(log, directory, options.work());
   }
 
   /**
@@ -125,7 +129,11 @@ public final class VersionedStore implements MvccStore {
    * @throws StoreCorruptException if the log's keys are not in order
    */
   public static VersionedStore open(RevisionLog log, Path directory) throws IOException {
-    VersionedStore store = new VersionedStore(log);
+    return open(log, directory, WorkListener.NONE);
+  }
+
+  private static VersionedStore open(RevisionLog log, Path directory, WorkListener work) throws IOException {
+    VersionedStore store = new VersionedStore(log, work);
     try {
       store.load(directory, _ -> {});
     } catch (IOException | RuntimeException e) {
@@ -157,8 +165,12 @@ public final class VersionedStore implements MvccStore {
           };
       IndexBuilder builder = new IndexBuilder(floor, measured);
       LeasedKeys keys = new LeasedKeys();
+      work.begin(WorkStep.INDEX, log.sizeBytes());
       view.forEachKey(
-          (key, main, sub, tombstone, lease, recordBytes) -> keys.add(key, builder.add(key, main, sub, tombstone, recordBytes), tombstone, lease));
+          (key, main, sub, tombstone, lease, recordBytes) -> {
+            keys.add(key, builder.add(key, main, sub, tombstone, recordBytes), tombstone, lease);
+            work.advance(WorkStep.INDEX, recordBytes);
+          });
       index = builder.build();
       leased = keys.done();
     } catch (IllegalArgumentException e) {
@@ -209,6 +221,7 @@ public final class VersionedStore implements MvccStore {
   }
 
   void added(int bytes) {
+    work.advance(WorkStep.APPLY, bytes);
     inUseBytes.addAndGet(bytes);
     if (++changesSinceIndexPublished >= UNPUBLISHED_INDEX_CHANGES_MAX) {
       changesSinceIndexPublished = 0;
@@ -225,6 +238,7 @@ public final class VersionedStore implements MvccStore {
           record -> {
             inUseBytes.addAndGet(-record.length());
             removed.accept(record);
+            work.advance(WorkStep.APPLY, record.length());
             return true;
           });
       log.truncate(revision);
@@ -368,7 +382,7 @@ public final class VersionedStore implements MvccStore {
       throw new StoreClosedException();
     }
     openViews.increment();
-    return new PinnedView(pinned, viewClosed);
+    return new PinnedView(pinned, viewClosed, work);
   }
 
   /** The newest published state, acquired; null when the store is closed. */

@@ -175,7 +175,7 @@ final class CommandDispatcher {
           case "standby" -> new StandbyCommand(shell).commandLine();
           case "promote" -> new PromoteCommand(shell).commandLine();
           case "dump-log" -> new CommandLine(new DumpLogCommand(out, err));
-          case "inspect" -> new CommandLine(new InspectCommand(out));
+          case "inspect" -> new CommandLine(new InspectCommand(out, environment));
           case "import" -> new CommandLine(new ImportCommand(out, err, environment));
           case "export" -> new CommandLine(new ExportCommand(out, err));
           case "mirror" -> new CommandLine(new MirrorCommand(out, err, environment));

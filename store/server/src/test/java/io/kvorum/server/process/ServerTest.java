@@ -8,6 +8,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
+import io.kvorum.mvcc.WorkListener;
 import io.kvorum.protocol.etcdserverpb.ClusterGrpc;
 import io.kvorum.protocol.etcdserverpb.HashKVRequest;
 import io.kvorum.protocol.etcdserverpb.HashKVResponse;
@@ -361,7 +362,7 @@ class ServerTest {
     PrintStream print = new PrintStream(out, true, StandardCharsets.UTF_8);
     DataReport report = new DataReport(directory, null, print);
     if (inspect) {
-      assertThat(report.inspect()).isZero();
+      assertThat(report.inspect(WorkListener.NONE)).isZero();
     } else {
       report.dump(new EntryPrinter(print, false));
     }

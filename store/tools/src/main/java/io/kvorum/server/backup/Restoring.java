@@ -6,6 +6,8 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.StoreCorruptException;
+import io.kvorum.mvcc.WorkListener;
+import io.kvorum.mvcc.WorkStep;
 import io.kvorum.mvcc.segment.SegmentedRevisionLog;
 import io.kvorum.mvcc.store.VersionedStore;
 import io.kvorum.protocol.internal.BackupState;
@@ -65,6 +67,7 @@ public final class Restoring {
   private final Chain chain;
   private final Target target;
   private final PrintStream err;
+  private final WorkListener work;
 
   /**
    * What came of it.
@@ -79,6 +82,12 @@ public final class Restoring {
 
   /** @param target that the chain covers */
   public Restoring(Repository repository, Chain chain, Target target, PrintStream err) {
+    this(repository, chain, target, err, WorkListener.NONE);
+  }
+
+  /** Like the other constructor, with a listener for the progress. */
+  public Restoring(Repository repository, Chain chain, Target target, PrintStream err, WorkListener work) {
+    this.work = work;
     this.repository = repository;
     this.chain = chain;
     this.target = target;
@@ -97,12 +106,12 @@ public final class Restoring {
       err.println("checking the chain up to the end of backup " + needed.last().id() + " first");
       Files.createDirectories(received);
       try {
-        new Restoring(repository, needed, new Target.Latest(), err).build(received.resolve("store"), received.resolve("received"));
+        new Restoring(repository, needed, new Target.Latest(), err, work).build(received.resolve("store"), received.resolve("received"));
       } finally {
         FileTrees.delete(received);
       }
     }
-    Restored restored = new Restoring(repository, needed, target, err).build(store, received);
+    Restored restored = new Restoring(repository, needed, target, err, work).build(store, received);
     if (restored.state().getStandby().getSeeding()) {
       throw new BackupException(Reason.NOT_FOUND, "at that point the cluster was a standby that was loading a snapshot, so it had no consistent data; choose an earlier or later one");
     }
@@ -130,7 +139,7 @@ public final class Restoring {
 
   private Restored build(Path store, Path received) throws IOException {
     BackupState state = state();
-    try (MvccStore opened = VersionedStore.open(store, MvccOptions.DEFAULT)) {
+    try (MvccStore opened = VersionedStore.open(store, MvccOptions.DEFAULT.reportingTo(work))) {
       if (!state.getManifest().isEmpty()) {
         Files.createDirectories(received);
         try {
@@ -172,7 +181,7 @@ public final class Restoring {
   private void fetch(BackupState state, Path received) throws IOException {
     PrivateFiles.replace(received.resolve(state.getManifestName()), state.getManifest().toByteArray());
     List<BackupManifest.Segment> segments = chain.full().manifest().segments();
-    Progress progress = Progress.unattended(err, "segments", segments.stream().mapToLong(BackupManifest.Segment::bytes).sum(), System::nanoTime);
+    Progress progress = Progress.unattended(err, "segments", segments.stream().mapToLong(BackupManifest.Segment::bytes).sum(), System::nanoTime).reportingTo(work, WorkStep.DOWNLOAD);
     byte[] buffer = new byte[256 << 10];
     for (BackupManifest.Segment segment : segments) {
       try (InputStream in = open(repository, Kind.SEGMENT, segment.hex());
@@ -192,9 +201,11 @@ public final class Restoring {
     for (PublishedBackup backup : chain.backups()) {
       if (target instanceof Target.Latest && backup.equals(chain.last()) && compactsAfterDeltas()) {
         try (ReadView view = store.view()) {
+          work.begin(WorkStep.HASH, store.sizeBytes());
           compare(view.hash(0), replay.index());
         }
       }
+      work.begin(WorkStep.APPLY, 0);
       if (!replay(backup, replay, progress)) {
         break;
       }
@@ -206,6 +217,7 @@ public final class Restoring {
     progress.end();
     replay.finish();
     try (ReadView view = store.view()) {
+      work.begin(WorkStep.HASH, store.sizeBytes());
       ReadView.HashResult hash = view.hash(0);
       return new Restored(view.revision(), hash, replay.index(), compare(hash, replay.index()), replay.state());
     }
@@ -225,6 +237,7 @@ public final class Restoring {
         content = in.readAllBytes();
       }
       progress.advance(content.length);
+      work.advance(WorkStep.DOWNLOAD, content.length);
       // Older releases noted too low a revision for the chunks of a standby.
       long lastRevision = backup.manifest().source().mayHaveBeenStandby() ? backup.manifest().span().toRevision() : chunk.lastRevision();
       if (!replay.apply(content, lastRevision)) {

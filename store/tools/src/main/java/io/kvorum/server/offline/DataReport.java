@@ -2,6 +2,7 @@ package io.kvorum.server.offline;
 
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.WorkListener;
 import io.kvorum.mvcc.store.VersionedStore;
 import io.kvorum.protocol.internal.MachineState;
 import io.kvorum.raft.Entry;
@@ -17,6 +18,10 @@ import io.kvorum.server.cluster.Members;
 import io.kvorum.server.runtime.DataDirectory;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.Set;
 
@@ -83,10 +88,10 @@ public final class DataReport {
   }
 
   /** Prints who the member is and how far it is, as one JSON object. */
-  public int inspect() throws IOException, DataDirectory.RefusedException {
+  public int inspect(WorkListener work) throws IOException, DataDirectory.RefusedException {
     try (DataDirectory directory = open(dataDirectory, walDirectory);
         SegmentedLog log = SegmentedLog.open(directory.log(), LogOptions.defaults());
-        MvccStore store = VersionedStore.open(directory.store(), MvccOptions.DEFAULT)) {
+        MvccStore store = VersionedStore.open(directory.store(), MvccOptions.DEFAULT.reportingTo(work))) {
       Genesis genesis = new GenesisFile(directory.member()).read();
       HardState state = log.hardState();
       MvccStore.Checkpoint checkpoint = store.checkpoint();
@@ -107,9 +112,21 @@ public final class DataReport {
     return MemberIds.hex(id);
   }
 
+  /** A directory that cannot be read must not pass for one without data. */
+  private static void requireAccess(Path directory) throws IOException {
+    try {
+      Files.newDirectoryStream(directory).close();
+    } catch (AccessDeniedException denied) {
+      throw new IOException("cannot access " + directory + ": permission denied; run the command as the member's user", denied);
+    } catch (NoSuchFileException | NotDirectoryException absent) {
+      // The caller reports this.
+    }
+  }
+
   /** Locks a member's directory; one that is none is refused, and not made. */
   static DataDirectory open(Path dataDirectory, Path walDirectory) throws IOException, DataDirectory.RefusedException {
     if (!DataDirectory.isMember(dataDirectory)) {
+      requireAccess(dataDirectory.resolve("member"));
       throw new DataDirectory.RefusedException(dataDirectory + " is not a member's data directory");
     }
     return DataDirectory.open(dataDirectory, walDirectory != null ? walDirectory : DataDirectory.knownLog(dataDirectory));

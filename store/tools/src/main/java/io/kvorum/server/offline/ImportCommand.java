@@ -1,5 +1,7 @@
 package io.kvorum.server.offline;
 
+import io.kvorum.mvcc.WorkListener;
+import io.kvorum.mvcc.WorkStep;
 import io.kvorum.protocol.internal.MachineState;
 import io.kvorum.server.auth.RootPassword;
 import io.kvorum.server.backup.BucketOptions;
@@ -8,6 +10,7 @@ import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.Destination;
 import io.kvorum.server.backup.repository.ObjectStore;
 import io.kvorum.server.base.TextFile;
+import io.kvorum.server.base.WorkProgress.Activity;
 import io.kvorum.server.cluster.BootstrapException;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.GenesisFile;
@@ -21,9 +24,11 @@ import io.kvorum.server.migrate.EtcdWalDirectory;
 import io.kvorum.server.migrate.RefusedFileException;
 import io.kvorum.server.migrate.SnapshotFile;
 import io.kvorum.server.runtime.DataDirectory;
+import io.kvorum.server.runtime.ProgressPorts;
 import io.kvorum.server.runtime.StagedDirectory;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -111,12 +116,14 @@ public final class ImportCommand implements Callable<Integer> {
     }
     MachineState.Builder state = MachineState.newBuilder();
     new Members(genesis).save(state);
-    EtcdImport work = new EtcdImport(err, System::nanoTime, new EtcdImport.Options(skipHashCheck, bumpRevision), authChange(genesis));
-    try (StagedDirectory staged = StagedDirectory.create(config.dataDir())) {
+    EtcdImport.AuthChange authChange = authChange(genesis);
+    try (ProgressPorts ports = ProgressPorts.ofCommand(Activity.RESTORING, environment);
+        StagedDirectory staged = StagedDirectory.create(config.dataDir())) {
+      EtcdImport work = new EtcdImport(err, System::nanoTime, new EtcdImport.Options(skipHashCheck, bumpRevision), authChange, ports.progress());
       Path copy = staged.received().resolve("snapshot.db");
       boolean remote = file.startsWith("s3://") || file.startsWith("gs://");
       if (remote) {
-        download(copy, config.dataDir());
+        download(copy, config.dataDir(), ports.progress());
       }
       EtcdImport.Result result;
       try (SnapshotFile source = SnapshotFile.open(remote ? copy : Path.of(file))) {
@@ -166,7 +173,7 @@ public final class ImportCommand implements Callable<Integer> {
   }
 
   /** The snapshot is read out of order, so it needs a local copy. */
-  private void download(Path copy, Path dataDir) throws IOException {
+  private void download(Path copy, Path dataDir, WorkListener work) throws IOException {
     int slash = file.lastIndexOf('/');
     String name = file.substring(slash + 1);
     try (ObjectStore store = Destination.parse(file.substring(0, slash), bucket.with(environment))) {
@@ -174,7 +181,14 @@ public final class ImportCommand implements Callable<Integer> {
       err.println("import: downloading " + file);
       try (InputStream in = store.open(name)) {
         Files.createDirectories(copy.getParent());
-        Files.copy(in, copy);
+        work.begin(WorkStep.DOWNLOAD, size);
+        try (OutputStream local = Files.newOutputStream(copy)) {
+          byte[] buffer = new byte[256 << 10];
+          for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {
+            local.write(buffer, 0, length);
+            work.advance(WorkStep.DOWNLOAD, length);
+          }
+        }
       } catch (IOException failed) {
         throw DiskFullErrors.explain(failed, dataDir, "the import", size + DiskFullErrors.restoredBytes(size), "--data-dir");
       }

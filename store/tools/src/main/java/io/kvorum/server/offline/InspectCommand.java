@@ -1,7 +1,13 @@
 package io.kvorum.server.offline;
 
+import io.kvorum.mvcc.StoreCorruptException;
+import io.kvorum.raft.log.LogCorruptException;
+import io.kvorum.server.base.WorkProgress.Activity;
+import io.kvorum.server.runtime.ProgressPorts;
+import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -31,13 +37,21 @@ public final class InspectCommand implements Callable<Integer> {
   private boolean help;
 
   private final PrintStream out;
+  private final Map<String, String> environment;
 
-  public InspectCommand(PrintStream out) {
+  public InspectCommand(PrintStream out, Map<String, String> environment) {
+    this.environment = environment;
     this.out = out;
   }
 
   @Override
   public Integer call() throws Exception {
-    return new DataReport(dataDirectory, walDirectory, out).inspect();
+    try (ProgressPorts ports = ProgressPorts.ofCommand(Activity.INSPECTING, environment)) {
+      return new DataReport(dataDirectory, walDirectory, out).inspect(ports.progress());
+    } catch (StoreCorruptException | LogCorruptException damaged) {
+      // The operator tells damage from other failures by these words.
+      throw new IOException(
+          "data is damaged; replace this member: " + damaged.getMessage(), damaged);
+    }
   }
 }

@@ -13,11 +13,13 @@ import io.kvorum.server.backup.Selection;
 import io.kvorum.server.backup.repository.PublishedBackup;
 import io.kvorum.server.backup.repository.Repository;
 import io.kvorum.server.base.TextFile;
+import io.kvorum.server.base.WorkProgress.Activity;
 import io.kvorum.server.cluster.BootstrapException;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.runtime.DataDirectory;
+import io.kvorum.server.runtime.ProgressPorts;
 import io.kvorum.server.runtime.StagedDirectory;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -128,8 +130,9 @@ public final class RestoreCommand extends RepositoryCommand {
     try (Repository repository = Repository.open(destination.open(environment, FailPoint.NONE), destination.key(), destination.settings(FailPoint.NONE))) {
       Selection selection = Selection.of(repository, id, latest, cluster, revision, time, err);
       err.println("restore: reading backup " + selection.chain().last().id() + " of " + selection.history().name());
-      try (StagedDirectory staged = StagedDirectory.create(dataDir)) {
-        Restoring.Restored restored = new Restoring(repository, selection.chain(), selection.target(), err).run(staged.store(), staged.received());
+      try (ProgressPorts ports = ProgressPorts.ofCommand(Activity.RESTORING, environment);
+          StagedDirectory staged = StagedDirectory.create(dataDir)) {
+        Restoring.Restored restored = new Restoring(repository, selection.chain(), selection.target(), err, ports.progress()).run(staged.store(), staged.received());
         if (id == null) {
           ForkCheck.run(repository, selection, restored.index(), err);
         }

@@ -28,9 +28,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
 
 /** What is said of a log whose commit index lags behind, as a kill leaves it. */
 class DataReportTest {
@@ -78,6 +81,22 @@ class DataReportTest {
   void all_that_is_durable_on_the_only_voter_is_committed() throws Exception {
     write(null, 1, List.of(entry(1), entry(2), entry(3), add(4, MembershipChange.Kind.ADD_LEARNER, 2), entry(5)));
     assertThat(dump(null)).containsExactly("e1", "e2", "e3", "e5");
+  }
+
+  @Test
+  void inspect_calls_damage_by_the_words_that_the_operator_knows() throws Exception {
+    write(null, 1, List.of(entry(1), entry(2)));
+    InspectCommand inspect = new InspectCommand(new PrintStream(new ByteArrayOutputStream()), Map.of());
+    new CommandLine(inspect).parseArgs(root().toString());
+    assertThat(inspect.call()).isZero();
+    try (DataDirectory running = DataDirectory.open(root(), null);
+        Stream<Path> files = Files.list(running.store())) {
+      assertThatThrownBy(inspect::call).hasMessageContaining("in use").hasMessageNotContaining("damaged");
+      for (Path file : files.toList()) {
+        Files.write(file, new byte[100]);
+      }
+    }
+    assertThatThrownBy(inspect::call).hasMessageStartingWith("data is damaged; replace this member");
   }
 
   @Test
