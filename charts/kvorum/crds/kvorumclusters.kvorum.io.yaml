@@ -663,16 +663,16 @@ spec:
                     type: "integer"
                   recreateAfter:
                     default: "5m"
-                    description: "How long a member may be unhealthy before its pod\
-                      \ is re-created on the same PVC. Default: 5m."
+                    description: "How long a member may be unhealthy without progress\
+                      \ before its pod is re-created on the same PVC. Default: 5m."
                     maxLength: 32
                     pattern: "^([0-9]{1,6}(ms|s|m|h))+$"
                     type: "string"
                   replaceAfter:
                     default: "15m"
-                    description: "How long a member may be unhealthy before it is\
-                      \ replaced by a new member with a new PVC. The other members\
-                      \ must have a quorum. Default: 15m."
+                    description: "How long a member may be unhealthy without progress\
+                      \ before it is replaced by a new member with a new PVC. The\
+                      \ other members must have a quorum. Default: 15m."
                     maxLength: 32
                     pattern: "^([0-9]{1,6}(ms|s|m|h))+$"
                     type: "string"
@@ -2378,7 +2378,7 @@ spec:
                   progressDeadlineSeconds:
                     default: 1800
                     description: "How many seconds the update of one member may take\
-                      \ before it counts as failed. Default: 1800."
+                      \ without progress before it counts as failed. Default: 1800."
                     maximum: 604800
                     minimum: 1
                     type: "integer"
@@ -2543,7 +2543,8 @@ spec:
                     - "VolumeLost"
                     type: "string"
                   deadline:
-                    description: "When the procedure is abandoned if it has not finished."
+                    description: "When the procedure is abandoned if it has not finished.\
+                      \ Progress of its member postpones this."
                     maxLength: 64
                     type: "string"
                   done:

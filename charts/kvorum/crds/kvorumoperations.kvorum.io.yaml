@@ -58,8 +58,8 @@ spec:
                 type: "object"
               deadlineSeconds:
                 default: 3600
-                description: "How many seconds the operation may take before it fails.\
-                  \ Default: 3600."
+                description: "How many seconds the operation may take without progress\
+                  \ of a member before it fails. Default: 3600."
                 minimum: 1
                 type: "integer"
               defragment:

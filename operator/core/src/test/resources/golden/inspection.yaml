@@ -2,6 +2,8 @@
 apiVersion: "v1"
 kind: "Pod"
 metadata:
+  annotations:
+    kvorum.io/template-hash: "0227e937a8f0a574"
   labels:
     kvorum.io/inspection: "kv"
     kvorum.io/member: "kv-4"
@@ -20,6 +22,9 @@ spec:
     - "inspect"
     - "/var/lib/kvorum/data"
     - "--json"
+    env:
+    - name: "KVORUM_PROGRESS_URL"
+      value: "http://0.0.0.0:2381"
     image: "kvorum:1.2.3"
     imagePullPolicy: "IfNotPresent"
     name: "kvorum"

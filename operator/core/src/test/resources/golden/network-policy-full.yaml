@@ -82,6 +82,12 @@
       - namespaceSelector:
           matchLabels:
             team: "monitoring"
+      - namespaceSelector:
+          matchLabels:
+            kubernetes.io/metadata.name: "kvorum-system"
+        podSelector:
+          matchLabels:
+            app.kubernetes.io/name: "kvorum-operator"
       ports:
       - port: 2381
         protocol: "TCP"

@@ -151,6 +151,8 @@ spec:
           key: "AWS_SESSION_TOKEN"
           name: "s3-key"
           optional: true
+    - name: "KVORUM_PROGRESS_URL"
+      value: "http://0.0.0.0:2381"
     image: "store/kvorum:1.2.3"
     imagePullPolicy: "Never"
     name: "restore"

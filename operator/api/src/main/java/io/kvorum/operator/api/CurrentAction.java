@@ -19,7 +19,7 @@ public record CurrentAction(
         @Size(max = 64) String step,
     @JsonPropertyDescription("When the procedure started.")
         @Size(max = 64) String startedAt,
-    @JsonPropertyDescription("When the procedure is abandoned if it has not finished.")
+    @JsonPropertyDescription("When the procedure is abandoned if it has not finished. Progress of its member postpones this.")
         @Size(max = 64) String deadline,
     @JsonPropertyDescription("How many times the current step has been attempted.")
         Integer attempt,

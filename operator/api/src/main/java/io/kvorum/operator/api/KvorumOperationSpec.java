@@ -25,7 +25,7 @@ public record KvorumOperationSpec(
         @Required @Size(max = 40) String clusterRef,
     @JsonPropertyDescription("How many seconds after it has finished the operation is deleted.")
         @Default("86400") @Min(0) Integer ttlSecondsAfterFinished,
-    @JsonPropertyDescription("How many seconds the operation may take before it fails.")
+    @JsonPropertyDescription("How many seconds the operation may take without progress of a member before it fails.")
         @Default("3600") @Min(1) Integer deadlineSeconds,
     @JsonPropertyDescription("Transfers the leadership to another member.")
         TransferLeader transferLeader,

@@ -24,7 +24,7 @@ public record UpdateSpec(
         @Default("10") @Min(0) @Max(86400) Integer minReadySeconds,
     @JsonPropertyDescription("How many Raft log entries a member may lag behind the leader and still count as caught up.")
         @Default("1000") @Min(0) Long maxLagEntries,
-    @JsonPropertyDescription("How many seconds the update of one member may take before it counts as failed.")
+    @JsonPropertyDescription("How many seconds the update of one member may take without progress before it counts as failed.")
         @Default("1800") @Min(1) @Max(604800) Integer progressDeadlineSeconds,
     @JsonPropertyDescription(
         "The time windows in which members may be restarted for a change, for example [{schedule: \"0 4 * * *\", durationMinutes: 120}]. Default: any time.")

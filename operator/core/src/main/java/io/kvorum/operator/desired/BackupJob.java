@@ -212,6 +212,7 @@ public final class BackupJob {
                 .withNodeSelector(Images.nodes(template.nodeSelector(), defaults))
                 .addToNodeSelector(template.nodeSelector())
                 .withTolerations(template.tolerations())
+                .withTerminationGracePeriodSeconds(template.terminationGracePeriodSeconds())
                 .withAffinity(nodes(template.affinity()))
                 .withPriorityClassName(template.priorityClassName().isEmpty() ? null : template.priorityClassName())
                 .build())
@@ -226,7 +227,7 @@ public final class BackupJob {
   }
 
   /** Which nodes; not which other pods, since those rules keep the members themselves apart, and would leave a Job no node. */
-  private static Affinity nodes(Affinity members) {
+  static Affinity nodes(Affinity members) {
     return members == null || members.getNodeAffinity() == null ? null : new AffinityBuilder().withNodeAffinity(members.getNodeAffinity()).build();
   }
 

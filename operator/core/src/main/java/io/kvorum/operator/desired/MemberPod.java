@@ -44,6 +44,7 @@ public final class MemberPod {
 
   private static final String TMP_LIMIT = "64Mi";
   static final int SECRET_MODE = 0440;
+  private static final String PROGRESS_VARIABLE = "KVORUM_PROGRESS_URL";
 
   private MemberPod() {}
 
@@ -156,7 +157,7 @@ public final class MemberPod {
         .withSecurityContext(PodSecurity.container())
         // Its last lines are in the status of the pod, and so in the cluster's, when it cannot start.
         .withTerminationMessagePolicy("FallbackToLogsOnError")
-        // A store that replays a long log is neither dead nor ready.
+        // Since 0.4.0, /livez succeeds for as long as the start advances. Older members respond only when their data is open.
         .withStartupProbe(probe("/livez", 2, 5, 450))
         .withLivenessProbe(probe("/livez", 10, 5, 6))
         // A learner is ready when it serves; the label of its role keeps it away from clients.
@@ -175,6 +176,7 @@ public final class MemberPod {
     }
     List<EnvVar> environment = new ArrayList<>(environment(cluster.getSpec()));
     environment.addAll(restore.storage().environment());
+    environment.add(progressUrl());
     List<VolumeMount> mounts = new ArrayList<>(List.of(dataMount(), tmpMount()));
     mounts.addAll(restore.storage().mounts(false));
     if (cluster.getSpec().wantsAuth()) {
@@ -202,6 +204,11 @@ public final class MemberPod {
       volumes.add(BackupStorage.secretFile(BackupJob.CREDENTIALS, Secrets.rootCredentials(cluster), Secrets.PASSWORD));
     }
     return volumes;
+  }
+
+  /** A command reports its progress on the port where the member would. */
+  private static EnvVar progressUrl() {
+    return new EnvVar(PROGRESS_VARIABLE, "http://0.0.0.0:" + PodConfig.METRICS_PORT, null);
   }
 
   private static VolumeMount dataMount() {
@@ -286,13 +293,21 @@ public final class MemberPod {
             .withLivenessProbe(null)
             .withReadinessProbe(null)
             .withPorts()
+            .addToEnv(progressUrl())
             .withVolumeMounts(dataMount(), tmpMount())
             .build();
     return new PodBuilder()
         .withNewMetadata()
         .withName(Names.inspection(name))
         .withNamespace(cluster.getMetadata().getNamespace())
-        .withLabels(Map.of(Names.INSPECTION, cluster.getMetadata().getName(), Names.MEMBER, name))
+        .withLabels(
+            UserMetadata.merge(
+                spec.podTemplate().labels(),
+                UserMetadata.merge(spec.jobTemplate().labels(), Map.of(Names.INSPECTION, cluster.getMetadata().getName(), Names.MEMBER, name))))
+        .withAnnotations(
+            UserMetadata.merge(
+                spec.podTemplate().annotations(),
+                UserMetadata.merge(spec.jobTemplate().annotations(), Map.of(Names.TEMPLATE_HASH, TemplateHash.of(cluster, defaults)))))
         .withOwnerReferences(owner)
         .endMetadata()
         .withSpec(
@@ -306,6 +321,10 @@ public final class MemberPod {
                 .withVolumes(
                     volumes(spec.tls(), name, member.getSpec().volumeClaimName()).stream().filter(volume -> List.of("data", "tmp").contains(volume.getName())).toList())
                 .withNodeSelector(Images.nodes(spec.podTemplate().nodeSelector(), defaults))
+                .addToNodeSelector(spec.podTemplate().nodeSelector())
+                .withAffinity(BackupJob.nodes(spec.podTemplate().affinity()))
+                .withPriorityClassName(spec.podTemplate().priorityClassName().isEmpty() ? null : spec.podTemplate().priorityClassName())
+                .withTerminationGracePeriodSeconds(spec.podTemplate().terminationGracePeriodSeconds())
                 .withTolerations(spec.podTemplate().tolerations())
                 .build())
         .build();

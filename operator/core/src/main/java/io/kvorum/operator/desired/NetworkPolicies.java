@@ -68,7 +68,8 @@ public final class NetworkPolicies {
     List<NetworkPolicyPeer> scrapers =
         spec.metrics().isEmpty()
             ? List.of(new NetworkPolicyPeer(null, new LabelSelector(), null))
-            : spec.metrics();
+            : Stream.concat(spec.metrics().stream(), Stream.of(operator(operatorNamespace)))
+                .toList();
     return named(cluster, "members")
         .withNewSpec()
         .withPodSelector(memberPods(cluster))

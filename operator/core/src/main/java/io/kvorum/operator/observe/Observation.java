@@ -24,10 +24,11 @@ import java.util.Optional;
  * @param store what the store said
  * @param facts what else rungs need to know of the surroundings
  * @param inventory what is known about existing data without the status
+ * @param work the progress of members that do not serve
  */
 public record Observation(
     Instant at, KvorumCluster cluster, List<KvorumMember> members, List<PodState> pods, List<ClaimState> claims, List<NodeState> nodes,
-    List<KvorumOperation> operations, List<DataReport> data, Backups backups, StoreState store, Facts facts, Inventory inventory) {
+    List<KvorumOperation> operations, List<DataReport> data, Backups backups, StoreState store, Facts facts, Inventory inventory, LongWork work) {
 
   public Observation {
     members = List.copyOf(members);
@@ -36,6 +37,17 @@ public record Observation(
     nodes = List.copyOf(nodes);
     operations = List.copyOf(operations);
     data = List.copyOf(data);
+  }
+
+  /** Without long work. */
+  public Observation(
+      Instant at, KvorumCluster cluster, List<KvorumMember> members, List<PodState> pods, List<ClaimState> claims, List<NodeState> nodes,
+      List<KvorumOperation> operations, List<DataReport> data, Backups backups, StoreState store, Facts facts, Inventory inventory) {
+    this(at, cluster, members, pods, claims, nodes, operations, data, backups, store, facts, inventory, LongWork.NONE);
+  }
+
+  public Observation withWork(LongWork other) {
+    return new Observation(at, cluster, members, pods, claims, nodes, operations, data, backups, store, facts, inventory, other);
   }
 
   /** Of a runtime without an inventory. */

@@ -11,6 +11,7 @@ import io.kvorum.operator.observe.Observation.Certificates;
 import io.kvorum.operator.plan.BackupFacts;
 import io.kvorum.operator.plan.ExistingData;
 import io.kvorum.operator.plan.MemberDiagnosis;
+import io.kvorum.operator.plan.MemberProgress;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan;
 import io.kvorum.operator.plan.Plan.Reason;
@@ -84,6 +85,7 @@ final class Conditions {
     MemberDiagnosis.reachable(situation, member).ifPresent(reachable -> conditions.add(carried(
         status.conditions(), MemberDiagnosis.REACHABLE, reachable, reachable == Status.TRUE ? "Answers" : "NoAnswer", reachable == Status.TRUE ? "" : cause,
         situation)));
+    MemberProgress.condition(situation, member).ifPresent(conditions::add);
     return KvorumMemberStatusBuilder.builder(status).conditions(conditions).build();
   }
 

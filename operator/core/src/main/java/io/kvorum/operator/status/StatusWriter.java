@@ -18,6 +18,7 @@ import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.Observation.DataReport;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import io.kvorum.operator.plan.BackupFacts;
+import io.kvorum.operator.plan.MemberProgress;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan;
 import io.kvorum.operator.plan.Plan.Reason;
@@ -31,6 +32,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 
 /**
  * Makes statuses of what was observed and what was planned, in every pass, also when paused or frozen. Pure, and with {@link Conditions} the only
@@ -66,7 +68,7 @@ public final class StatusWriter {
         .standby(StandbyFacts.status(situation).orElse(null))
         .certificates(observation.facts().certificates().certificates().stream().limit(LIST).map(one -> new Certificate(one.name(), Api.time(one.notAfter()))).toList())
         .survivors(survivors(situation))
-        .conditions(Conditions.of(situation, plan))
+        .conditions(Stream.concat(Conditions.of(situation, plan).stream(), MemberProgress.condition(situation).stream()).toList())
         .memory(plan.memory())
         .build();
   }

@@ -81,6 +81,7 @@ class DesiredTest {
   @Test
   void inspectionOfAVolume() {
     Golden.matches("inspection", MemberPod.inspection(Examples.cluster(""), Examples.member("Voter"), Examples.owner(), Examples.DEFAULTS));
+    Golden.matches("inspection-full", MemberPod.inspection(Examples.cluster(FULL), Examples.member("Voter"), Examples.owner(), Examples.DEFAULTS));
   }
 
   @Test

@@ -8,8 +8,10 @@ import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.api.KvorumMemberStatus;
 import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.event.PlannedEvent;
+import io.kvorum.operator.observe.LongWork;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.plan.Plan;
+import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.runtime.ClusterRuntime;
 import io.kvorum.operator.runtime.RefusedException;
 import io.kvorum.operator.status.OperationStatuses;
@@ -36,6 +38,7 @@ public final class ClusterEngine {
   private final StoreAdmin store;
   private final Executor executor;
   private final RootPassword rootPassword;
+  private final ProgressTracker tracker;
   private final Function<Observation, Plan> planner;
   private final BiFunction<Observation, Plan, KvorumClusterStatus> reporter;
   private final Progress progress;
@@ -73,6 +76,7 @@ public final class ClusterEngine {
     this.store = store;
     this.executor = new Executor(runtime, store);
     this.rootPassword = new RootPassword(runtime, store);
+    this.tracker = new ProgressTracker(store::progress);
     this.planner = planner;
     this.reporter = reporter;
     this.progress = progress;
@@ -125,9 +129,10 @@ public final class ClusterEngine {
 
   private Observation observe() {
     Observation around = runtime.surroundings();
-    return new Observation(
+    Observation seen = new Observation(
         around.at(), around.cluster(), around.members(), around.pods(), around.claims(), around.nodes(), around.operations(), around.data(), around.backups(),
         runtime.recognise(store.observe(runtime.endpoints())), around.facts(), around.inventory());
+    return seen.withWork(new LongWork(tracker.update(new Situation(seen), runtime::metricsUrls), runtime.inspectionProblems()));
   }
 
   private KvorumCluster write(Observation seen, Plan plan) {

@@ -13,6 +13,7 @@ import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.status.Refusal;
 import io.kvorum.operator.store.StoreAdmin;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -29,6 +30,16 @@ public interface ClusterRuntime {
 
   /** Where each member is reached, whether it runs or not. */
   List<StoreAdmin.Endpoint> endpoints();
+
+  /** The URL of each member's metrics port by its name, or that of the inspection which runs in its place. */
+  default Map<String, String> metricsUrls() {
+    return Map.of();
+  }
+
+  /** Why inspections could not run, by member name. */
+  default Map<String, String> inspectionProblems() {
+    return Map.of();
+  }
 
   /** The peer URL that a member of this name has or will have. */
   String peerUrl(String member);

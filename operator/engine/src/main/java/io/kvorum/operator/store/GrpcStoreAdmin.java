@@ -94,6 +94,11 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
     return seen.withComparison(comparisons.last()).withStandby(new StandbyReport(seen.standby().leader(), seen.standby().details(), call));
   }
 
+  @Override
+  public Map<String, ProgressReport> progress(Map<String, String> urls) {
+    return ProgressClient.read(urls);
+  }
+
   /** Forgets the connections and tokens of all members but these. */
   public void keepOnly(List<Endpoint> members) {
     observed = List.copyOf(members);

@@ -4,6 +4,7 @@ import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.quota.QuotaChange;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The store as its operator uses it. Every call has a bound of {@link #TIMEOUT} unless said otherwise, and none is retried inside.
@@ -19,6 +20,11 @@ public interface StoreAdmin {
 
   /** Asks all members at the same time, and one linearizable member list and the alarms of whichever answers first; takes at most five seconds. Never throws. */
   StoreState observe(List<Endpoint> members);
+
+  /** Asks members for their progress. Both maps are by member name, and the first has the URLs of their metrics ports. */
+  default Map<String, ProgressReport> progress(Map<String, String> urls) {
+    return Map.of();
+  }
 
   /** Adds a learner and returns its id; a peer URL that is already registered answers the id that it has. */
   long addLearner(List<Endpoint> through, String peerUrl) throws StoreException;

@@ -6,6 +6,8 @@ import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.api.Condition.Status;
 import io.kvorum.operator.api.KvorumMember;
+import io.kvorum.operator.store.ProgressReport;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -72,6 +74,29 @@ class AdoptionHistoriesTest {
         .filter(one -> one.status() == Status.TRUE)
         .map(Condition::message)
         .orElse("");
+  }
+
+  @Test
+  void noMemberStartsWhileAVolumeCannotBeInspectedAndNoneOvertakesASlowOne() {
+    History history = running(1, 3);
+    ModelWorld world = history.world;
+    Saved saved = destroy(world);
+    world.store.list.get("c-1").applied += 5;
+    world.uninspectable.put("c-1", "denied by policy");
+    saved.claims().keySet().forEach(name -> restoreClaim(world, saved, name));
+
+    assertThat(history.until(600, () -> !world.pods.isEmpty())).isFalse();
+    assertThat(attention(world)).contains("c-1 (denied by policy)");
+
+    world.uninspectable.clear();
+    world.neverRuns = "c-1";
+    for (int i = 1; i <= 60; i++) {
+      world.progress.put("c-1", new ProgressReport(1, "Starting", "", i, Duration.ZERO, 0));
+      history.pass(10);
+    }
+    assertThat(world.pods).hasSize(2).containsKey("c-1");
+    world.neverRuns = "";
+    await(history, 200, history::settled);
   }
 
   @Test

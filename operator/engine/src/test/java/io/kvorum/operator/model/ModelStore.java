@@ -9,6 +9,7 @@ import io.kvorum.operator.observe.StoreState.ListedMember;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import io.kvorum.operator.observe.StoreState.MemberList;
 import io.kvorum.operator.quota.QuotaChange;
+import io.kvorum.operator.store.ProgressReport;
 import io.kvorum.operator.store.StoreAdmin;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -150,6 +151,11 @@ final class ModelStore implements StoreAdmin {
       leader = entry.getValue().id;
       term++;
     });
+  }
+
+  @Override
+  public Map<String, ProgressReport> progress(Map<String, String> urls) {
+    return world.progress;
   }
 
   @Override

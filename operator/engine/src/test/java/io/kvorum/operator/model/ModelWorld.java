@@ -30,6 +30,7 @@ import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.runtime.ClusterRuntime;
 import io.kvorum.operator.runtime.RefusedException;
 import io.kvorum.operator.status.Refusal;
+import io.kvorum.operator.store.ProgressReport;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -42,6 +43,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /** Objects, pods, volumes and nodes of one cluster, without Kubernetes. Whatever must never happen fails the test at the moment it is done. */
 final class ModelWorld implements ClusterRuntime {
@@ -105,6 +107,12 @@ final class ModelWorld implements ClusterRuntime {
   long recordedClusterId;
   /** A member whose process never comes up, empty for none. */
   String neverRuns = "";
+
+  /** What the members report on their metrics ports. */
+  final Map<String, ProgressReport> progress = new HashMap<>();
+
+  /** Members whose inspection cannot run, with the reason. */
+  final Map<String, String> uninspectable = new HashMap<>();
   private Set<String> mute = Set.of();
   private int uids;
   /** Voters whose pods we have taken down and that do not run again yet. */
@@ -400,7 +408,20 @@ final class ModelWorld implements ClusterRuntime {
   }
 
   @Override
+  public Map<String, String> metricsUrls() {
+    return members.keySet().stream().collect(Collectors.toMap(name -> name, name -> "http://metrics/" + name));
+  }
+
+  @Override
+  public Map<String, String> inspectionProblems() {
+    return uninspectable;
+  }
+
+  @Override
   public void inspectData(String member) {
+    if (uninspectable.containsKey(member)) {
+      return;
+    }
     ModelStore.Entry entry = store.list.get(member);
     Claim claim = claims.get(member);
     boolean readable = entry != null && claim != null && !claim.lost;

@@ -307,7 +307,9 @@ public final class Plugin {
   /** Shows each step until the operation has come to its end; the operator itself gives up at the operation's deadline. */
   private int follow(Objects objects, String name, int deadlineSeconds) throws InterruptedException {
     String shown = "";
-    long limit = System.nanoTime() + Duration.ofSeconds(deadlineSeconds).plusMinutes(1).toNanos();
+    List<String> shownProgress = List.of();
+    long patience = Duration.ofSeconds(deadlineSeconds).plusMinutes(1).toNanos();
+    long limit = System.nanoTime() + patience;
     while (System.nanoTime() < limit) {
       Optional<KvorumOperation> operation = objects.operation(name);
       KvorumOperationStatus status = operation.map(KvorumOperation::getStatus).orElse(KvorumOperationStatus.EMPTY);
@@ -319,6 +321,13 @@ public final class Plugin {
       }
       if (status.phase().isFinal()) {
         return status.phase() == KvorumOperationStatus.Phase.SUCCEEDED ? 0 : 1;
+      }
+      List<String> progress = operation.flatMap(found -> objects.cluster(found.getSpec().clusterRef())).map(StatusText::progress).orElse(List.of());
+      if (!progress.equals(shownProgress)) {
+        progress.forEach(member -> out().println("  " + member));
+        out().flush();
+        shownProgress = progress;
+        limit = System.nanoTime() + patience;
       }
       TimeUnit.NANOSECONDS.sleep(LOOK.toNanos());
     }

@@ -7,6 +7,7 @@ import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.api.StandbyStatus;
 import io.kvorum.operator.observe.CredentialsReport;
+import io.kvorum.operator.plan.MemberProgress;
 import io.kvorum.operator.plan.WriteRefusal;
 import io.kvorum.operator.status.TextTable;
 import java.util.ArrayList;
@@ -49,15 +50,21 @@ final class StatusText {
     if (status.currentAction() != null) {
       line(text, "Doing", doing(status.currentAction()));
     }
+    progress(cluster).forEach(member -> line(text, "Progress", member));
     text.append('\n').append(members(status.members()));
     Set<String> printed = new HashSet<>();
     for (Condition condition : status.conditions()) {
-      if (condition.trouble() || hasNotice(condition)) {
+      if (!condition.type().equals(MemberProgress.CONDITION) && (condition.trouble() || hasNotice(condition))) {
         text.append('\n').append(condition.type()).append(": ").append(word(condition.status())).append(", ").append(condition.reason());
         text.append(condition.message().isEmpty() || !printed.add(condition.message()) ? "" : ": " + condition.message());
       }
     }
     return text.append(text.charAt(text.length() - 1) == '\n' ? "" : "\n").toString();
+  }
+
+  /** Returns a line for each member that starts, restores or catches up. */
+  static List<String> progress(KvorumCluster cluster) {
+    return cluster.known().condition(MemberProgress.CONDITION).map(found -> List.of(found.message().split(MemberProgress.SEPARATOR))).orElse(List.of());
   }
 
   private static String standby(StandbyStatus standby) {

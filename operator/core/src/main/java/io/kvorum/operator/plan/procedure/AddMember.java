@@ -1,6 +1,5 @@
 package io.kvorum.operator.plan.procedure;
 
-import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.api.CurrentAction.Cause;
 import io.kvorum.operator.api.CurrentAction.Type;
@@ -13,6 +12,7 @@ import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Guard.Blocked;
+import io.kvorum.operator.plan.MemberProgress;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
@@ -32,7 +32,7 @@ import java.util.Optional;
  *   <li>Promote: asked again until the member list shows a voter. "Not in sync" is a wait.
  * </ol>
  *
- * A learner that takes too long, lost its volume, is not wanted any more or was deleted by the user is removed with its claim.
+ * A learner that makes no progress for too long, lost its volume, is not wanted any more or was deleted by the user is removed with its claim.
  */
 public final class AddMember implements Procedure {
   static final String CREATE = "Create";
@@ -130,7 +130,7 @@ public final class AddMember implements Procedure {
     if (member.otherStorageClass()) {
       return Optional.of("its volume is of a storage class that is no longer wanted");
     }
-    boolean late = Api.time(action.deadline()).map(end -> situation.at().isAfter(end)).orElse(false);
+    boolean late = MemberProgress.isLate(situation, action);
     return faultOf(situation, member).or(() -> late ? Optional.of("it did not catch up with the leader before the deadline") : Optional.empty());
   }
 
@@ -142,7 +142,7 @@ public final class AddMember implements Procedure {
     if (member.damaged()) {
       return Optional.of("its data is damaged");
     }
-    if (isDown(member) && situation.since(member.status().unhealthySince()).compareTo(situation.spec().healing().untilReplace()) >= 0) {
+    if (isDown(member) && MemberProgress.stalledFor(situation, member, member.status().unhealthySince()).compareTo(situation.spec().healing().untilReplace()) >= 0) {
       return Optional.of("it has not run for " + situation.spec().healing().replaceAfter());
     }
     return Optional.empty();

@@ -6,6 +6,7 @@ import io.kvorum.operator.api.KvorumOperationStatus;
 import io.kvorum.operator.api.KvorumOperationStatus.Phase;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.plan.Draft;
+import io.kvorum.operator.plan.MemberProgress;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.WantedBackup;
@@ -46,7 +47,7 @@ public final class Aftermath {
       return true;
     }
     Instant started = Api.time(status.startedAt()).orElse(situation.at());
-    if (Duration.between(started, situation.at()).compareTo(Duration.ofSeconds(operation.getSpec().deadlineSeconds())) > 0) {
+    if (MemberProgress.stalledFor(situation, status.startedAt()).compareTo(Duration.ofSeconds(operation.getSpec().deadlineSeconds())) > 0) {
       draft.operation(operation, Phase.SUCCEEDED, "", status.reached() + "; before the deadline the cluster did not reach its size or complete its backup");
       return true;
     }

@@ -12,7 +12,9 @@ import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.Draft;
+import io.kvorum.operator.plan.MemberProgress;
 import io.kvorum.operator.plan.MemberView;
+import io.kvorum.operator.plan.PendingInspections;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.Steps;
@@ -29,7 +31,7 @@ import java.util.Optional;
  *   <li>Stop: every pod goes, and is proven gone by its absence.
  *   <li>Inspect: what is left is read. The survivor is the one with the highest term and index; another that the user names is taken only when
  *       the user also
- *       says which revision it must have and it has it.
+ *       says which revision it must have and it has it. Only such a survivor is also taken while another volume cannot be inspected.
  *   <li>Copy: its data is copied first.
  *   <li>Force: it starts alone with a forced membership of one and a new cluster token.
  *   <li>Latch: it leads, and has the revision asked for; its new cluster id is latched.
@@ -48,7 +50,8 @@ public final class RecoverQuorum implements Procedure {
   static final String FORCE = "Force";
   static final String SETTLE = "Settle";
   static final String DISCARD = "Discard";
-  private static final Duration REPORTS = Duration.ofMinutes(5);
+  private static final String BLOCKED_ADVICE =
+      "; correct the cause, delete a PVC whose data is lost, or delete this KvorumOperation and recover with --survivor and --min-revision";
 
   @Override
   public void advance(Situation situation, CurrentAction action, Draft draft) {
@@ -56,9 +59,11 @@ public final class RecoverQuorum implements Procedure {
     draft.current(action);
     boolean undecided = List.of(STOP, INSPECT, COPY).contains(action.step());
     boolean late = operation(situation, action)
-        .map(found -> situation.since(action.startedAt()).compareTo(Duration.ofSeconds(found.getSpec().deadlineSeconds())) > 0).orElse(true);
+        .map(found -> MemberProgress.stalledFor(situation, action.startedAt()).compareTo(Duration.ofSeconds(found.getSpec().deadlineSeconds())) > 0).orElse(true);
     if (undecided && late) {
-      fail(situation, action, draft, "not done before the deadline");
+      PendingInspections pending = pending(situation, action);
+      boolean inspecting = action.step().equals(INSPECT) && !pending.members().isEmpty();
+      fail(situation, action, draft, "not done before the deadline" + (inspecting ? "; " + pending.describe() : ""));
       return;
     }
     switch (action.step()) {
@@ -82,26 +87,45 @@ public final class RecoverQuorum implements Procedure {
     });
   }
 
+  private static List<MemberView> candidates(Situation situation) {
+    boolean adopting = situation.clusterId() == 0;
+    return situation.members().stream().filter(member -> !member.volumeLost() && (member.id() != 0 || (adopting && member.hasRun()))).toList();
+  }
+
+  private static List<DataReport> reports(Situation situation, CurrentAction action) {
+    Instant started = Api.time(action.startedAt()).orElse(Instant.EPOCH);
+    return situation.observation().data().stream().filter(report -> !report.at().isBefore(started)).toList();
+  }
+
+  /** A survivor that the user names together with its revision is compared with no other member. */
+  private static PendingInspections pending(Situation situation, CurrentAction action) {
+    Optional<String> only = operation(situation, action).map(found -> found.getSpec().recoverQuorum())
+        .filter(wish -> !wish.survivor().isEmpty() && wish.minRevision() != null).map(wish -> wish.survivor());
+    List<String> known = reports(situation, action).stream().map(DataReport::member).toList();
+    return new PendingInspections(
+        situation, candidates(situation).stream().filter(member -> !known.contains(member.name()) && only.map(member.name()::equals).orElse(true)).toList());
+  }
+
   private void inspect(Situation situation, CurrentAction action, Draft draft) {
     draft.current(action);
-    boolean adopting = situation.clusterId() == 0;
-    List<MemberView> candidates =
-        situation.members().stream().filter(member -> !member.volumeLost() && (member.id() != 0 || (adopting && member.hasRun()))).toList();
-    Instant started = Api.time(action.startedAt()).orElse(Instant.EPOCH);
-    List<DataReport> reports = situation.observation().data().stream().filter(report -> !report.at().isBefore(started)).toList();
-    boolean waited = situation.since(action.stepSince()).compareTo(REPORTS) > 0;
-    Optional<MemberView> silent =
-        candidates.stream().filter(member -> reports.stream().noneMatch(report -> report.member().equals(member.name()))).findFirst();
-    if (silent.isPresent() && !waited) {
+    PendingInspections pending = pending(situation, action);
+    if (!pending.members().isEmpty()) {
+      String message = pending.describe() + (pending.hasProblem() ? BLOCKED_ADVICE : "");
+      if (pending.hasProblem()) {
+        draft.progress(Reason.WAITING_FOR_USER, "quorum recovery: " + message);
+      }
+      show(situation, action, draft, INSPECT, message);
       draft.current(Steps.issue(action));
-      draft.act(new Action.InspectData(silent.get().name()));
+      draft.act(pending.next());
       return;
     }
+    List<MemberView> candidates = candidates(situation);
+    List<DataReport> reports = reports(situation, action);
     Optional<DataReport> best = reports.stream()
         .filter(report -> report.readable() && candidates.stream().anyMatch(member -> member.name().equals(report.member())))
         .max(Comparator.comparing(DataReport::lastTerm).thenComparing(DataReport::lastIndex));
     Optional<KvorumOperation> operation = operation(situation, action);
-    if (best.isEmpty() || operation.isEmpty()) {
+    if (operation.isEmpty() || (best.isEmpty() && operation.get().getSpec().recoverQuorum().survivor().isEmpty())) {
       fail(situation, action, draft, "no member has readable data");
       return;
     }
@@ -117,8 +141,16 @@ public final class RecoverQuorum implements Procedure {
     } else {
       draft.event(EventReason.QUORUM_RECOVERY, chosen.member(),
           "recovering from " + chosen.member() + " at revision " + chosen.revision() + ", term " + chosen.lastTerm() + ", index " + chosen.lastIndex());
+      show(situation, action, draft, COPY, "");
       copy(situation, Steps.next(action, chosen.member(), List.of(), COPY, situation.at()), draft);
     }
+  }
+
+  /** Writes the operation only if its message changes, and not again in the reconcile that has started it. */
+  private static void show(Situation situation, CurrentAction action, Draft draft, String step, String message) {
+    operation(situation, action)
+        .filter(found -> situation.recovering() && (found.getStatus() == null || !found.getStatus().message().equals(message)))
+        .ifPresent(found -> draft.operation(found, KvorumOperationStatus.Phase.RUNNING, step, message));
   }
 
   private void copy(Situation situation, CurrentAction action, Draft draft) {

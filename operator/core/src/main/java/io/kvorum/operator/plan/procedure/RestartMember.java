@@ -13,6 +13,7 @@ import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Guard;
 import io.kvorum.operator.plan.Guard.Blocked;
+import io.kvorum.operator.plan.MemberProgress;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.RestartOrder;
@@ -133,17 +134,13 @@ public final class RestartMember implements Procedure {
       draft.succeeded();
       return;
     }
-    if (late(situation, action)) {
+    if (MemberProgress.isLate(situation, action)) {
       draft.event(EventReason.DEADLINE_EXCEEDED, member.name(),
           member.name() + " did not serve again in time after its restart" + member.pod().map(pod -> pod.waitingReason().isEmpty() ? "" : ": " + pod.waitingReason()).orElse(""));
       draft.failed();
       return;
     }
     draft.current(at(action, AWAIT, situation));
-  }
-
-  private static boolean late(Situation situation, CurrentAction action) {
-    return Api.time(action.deadline()).map(end -> situation.at().isAfter(end)).orElse(false);
   }
 
   private static CurrentAction at(CurrentAction action, String step, Situation situation) {

@@ -1,6 +1,5 @@
 package io.kvorum.operator.plan.procedure;
 
-import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.api.CurrentAction.Type;
 import io.kvorum.operator.api.CurrentActionBuilder;
@@ -22,6 +21,7 @@ import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.ActionParameters;
 import io.kvorum.operator.plan.ActionParameters.Restore;
 import io.kvorum.operator.plan.Draft;
+import io.kvorum.operator.plan.MemberProgress;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
@@ -88,7 +88,7 @@ public final class RestoreInPlace implements Procedure {
     draft.progress(Reason.RESTORING, "restore: " + action.step() + (action.member().isEmpty() ? "" : " " + action.member()));
     draft.current(action);
     boolean undecided = List.of(STOP, CREATE, RESTORE).contains(action.step());
-    boolean late = operation(situation, action).isEmpty() || Api.time(action.deadline()).map(end -> situation.at().isAfter(end)).orElse(false);
+    boolean late = operation(situation, action).isEmpty() || MemberProgress.isLate(situation, action);
     if (undecided && late) {
       undo(situation, Steps.about(action, action.member(), UNDO, situation.at()), draft, "it was not done before the deadline" + why(situation, action));
       return;

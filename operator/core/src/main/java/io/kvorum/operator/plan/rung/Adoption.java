@@ -10,7 +10,9 @@ import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.ExistingData;
+import io.kvorum.operator.plan.MemberProgress;
 import io.kvorum.operator.plan.MemberView;
+import io.kvorum.operator.plan.PendingInspections;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.RestartOrder;
 import io.kvorum.operator.plan.Situation;
@@ -28,7 +30,7 @@ import java.util.Optional;
  *   <li>If none does, each volume is inspected first, and only a bare quorum is started, which
  *       includes the member with the longest log. That member then wins the election. Snapshots of
  *       the volumes are taken at different times, so another leader could lack entries that this
- *       member has already applied.
+ *       member has already applied. If an inspection cannot run, the adoption waits for the user.
  *   <li>Every pod starts as an existing member that knows no peers, so an empty volume neither
  *       forms a cluster nor joins one.
  *   <li>When the members agree on a leader, their cluster id is latched. Healing does the rest.
@@ -40,7 +42,7 @@ final class Adoption implements Rung {
   /** If there are fewer PVCs than members, more are awaited for this long after the last one. */
   static final Duration PVC_ARRIVAL_WAIT = Duration.ofSeconds(30);
 
-  /** The time allowed for the inspections, and then for each set of pods to form a quorum. */
+  /** The time without progress that each set of pods has to form a quorum. */
   static final Duration STEP_TIMEOUT = Duration.ofMinutes(2);
 
   @Override
@@ -134,25 +136,17 @@ final class Adoption implements Rung {
     }
     List<MemberView> uninspected =
         members.stream().filter(member -> report(situation, member).isEmpty()).toList();
-    boolean inTime =
-        waited.compareTo(STEP_TIMEOUT) < 0
-            || ExistingData.sinceLastArrival(situation).compareTo(STEP_TIMEOUT) < 0;
-    if (pods.isEmpty() && members.size() > 1 && !uninspected.isEmpty() && inTime) {
-      draft.progress(
-          Reason.ADOPTING, "inspecting the PVCs to find the member with the latest data");
-      // They take turns, so that one volume that cannot be mounted does not hold up the others.
-      draft.act(
-          new Action.InspectData(
-              uninspected
-                  .get((int) (situation.at().getEpochSecond() % uninspected.size()))
-                  .name()));
+    if (pods.isEmpty() && members.size() > 1 && !uninspected.isEmpty()) {
+      inspect(situation, new PendingInspections(situation, uninspected), draft);
       return;
     }
     boolean overdue =
         pods.stream()
             .allMatch(
                 pod ->
-                    Duration.between(pod.createdAt(), situation.at()).compareTo(STEP_TIMEOUT) >= 0);
+                    MemberProgress.stalledFor(situation, Api.time(pod.createdAt()))
+                            .compareTo(STEP_TIMEOUT)
+                        >= 0);
     Optional<MemberView> next =
         members.stream().filter(member -> member.pod().isEmpty()).max(byLog(situation));
     Optional<MemberView> outdated =
@@ -178,6 +172,22 @@ final class Adoption implements Rung {
     } else if (overdue && waited.compareTo(STEP_TIMEOUT) >= 0) {
       askUser(situation, stalled(situation, members), draft);
     }
+  }
+
+  private static void inspect(Situation situation, PendingInspections pending, Draft draft) {
+    if (pending.hasProblem()) {
+      askUser(
+          situation,
+          "no member starts until the one with the latest data is known; "
+              + pending.describe()
+              + "; correct the cause, for example in spec.podTemplate, or delete a PVC whose data"
+              + " is lost",
+          draft);
+    } else {
+      draft.progress(
+          Reason.ADOPTING, "inspecting the PVCs to find the member with the latest data");
+    }
+    draft.act(pending.next());
   }
 
   private static Optional<DataReport> report(Situation situation, MemberView member) {

@@ -10,6 +10,7 @@ import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Guard;
 import io.kvorum.operator.plan.Guard.Blocked;
+import io.kvorum.operator.plan.MemberProgress;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.RestartOrder;
 import io.kvorum.operator.plan.Situation;
@@ -28,6 +29,8 @@ import java.util.Optional;
  *   <li>An unhealthy voter gets a new pod every {@code recreateAfter}, at most {@code maxAttempts}
  *       times. That is pointless on a node that does not respond, where no pod can be stopped.
  * </ol>
+ *
+ * <p>Only the time without progress counts (see {@link MemberProgress}).
  */
 public final class Healing implements Rung {
   @Override
@@ -89,8 +92,7 @@ public final class Healing implements Rung {
         status.attempts() == 0 || age.compareTo(healing.untilRecreate().dividedBy(2)) >= 0;
     return hadItsChance
         && status.attempts() < healing.maxAttempts()
-        && situation
-                .since(status.unhealthySince())
+        && MemberProgress.stalledFor(situation, voter, status.unhealthySince())
                 .compareTo(healing.untilRecreate().multipliedBy(status.attempts() + 1L))
             >= 0;
   }

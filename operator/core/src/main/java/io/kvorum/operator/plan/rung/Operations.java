@@ -17,6 +17,7 @@ import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Guard;
 import io.kvorum.operator.plan.Guard.Blocked;
 import io.kvorum.operator.plan.LeaderChoice;
+import io.kvorum.operator.plan.MemberProgress;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Operation;
 import io.kvorum.operator.plan.RestartOrder;
@@ -70,7 +71,7 @@ public final class Operations implements Rung {
     KvorumOperation operation = oldest.get();
     draft.requeue(Draft.PROMPT);
     if (phase(operation) == Phase.RUNNING
-        && situation.since(status(operation).startedAt()).compareTo(Duration.ofSeconds(operation.getSpec().deadlineSeconds())) > 0) {
+        && MemberProgress.stalledFor(situation, status(operation).startedAt()).compareTo(Duration.ofSeconds(operation.getSpec().deadlineSeconds())) > 0) {
       draft.operation(operation, Phase.FAILED, status(operation).step(), "not done before the deadline");
       return true;
     }

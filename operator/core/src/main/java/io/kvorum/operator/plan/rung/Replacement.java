@@ -8,6 +8,7 @@ import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.ExistingData;
 import io.kvorum.operator.plan.Guard;
 import io.kvorum.operator.plan.Guard.Blocked;
+import io.kvorum.operator.plan.MemberProgress;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.guard.Guards;
@@ -20,9 +21,9 @@ import java.util.Set;
  * then adds the new member.
  *
  * <p>A voter is replaced at once if its volume is gone, its data is damaged or the user deleted its
- * KvorumMember, and otherwise when it has been unhealthy for {@code healing.replaceAfter}. That
- * includes a voter on a node that does not respond. Its process may still run, but the other
- * members reject a member that has been removed.
+ * KvorumMember, and otherwise when it has been unhealthy without progress for {@code
+ * healing.replaceAfter}. That includes a voter on a node that does not respond. Its process may
+ * still run, but the other members reject a member that has been removed.
  *
  * <p>A new volume does not help a pod that fails because of its template, so such a member stays.
  */
@@ -75,7 +76,9 @@ final class Replacement implements Rung {
     boolean due =
         voter.broken()
             && !status.unhealthySince().isEmpty()
-            && situation.since(status.unhealthySince()).compareTo(healing.untilReplace()) >= 0;
+            && MemberProgress.stalledFor(situation, voter, status.unhealthySince())
+                    .compareTo(healing.untilReplace())
+                >= 0;
     if (!due || voter.pod().isEmpty()) {
       return Optional.empty();
     }

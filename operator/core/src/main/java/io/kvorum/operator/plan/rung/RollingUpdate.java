@@ -8,6 +8,7 @@ import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Guard;
 import io.kvorum.operator.plan.Guard.Blocked;
 import io.kvorum.operator.plan.GuardId;
+import io.kvorum.operator.plan.MemberProgress;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.RestartOrder;
@@ -104,6 +105,11 @@ public final class RollingUpdate implements Rung {
   }
 
   private static void stalled(Situation situation, Draft draft, MemberView failed) {
+    if (MemberProgress.isAdvancing(situation, failed)) {
+      draft.progress(Reason.ROLLING_UPDATE, "waiting for " + failed.name() + ", which makes progress");
+      draft.requeue(Draft.PROMPT);
+      return;
+    }
     boolean late = situation.status().condition("Progressing").map(condition -> condition.reason().equals(Api.word(Reason.DEADLINE_EXCEEDED))).orElse(false)
         || !situation.mayBegin() || !failed.status().unhealthySince().isEmpty();
     String why = failed.pod().map(PodState::waitingReason).filter(reason -> !reason.isEmpty()).map(reason -> ": " + reason).orElse("");

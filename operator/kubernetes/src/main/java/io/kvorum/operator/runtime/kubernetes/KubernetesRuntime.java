@@ -25,6 +25,7 @@ import io.kvorum.operator.observe.Observation.NodeState;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.plan.Action;
+import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.runtime.CertificateKeeper;
 import io.kvorum.operator.runtime.ClusterRuntime;
 import io.kvorum.operator.runtime.RefusedException;
@@ -40,6 +41,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The members of one cluster as pods. The cluster and its members are read fresh in each pass, the rest from informers. Not safe for several threads. */
 public final class KubernetesRuntime implements ClusterRuntime {
@@ -53,6 +55,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
   private final BaseObjects base;
   private final CertificateKeeper certificates;
   private final Inspections inspections;
+  private final AutoscalerAnnotations autoscaler;
   private final ClaimCopies copies;
   private final FinalBackupHold hold;
   private final ClaimGrowth growth;
@@ -119,6 +122,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     this.base = new BaseObjects(client, refusals, applier, writes, installation.clock(), installation.namespace());
     this.certificates = new CertificateKeeper(new KubernetesSecrets(client, applier), new Issuer(installation.random()), installation.defaults(), installation.clock());
     this.inspections = new Inspections(client, writes, installation.clock());
+    this.autoscaler = new AutoscalerAnnotations(client, writes);
     this.copies = new ClaimCopies(client, writes, installation.clock());
     this.hold = new FinalBackupHold(client, writes, installation.clock());
     this.growth = new ClaimGrowth(writes, installation.clock());
@@ -163,7 +167,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
       inspections.end(cluster);
       return List.of();
     }
-    return inspections.reports(cluster);
+    return inspections.reports(cluster, seenClaims);
   }
 
   private Observation.Certificates certificateFacts() {
@@ -206,6 +210,16 @@ public final class KubernetesRuntime implements ClusterRuntime {
   }
 
   @Override
+  public Map<String, String> metricsUrls() {
+    return MemberPods.metricsUrls(Stream.concat(inspections.seen().stream(), pods().stream()));
+  }
+
+  @Override
+  public Map<String, String> inspectionProblems() {
+    return inspections.problems();
+  }
+
+  @Override
   public String peerUrl(String member) {
     return PodConfig.peerUrl(cluster, member);
   }
@@ -232,6 +246,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     certificates.apply(cluster, members);
     base.apply(cluster, members, pods(), member -> certificates.stamp(cluster, member));
     base.claims(cluster, reader.cachedClaims());
+    autoscaler.apply(new Situation(observation), pods(), seenClaims, refusals.present());
     RefusedException.tolerate(() -> hold.apply(cluster, members));
     access = certificates.access(cluster);
     reader.cachedClaims().stream()
@@ -292,9 +307,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
   @Override
   public void startPod(Action.StartPod action) {
     KvorumMember member = find(action.member()).orElseThrow(() -> new IllegalStateException("no member object " + action.member()));
-    if (inspections.holds(cluster, action.member())) {
-      inspections.end(cluster);
-    }
+    inspections.release(cluster, action.member());
     memberPods.start(cluster, members, member, action, rollouts.defaults(), mayServe());
   }
 

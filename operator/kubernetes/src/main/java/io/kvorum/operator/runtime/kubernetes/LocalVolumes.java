@@ -77,6 +77,22 @@ final class LocalVolumes {
     }
   }
 
+  /** Whether another node can mount the volume and find the same data on it. */
+  static boolean canMove(PersistentVolume volume) {
+    var affinity = volume.getSpec().getNodeAffinity();
+    List<NodeSelectorTerm> terms =
+        affinity == null || affinity.getRequired() == null
+            ? List.of()
+            : affinity.getRequired().getNodeSelectorTerms();
+    return volume.getSpec().getHostPath() == null
+        && terms.stream()
+            .flatMap(
+                term ->
+                    Stream.concat(
+                        term.getMatchExpressions().stream(), term.getMatchFields().stream()))
+            .noneMatch(requirement -> NODE_KEY.matcher(requirement.getKey()).matches());
+  }
+
   /** The terms are alternatives, so each of them must name only nodes that do not exist. */
   static boolean isGone(List<NodeSelectorTerm> terms, List<Node> nodes) {
     return !terms.isEmpty()

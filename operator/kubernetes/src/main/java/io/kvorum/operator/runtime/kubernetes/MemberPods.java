@@ -7,10 +7,12 @@ import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.MemberConfig;
 import io.kvorum.operator.desired.MemberPod;
 import io.kvorum.operator.desired.PodConfig;
+import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.runtime.Owners;
 import io.kvorum.operator.store.StoreAdmin;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -78,6 +80,27 @@ final class MemberPods {
         .filter(addressed::contains)
         .map(name -> new StoreAdmin.Endpoint(name, PodConfig.clientUrl(cluster, name)))
         .toList();
+  }
+
+  /** Uses IP addresses, because an inspection pod has no DNS name. */
+  static Map<String, String> metricsUrls(Stream<Pod> pods) {
+    Map<String, String> urls = new HashMap<>();
+    pods.filter(pod -> pod.getStatus() != null && pod.getStatus().getPodIP() != null)
+        .forEach(
+            pod -> {
+              PodState state = Surroundings.pod(pod);
+              String ip = pod.getStatus().getPodIP();
+              // The address of a pod that has ended may belong to another one.
+              if (!state.ended() && !state.terminating()) {
+                urls.put(
+                    state.member(),
+                    "http://"
+                        + (ip.contains(":") ? "[" + ip + "]" : ip)
+                        + ":"
+                        + PodConfig.METRICS_PORT);
+              }
+            });
+    return urls;
   }
 
   /**

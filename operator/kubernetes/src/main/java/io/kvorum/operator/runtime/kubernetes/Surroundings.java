@@ -42,6 +42,9 @@ final class Surroundings {
   /** Taints that Kubernetes itself sets on a node that does not answer; every pod tolerates them for some minutes. */
   private static final Set<String> UNREACHABLE = Set.of("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable");
 
+  /** Autoscalers set these before they drain a node, and need not cordon it. */
+  private static final Set<String> DRAINED = Set.of("ToBeDeletedByClusterAutoscaler", "karpenter.sh/disrupted");
+
   private static final Set<String> IMAGE_FAULTS = Set.of("ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull");
 
   /** Phases that no pod ever leaves. */
@@ -282,7 +285,9 @@ final class Surroundings {
                             && tolerations.stream().noneMatch(toleration -> tolerates(toleration, taint)));
     return new NodeState(
         node.getMetadata().getName(), labels.getOrDefault(ZONE, ""), true, ready,
-        node.getSpec() != null && Boolean.TRUE.equals(node.getSpec().getUnschedulable()), noExecute);
+        node.getSpec() != null
+            && (Boolean.TRUE.equals(node.getSpec().getUnschedulable()) || node.getSpec().getTaints().stream().anyMatch(taint -> DRAINED.contains(taint.getKey()))),
+        noExecute);
   }
 
   private static boolean tolerates(Toleration toleration, Taint taint) {

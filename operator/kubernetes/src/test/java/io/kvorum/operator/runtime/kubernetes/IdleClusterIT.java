@@ -161,6 +161,7 @@ class IdleClusterIT extends ApiServerFixture {
                 switch (method.getName()) {
                   case "observe" ->
                       ((List<?>) arguments[0]).isEmpty() ? StoreState.UNKNOWN : serving(pod());
+                  case "progress" -> Map.of();
                   case "setRootPassword" -> false;
                   default ->
                       throw new AssertionError("unexpected call of the store: " + method.getName());

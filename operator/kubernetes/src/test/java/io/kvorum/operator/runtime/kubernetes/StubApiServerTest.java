@@ -110,6 +110,49 @@ class StubApiServerTest {
     return Injection.decide(pod, "shop", facts, new Defaults(repository, "cluster.local"));
   }
 
+  private Inspections inspectionEnded(String terminated) {
+    list(
+        CORE + "pods",
+        Serialization.unmarshal(
+            """
+            apiVersion: v1
+            kind: Pod
+            metadata: {name: i, namespace: shop, creationTimestamp: "2020-01-01T00:00:00Z", labels: {kvorum.io/member: kv-4}}
+            spec: {containers: [{name: kvorum}]}
+            status: {containerStatuses: [{name: kvorum, state: {terminated: {%s}}}]}
+            """
+                .formatted(terminated),
+            Pod.class));
+    Clock clock = Clock.systemUTC();
+    return new Inspections(client, new Writes(client, new RefusalTracker(clock)), clock);
+  }
+
+  @Test
+  void anInspectionThatCouldNotRunIsAProblemAndNoReport() {
+    Map.of(
+            "exitCode: 137, reason: OOMKilled",
+            "OOMKilled",
+            "exitCode: 1, message: permission denied",
+            "permission denied",
+            "exitCode: 0",
+            "cannot read the pod's log")
+        .forEach(
+            (terminated, problem) -> {
+              Inspections inspections = inspectionEnded(terminated);
+              assertThat(inspections.reports(cluster, List.of())).isEmpty();
+              assertThat(inspections.problems().get("kv-4")).contains(problem);
+            });
+  }
+
+  @Test
+  void anInspectionThatFoundDamageReportsUnreadableData() {
+    Inspections inspections = inspectionEnded("exitCode: 1, message: the log is damaged");
+    assertThat(inspections.reports(cluster, List.of()))
+        .singleElement()
+        .matches(report -> !report.readable());
+    assertThat(inspections.problems()).isEmpty();
+  }
+
   @Test
   void anAgentRunsTheImageThatTheMembersLastServedWith() {
     var member = Examples.member("Voter");

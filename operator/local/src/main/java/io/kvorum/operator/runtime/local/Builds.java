@@ -1,21 +1,15 @@
 package io.kvorum.operator.runtime.local;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import io.kvorum.operator.observe.Observation;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The store's builds on this machine, by version: what images are elsewhere.
@@ -24,7 +18,6 @@ import java.util.concurrent.TimeUnit;
  */
 record Builds(Map<String, Path> launchers) {
   private static final String VERSION_LINE = "Kvorum Version:";
-  private static final Duration INSPECT_LIMIT = Duration.ofSeconds(30);
 
   /** The versions that releases 0.1.0 to 0.3.0 report. */
   private static final Set<String> UNNUMBERED = Set.of("0.1.0", "0.1.0-SNAPSHOT");
@@ -50,31 +43,6 @@ record Builds(Map<String, Path> launchers) {
   /** An upgrade replaces the program, so a member whose version is gone starts with the default build. */
   Optional<Path> launcher(String version) {
     return Optional.of(launchers.getOrDefault(version, launchers.get(defaultVersion()))).filter(Files::isExecutable);
-  }
-
-  /** What `kvorum inspect` of this version finds in a data directory; takes at most {@link #INSPECT_LIMIT}. */
-  Observation.DataReport inspect(String version, String member, Path data, Instant at) {
-    Observation.DataReport unreadable = new Observation.DataReport(member, at, false, 0, 0, 0);
-    Path launcher = launcher(version).orElse(null);
-    if (launcher == null) {
-      return unreadable;
-    }
-    try {
-      Process process = new ProcessBuilder(launcher.toString(), "inspect", data.toString(), "--json").redirectError(ProcessBuilder.Redirect.DISCARD).start();
-      if (!process.waitFor(INSPECT_LIMIT.toSeconds(), TimeUnit.SECONDS)) {
-        process.destroyForcibly();
-        return unreadable;
-      }
-      JsonNode found = new ObjectMapper().readTree(process.getInputStream());
-      return process.exitValue() == 0
-          ? new Observation.DataReport(member, at, true, found.path("last_term").asLong(), found.path("last_index").asLong(), found.path("revision").asLong())
-          : unreadable;
-    } catch (IOException e) {
-      return unreadable;
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return unreadable;
-    }
   }
 
   /**

@@ -34,6 +34,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * A cluster on this machine: members are processes, claims are folders, objects are files. Everything is below one folder, so that a later run finds it all.
@@ -55,6 +56,7 @@ public final class LocalRuntime implements ClusterRuntime {
   private final Readiness readiness;
   private final InstantSource clock;
   private final DataReports reports;
+  private final LocalInspections inspections = new LocalInspections();
   private final Consumer<PlannedEvent> events;
   private final LocalSecrets secrets;
   private final CertificateKeeper certificates;
@@ -279,6 +281,7 @@ public final class LocalRuntime implements ClusterRuntime {
                   action.member(), UUID.randomUUID().toString(), clock.millis(), 0, 0, templateHash(cluster), cluster.acceptedVersion(), 0, 0, 0, true,
                   action.mode(), action.clusterToken(), action.initialPeers()));
           reports.remove(action.member());
+          inspections.release(action.member());
           processes.tend();
         });
   }
@@ -324,8 +327,23 @@ public final class LocalRuntime implements ClusterRuntime {
 
   @Override
   public void inspectData(String member) {
-    attempt(
-        () -> reports.put(builds.inspect(state.cluster().acceptedVersion(), member, places.claim(member).resolve("data"), clock.instant())));
+    inspections
+        .inspect(builds.launcher(state.cluster().acceptedVersion()), member, places.claim(member).resolve("data"), clock.instant())
+        .ifPresent(report -> attempt(() -> reports.put(report)));
+  }
+
+  @Override
+  public Map<String, String> inspectionProblems() {
+    return inspections.problems();
+  }
+
+  /** Without client TLS, a member has no metrics port. */
+  @Override
+  public Map<String, String> metricsUrls() {
+    return processes.all().stream()
+        .map(ProcessRecord::member)
+        .filter(member -> state.cluster().getSpec().tls().client().on())
+        .collect(Collectors.toMap(member -> member, member -> places.healthUrl(state.slot(member))));
   }
 
   @Override

@@ -8,7 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Makes the first member's data directory from spec.bootstrap.etcdSnapshot, as an init container
@@ -47,9 +46,12 @@ final class SnapshotImport {
     Process process =
         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
     try {
-      if (!process.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS)) {
-        throw new IOException(
-            "kvorum import did not finish in " + LIMIT.toMinutes() + " minutes; see " + log);
+      // The command prints a line every few seconds while it advances.
+      for (long printed = 0; !process.waitFor(LIMIT); printed = Files.size(log)) {
+        if (Files.size(log) == printed) {
+          throw new IOException(
+              "kvorum import made no progress for " + LIMIT.toMinutes() + " minutes; see " + log);
+        }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
