@@ -487,6 +487,8 @@ spec:
         - message: "the name must have at most 63 characters, so that it fits into\
             \ a label"
           rule: "size(self.metadata.name) <= 63"
+        - message: "spec cannot be removed"
+          rule: "has(self.spec) || !has(oldSelf.spec)"
     served: true
     storage: true
     subresources:

@@ -303,6 +303,8 @@ spec:
         - message: "the name must have at most 52 characters, so that the names of\
             \ its backups fit"
           rule: "size(self.metadata.name) <= 52"
+        - message: "spec cannot be removed"
+          rule: "has(self.spec) || !has(oldSelf.spec)"
     served: true
     storage: true
     subresources:

@@ -128,6 +128,7 @@ spec:
                     - type: "string"
                     description: "Maximum rate at which a backup reads from its member,\
                       \ in bytes per second, for example 20Mi. Default: unlimited."
+                    minLength: 1
                     x-kubernetes-int-or-string: true
                   delta:
                     description: "Continuous incremental backups (deltas). A delta\
@@ -153,6 +154,7 @@ spec:
                         description: "Maximum total size of the deltas after one full\
                           \ backup. When it is reached, the operator takes a new full\
                           \ backup. Default: 1Gi."
+                        minLength: 1
                         x-kubernetes-int-or-string: true
                     type: "object"
                   destination:
@@ -282,6 +284,7 @@ spec:
                           anyOf:
                           - type: "integer"
                           - type: "string"
+                          minLength: 1
                           x-kubernetes-int-or-string: true
                         description: "See kubectl explain pod.spec.containers.resources.limits"
                         type: "object"
@@ -290,6 +293,7 @@ spec:
                           anyOf:
                           - type: "integer"
                           - type: "string"
+                          minLength: 1
                           x-kubernetes-int-or-string: true
                         description: "See kubectl explain pod.spec.containers.resources.requests"
                         type: "object"
@@ -857,6 +861,7 @@ spec:
                         default: "64Mi"
                         description: "A member is defragmented only if that releases\
                           \ at least this much space. Default: 64Mi."
+                        minLength: 1
                         x-kubernetes-int-or-string: true
                       schedule:
                         description: "A cron expression with five fields, for example\
@@ -1148,6 +1153,8 @@ spec:
                                   type: "object"
                                 weight:
                                   description: "See kubectl explain pod.spec.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution.weight"
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: "integer"
                               type: "object"
                             type: "array"
@@ -1300,6 +1307,8 @@ spec:
                                   type: "object"
                                 weight:
                                   description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.weight"
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: "integer"
                               type: "object"
                             type: "array"
@@ -1487,6 +1496,8 @@ spec:
                                   type: "object"
                                 weight:
                                   description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.weight"
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: "integer"
                               type: "object"
                             type: "array"
@@ -1648,6 +1659,7 @@ spec:
                                   - type: "integer"
                                   - type: "string"
                                   description: "See kubectl explain pod.spec.containers.env.valueFrom.resourceFieldRef.divisor"
+                                  minLength: 1
                                   x-kubernetes-int-or-string: true
                                 resource:
                                   description: "See kubectl explain pod.spec.containers.env.valueFrom.resourceFieldRef.resource"
@@ -1860,9 +1872,13 @@ spec:
                           type: "array"
                         maxSkew:
                           description: "See kubectl explain pod.spec.topologySpreadConstraints.maxSkew"
+                          maximum: 2147483647
+                          minimum: -2147483648
                           type: "integer"
                         minDomains:
                           description: "See kubectl explain pod.spec.topologySpreadConstraints.minDomains"
+                          maximum: 2147483647
+                          minimum: -2147483648
                           type: "integer"
                         nodeAffinityPolicy:
                           description: "See kubectl explain pod.spec.topologySpreadConstraints.nodeAffinityPolicy"
@@ -1898,6 +1914,7 @@ spec:
                       - type: "string"
                       description: "The maximum size of the current keys and values\
                         \ below the prefix, for example 100Mi. Default: unlimited."
+                      minLength: 1
                       x-kubernetes-int-or-string: true
                     maxKeys:
                       description: "The maximum number of keys below the prefix. Default:\
@@ -1923,6 +1940,8 @@ spec:
                 description: "The number of voting members: 1, 3, 5 or 7. Three members\
                   \ tolerate one failure, and five tolerate two. It can be changed\
                   \ at any time. Default: 3."
+                maximum: 2147483647
+                minimum: -2147483648
                 type: "integer"
                 x-kubernetes-validations:
                 - message: "replicas must be 1, 3, 5 or 7"
@@ -1950,6 +1969,7 @@ spec:
                       anyOf:
                       - type: "integer"
                       - type: "string"
+                      minLength: 1
                       x-kubernetes-int-or-string: true
                     description: "See kubectl explain pod.spec.containers.resources.limits"
                     type: "object"
@@ -1958,6 +1978,7 @@ spec:
                       anyOf:
                       - type: "integer"
                       - type: "string"
+                      minLength: 1
                       x-kubernetes-int-or-string: true
                     description: "See kubectl explain pod.spec.containers.resources.requests"
                     type: "object"
@@ -1977,6 +1998,42 @@ spec:
                           \ a cloud load balancer."
                         maxProperties: 64
                         type: "object"
+                      externalTrafficPolicy:
+                        description: "With Local, a node sends external traffic only\
+                          \ to its own members, which see the client's address. Default:\
+                          \ Cluster."
+                        enum:
+                        - "Cluster"
+                        - "Local"
+                        type: "string"
+                      internalTrafficPolicy:
+                        description: "With Local, a pod reaches only the members on\
+                          \ its own node. Default: Cluster."
+                        enum:
+                        - "Cluster"
+                        - "Local"
+                        type: "string"
+                      ipFamilies:
+                        description: "The IP families of the Service, for example\
+                          \ [IPv6, IPv4]. The first one cannot be changed. Default:\
+                          \ Kubernetes chooses."
+                        items:
+                          enum:
+                          - "IPv4"
+                          - "IPv6"
+                          type: "string"
+                        maxItems: 2
+                        minItems: 1
+                        type: "array"
+                      ipFamilyPolicy:
+                        description: "Whether the Service has one IP family or both.\
+                          \ Default: SingleStack for a new Service. An existing Service\
+                          \ keeps its policy."
+                        enum:
+                        - "PreferDualStack"
+                        - "RequireDualStack"
+                        - "SingleStack"
+                        type: "string"
                       labels:
                         additionalProperties:
                           maxLength: 63
@@ -1985,6 +2042,21 @@ spec:
                         description: "Additional labels for the Service."
                         maxProperties: 64
                         type: "object"
+                      loadBalancerClass:
+                        description: "The load balancer implementation, for example\
+                          \ service.k8s.aws/nlb. It cannot be changed while the type\
+                          \ is LoadBalancer."
+                        maxLength: 317
+                        minLength: 1
+                        type: "string"
+                      loadBalancerSourceRanges:
+                        description: "The client addresses that the load balancer\
+                          \ admits, for example [203.0.113.0/24]. Default: all addresses."
+                        items:
+                          maxLength: 49
+                          type: "string"
+                        maxItems: 64
+                        type: "array"
                       type:
                         default: "ClusterIP"
                         description: "Type of the Service: ClusterIP, NodePort or\
@@ -1995,6 +2067,34 @@ spec:
                         - "NodePort"
                         type: "string"
                     type: "object"
+                    x-kubernetes-validations:
+                    - message: "loadBalancerClass and loadBalancerSourceRanges require\
+                        \ the type LoadBalancer"
+                      rule: "self.type == 'LoadBalancer' || !(has(self.loadBalancerClass)\
+                        \ || has(self.loadBalancerSourceRanges))"
+                    - message: "externalTrafficPolicy requires the type NodePort or\
+                        \ LoadBalancer"
+                      rule: "self.type != 'ClusterIP' || !has(self.externalTrafficPolicy)"
+                    - message: "each source range must be in CIDR notation, such as\
+                        \ 203.0.113.0/24"
+                      rule: "!has(self.loadBalancerSourceRanges) || self.loadBalancerSourceRanges.all(range,\
+                        \ range.matches('^([0-9]{1,3}([.][0-9]{1,3}){3}/([12]?[0-9]|3[0-2])|[0-9a-fA-F]*:[0-9a-fA-F:]+/[0-9]{1,3})$'))"
+                    - message: "two ipFamilies must differ, and require the ipFamilyPolicy\
+                        \ PreferDualStack or RequireDualStack"
+                      rule: "!has(self.ipFamilies) || size(self.ipFamilies) < 2 ||\
+                        \ (self.ipFamilies[0] != self.ipFamilies[1] && has(self.ipFamilyPolicy)\
+                        \ && self.ipFamilyPolicy != 'SingleStack')"
+                    - message: "Kubernetes cannot change the class of a load balancer;\
+                        \ change the type to ClusterIP first, which deletes the load\
+                        \ balancer"
+                      rule: "self.type != 'LoadBalancer' || oldSelf.type != 'LoadBalancer'\
+                        \ || (has(self.loadBalancerClass) == has(oldSelf.loadBalancerClass)\
+                        \ && (!has(self.loadBalancerClass) || self.loadBalancerClass\
+                        \ == oldSelf.loadBalancerClass))"
+                    - message: "Kubernetes cannot change the first IP family of a\
+                        \ Service; add the other family as the second one"
+                      rule: "!has(self.ipFamilies) || !has(oldSelf.ipFamilies) ||\
+                        \ self.ipFamilies[0] == oldSelf.ipFamilies[0]"
                   external:
                     description: "A second Service, CLUSTER-external, for clients\
                       \ outside the Kubernetes cluster. Default: none is created."
@@ -2007,6 +2107,42 @@ spec:
                           \ a cloud load balancer."
                         maxProperties: 64
                         type: "object"
+                      externalTrafficPolicy:
+                        description: "With Local, a node sends external traffic only\
+                          \ to its own members, which see the client's address. Default:\
+                          \ Cluster."
+                        enum:
+                        - "Cluster"
+                        - "Local"
+                        type: "string"
+                      internalTrafficPolicy:
+                        description: "With Local, a pod reaches only the members on\
+                          \ its own node. Default: Cluster."
+                        enum:
+                        - "Cluster"
+                        - "Local"
+                        type: "string"
+                      ipFamilies:
+                        description: "The IP families of the Service, for example\
+                          \ [IPv6, IPv4]. The first one cannot be changed. Default:\
+                          \ Kubernetes chooses."
+                        items:
+                          enum:
+                          - "IPv4"
+                          - "IPv6"
+                          type: "string"
+                        maxItems: 2
+                        minItems: 1
+                        type: "array"
+                      ipFamilyPolicy:
+                        description: "Whether the Service has one IP family or both.\
+                          \ Default: SingleStack for a new Service. An existing Service\
+                          \ keeps its policy."
+                        enum:
+                        - "PreferDualStack"
+                        - "RequireDualStack"
+                        - "SingleStack"
+                        type: "string"
                       labels:
                         additionalProperties:
                           maxLength: 63
@@ -2015,6 +2151,21 @@ spec:
                         description: "Additional labels for the Service."
                         maxProperties: 64
                         type: "object"
+                      loadBalancerClass:
+                        description: "The load balancer implementation, for example\
+                          \ service.k8s.aws/nlb. It cannot be changed while the type\
+                          \ is LoadBalancer."
+                        maxLength: 317
+                        minLength: 1
+                        type: "string"
+                      loadBalancerSourceRanges:
+                        description: "The client addresses that the load balancer\
+                          \ admits, for example [203.0.113.0/24]. Default: all addresses."
+                        items:
+                          maxLength: 49
+                          type: "string"
+                        maxItems: 64
+                        type: "array"
                       type:
                         default: "ClusterIP"
                         description: "Type of the Service: ClusterIP, NodePort or\
@@ -2025,6 +2176,34 @@ spec:
                         - "NodePort"
                         type: "string"
                     type: "object"
+                    x-kubernetes-validations:
+                    - message: "loadBalancerClass and loadBalancerSourceRanges require\
+                        \ the type LoadBalancer"
+                      rule: "self.type == 'LoadBalancer' || !(has(self.loadBalancerClass)\
+                        \ || has(self.loadBalancerSourceRanges))"
+                    - message: "externalTrafficPolicy requires the type NodePort or\
+                        \ LoadBalancer"
+                      rule: "self.type != 'ClusterIP' || !has(self.externalTrafficPolicy)"
+                    - message: "each source range must be in CIDR notation, such as\
+                        \ 203.0.113.0/24"
+                      rule: "!has(self.loadBalancerSourceRanges) || self.loadBalancerSourceRanges.all(range,\
+                        \ range.matches('^([0-9]{1,3}([.][0-9]{1,3}){3}/([12]?[0-9]|3[0-2])|[0-9a-fA-F]*:[0-9a-fA-F:]+/[0-9]{1,3})$'))"
+                    - message: "two ipFamilies must differ, and require the ipFamilyPolicy\
+                        \ PreferDualStack or RequireDualStack"
+                      rule: "!has(self.ipFamilies) || size(self.ipFamilies) < 2 ||\
+                        \ (self.ipFamilies[0] != self.ipFamilies[1] && has(self.ipFamilyPolicy)\
+                        \ && self.ipFamilyPolicy != 'SingleStack')"
+                    - message: "Kubernetes cannot change the class of a load balancer;\
+                        \ change the type to ClusterIP first, which deletes the load\
+                        \ balancer"
+                      rule: "self.type != 'LoadBalancer' || oldSelf.type != 'LoadBalancer'\
+                        \ || (has(self.loadBalancerClass) == has(oldSelf.loadBalancerClass)\
+                        \ && (!has(self.loadBalancerClass) || self.loadBalancerClass\
+                        \ == oldSelf.loadBalancerClass))"
+                    - message: "Kubernetes cannot change the first IP family of a\
+                        \ Service; add the other family as the second one"
+                      rule: "!has(self.ipFamilies) || !has(oldSelf.ipFamilies) ||\
+                        \ self.ipFamilies[0] == oldSelf.ipFamilies[0]"
                 type: "object"
               standby:
                 description: "Makes a new cluster a read-only copy of another etcd\
@@ -2056,6 +2235,7 @@ spec:
                     default: 30
                     description: "With a greater lag than this, the condition StandbyInSync\
                       \ is false. Default: 30."
+                    maximum: 2147483647
                     minimum: 1
                     type: "integer"
                   passwordSecretRef:
@@ -2126,6 +2306,7 @@ spec:
                     description: "Size of each member's PVC, for example 8Gi, and\
                       \ at least 64Mi. Plan for twice the database quota. It can be\
                       \ raised, but not lowered."
+                    minLength: 1
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
                     - message: "storage.size cannot be lowered, because volumes cannot\
@@ -2425,6 +2606,124 @@ spec:
             - message: "each prefix may have only one quota"
               rule: "!has(self.quotas) || self.quotas.all(a, self.quotas.exists_one(b,\
                 \ b.prefix == a.prefix))"
+            - message: "electionTimeout (default 1s) must be between five times heartbeatInterval\
+                \ (default 100ms) and 50s, and neither may be zero"
+              rule: "(duration(has(self.heartbeatInterval) ? self.heartbeatInterval\
+                \ : '100ms') == duration(has(oldSelf.heartbeatInterval) ? oldSelf.heartbeatInterval\
+                \ : '100ms') && duration(has(self.electionTimeout) ? self.electionTimeout\
+                \ : '1s') == duration(has(oldSelf.electionTimeout) ? oldSelf.electionTimeout\
+                \ : '1s')) || [duration(has(self.heartbeatInterval) ? self.heartbeatInterval\
+                \ : '100ms')].all(h, [duration(has(self.electionTimeout) ? self.electionTimeout\
+                \ : '1s')].all(e, h > duration('0s') && h + h + h + h + h <= e &&\
+                \ e <= duration('50s')))"
+            - message: "members with the old and the new timing would miss each other's\
+                \ heartbeats; raise electionTimeout first or lower heartbeatInterval\
+                \ first, and wait for that rolling update"
+              rule: "![duration(has(self.heartbeatInterval) ? self.heartbeatInterval\
+                \ : '100ms')].all(h, [duration(has(self.electionTimeout) ? self.electionTimeout\
+                \ : '1s')].all(e, h > duration('0s') && h + h + h + h + h <= e &&\
+                \ e <= duration('50s'))) || ![duration(has(oldSelf.heartbeatInterval)\
+                \ ? oldSelf.heartbeatInterval : '100ms')].all(h, [duration(has(oldSelf.electionTimeout)\
+                \ ? oldSelf.electionTimeout : '1s')].all(e, h > duration('0s') &&\
+                \ h + h + h + h + h <= e && e <= duration('50s'))) || (duration(has(self.heartbeatInterval)\
+                \ ? self.heartbeatInterval : '100ms') + duration(has(self.heartbeatInterval)\
+                \ ? self.heartbeatInterval : '100ms') <= duration(has(oldSelf.electionTimeout)\
+                \ ? oldSelf.electionTimeout : '1s') && duration(has(oldSelf.heartbeatInterval)\
+                \ ? oldSelf.heartbeatInterval : '100ms') + duration(has(oldSelf.heartbeatInterval)\
+                \ ? oldSelf.heartbeatInterval : '100ms') <= duration(has(self.electionTimeout)\
+                \ ? self.electionTimeout : '1s'))"
+            - message: "config has an option that the operator sets itself; use its\
+                \ own field, or remove it"
+              rule: "!has(self.config) || self.config.all(k, !k.matches('^(name|(data|wal)-dir|config-file|initial-cluster.*|.*-urls|discovery(-srv)?|force-new-cluster(-id)?|quota-backend-bytes|auto-(compaction-.*|tls)|heartbeat-interval|election-timeout|standby-(of|cacert|cert|key|user|password-file)|(cert|key|trusted-ca|client-cert|peer|experimental-peer)-.*)$')\
+                \ || (false) || (has(oldSelf.config) && k in oldSelf.config && oldSelf.config[k]\
+                \ == self.config[k]))"
+            - message: "config.log-level must be debug, info, warn, error, panic or\
+                \ fatal"
+              rule: "!has(self.config) || self.config.all(k, !k.matches('^(log-level)$')\
+                \ || (self.config[k].matches('^(|(?i)debug|info|warn|warning|error|dpanic|panic|fatal)$'))\
+                \ || (has(oldSelf.config) && k in oldSelf.config && oldSelf.config[k]\
+                \ == self.config[k]))"
+            - message: "config.max-learners and config.max-txn-ops must be positive\
+                \ numbers"
+              rule: "!has(self.config) || self.config.all(k, !k.matches('^(max-learners|max-txn-ops)$')\
+                \ || (self.config[k].matches('^(|[1-9][0-9]{0,17})$')) || (has(oldSelf.config)\
+                \ && k in oldSelf.config && oldSelf.config[k] == self.config[k]))"
+            - message: "config.corrupt-check-time must be a duration such as 10m"
+              rule: "!has(self.config) || self.config.all(k, !k.matches('^(corrupt-check-time)$')\
+                \ || (self.config[k].matches('^(|[0-9]{1,18}|([0-9]{1,6}([.][0-9]+)?(ns|us|ms|s|m|h))+)$'))\
+                \ || (has(oldSelf.config) && k in oldSelf.config && oldSelf.config[k]\
+                \ == self.config[k]))"
+            - message: "config.compact-hash-check-time must be a positive duration\
+                \ such as 1m"
+              rule: "!has(self.config) || self.config.all(k, !k.matches('^(compact-hash-check-time)$')\
+                \ || (self.config[k].matches('^(|[0-9]{1,18}|([0-9]{1,6}([.][0-9]+)?(ns|us|ms|s|m|h))+)$')\
+                \ && self.config[k].matches('^(|.*[1-9].*)$')) || (has(oldSelf.config)\
+                \ && k in oldSelf.config && oldSelf.config[k] == self.config[k]))"
+            - message: "autoCompaction.retention must be a number in mode Revision,\
+                \ and a duration such as 24h in mode Periodic"
+              rule: "!has(self.autoCompaction) || (has(oldSelf.autoCompaction) &&\
+                \ self.autoCompaction == oldSelf.autoCompaction) || (self.autoCompaction.mode\
+                \ == 'Revision' ? self.autoCompaction.retention.matches('^([0-9]{0,18})$')\
+                \ : self.autoCompaction.retention.matches('^([0-9]{0,6}|([0-9]{1,6}([.][0-9]+)?(ns|us|ms|s|m|h))+)$'))"
+            - message: "podTemplate.labels has an invalid key; use a name such as\
+                \ team or example.com/team"
+              rule: "!(has(self.podTemplate) && has(self.podTemplate.labels)) || self.podTemplate.labels.all(k,\
+                \ k.matches('^(([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)$')\
+                \ || ((has(oldSelf.podTemplate) && has(oldSelf.podTemplate.labels))\
+                \ && k in oldSelf.podTemplate.labels))"
+            - message: "podTemplate.annotations has an invalid key; use a name such\
+                \ as team or example.com/team"
+              rule: "!(has(self.podTemplate) && has(self.podTemplate.annotations))\
+                \ || self.podTemplate.annotations.all(k, k.matches('^((?i)([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)$')\
+                \ || ((has(oldSelf.podTemplate) && has(oldSelf.podTemplate.annotations))\
+                \ && k in oldSelf.podTemplate.annotations))"
+            - message: "jobTemplate.labels has an invalid key; use a name such as\
+                \ team or example.com/team"
+              rule: "!(has(self.jobTemplate) && has(self.jobTemplate.labels)) || self.jobTemplate.labels.all(k,\
+                \ k.matches('^(([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)$')\
+                \ || ((has(oldSelf.jobTemplate) && has(oldSelf.jobTemplate.labels))\
+                \ && k in oldSelf.jobTemplate.labels))"
+            - message: "jobTemplate.annotations has an invalid key; use a name such\
+                \ as team or example.com/team"
+              rule: "!(has(self.jobTemplate) && has(self.jobTemplate.annotations))\
+                \ || self.jobTemplate.annotations.all(k, k.matches('^((?i)([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)$')\
+                \ || ((has(oldSelf.jobTemplate) && has(oldSelf.jobTemplate.annotations))\
+                \ && k in oldSelf.jobTemplate.annotations))"
+            - message: "storage.labels has an invalid key; use a name such as team\
+                \ or example.com/team"
+              rule: "!(has(self.storage) && has(self.storage.labels)) || self.storage.labels.all(k,\
+                \ k.matches('^(([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)$')\
+                \ || ((has(oldSelf.storage) && has(oldSelf.storage.labels)) && k in\
+                \ oldSelf.storage.labels))"
+            - message: "storage.annotations has an invalid key; use a name such as\
+                \ team or example.com/team"
+              rule: "!(has(self.storage) && has(self.storage.annotations)) || self.storage.annotations.all(k,\
+                \ k.matches('^((?i)([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)$')\
+                \ || ((has(oldSelf.storage) && has(oldSelf.storage.annotations)) &&\
+                \ k in oldSelf.storage.annotations))"
+            - message: "backup.bytesPerSecond must be a quantity such as 64Mi"
+              rule: "!(has(self.backup) && has(self.backup.bytesPerSecond)) || ((has(oldSelf.backup)\
+                \ && has(oldSelf.backup.bytesPerSecond)) && self.backup.bytesPerSecond\
+                \ == oldSelf.backup.bytesPerSecond) || isQuantity(string(self.backup.bytesPerSecond))"
+            - message: "backup.delta.maxBytes must be a quantity such as 64Mi"
+              rule: "!((has(self.backup) && has(self.backup.delta)) && has(self.backup.delta.maxBytes))\
+                \ || (((has(oldSelf.backup) && has(oldSelf.backup.delta)) && has(oldSelf.backup.delta.maxBytes))\
+                \ && self.backup.delta.maxBytes == oldSelf.backup.delta.maxBytes)\
+                \ || isQuantity(string(self.backup.delta.maxBytes))"
+            - message: "maintenance.defragmentation.minReclaim must be a quantity\
+                \ such as 64Mi"
+              rule: "!((has(self.maintenance) && has(self.maintenance.defragmentation))\
+                \ && has(self.maintenance.defragmentation.minReclaim)) || (((has(oldSelf.maintenance)\
+                \ && has(oldSelf.maintenance.defragmentation)) && has(oldSelf.maintenance.defragmentation.minReclaim))\
+                \ && self.maintenance.defragmentation.minReclaim == oldSelf.maintenance.defragmentation.minReclaim)\
+                \ || isQuantity(string(self.maintenance.defragmentation.minReclaim))"
+            - message: "the internalTrafficPolicy Local would cut off the clients\
+                \ on nodes without a member; set it on services.external"
+              rule: "!((has(self.services) && has(self.services.client)) && has(self.services.client.internalTrafficPolicy))\
+                \ || (((has(oldSelf.services) && has(oldSelf.services.client)) &&\
+                \ has(oldSelf.services.client.internalTrafficPolicy)) && self.services.client.internalTrafficPolicy\
+                \ == oldSelf.services.client.internalTrafficPolicy) || self.services.client.internalTrafficPolicy\
+                \ != 'Local'"
           status:
             description: "The observed state. Only the operator writes it."
             properties:
@@ -3022,6 +3321,16 @@ spec:
             \ && has(self.spec.standby)) || !has(oldSelf.status) || !has(oldSelf.status.standby)\
             \ || !has(oldSelf.status.standby.state) || oldSelf.status.standby.state\
             \ in ['None', 'Promoted']"
+        - message: "spec cannot be removed"
+          rule: "has(self.spec) || !has(oldSelf.spec)"
+        - message: "quotaBytes must stay a tenth above the size of the database, or\
+            \ writes would fail; delete keys, compact and defragment first"
+          rule: "((has(self.spec) && has(self.spec.quotaBytes)) ? self.spec.quotaBytes\
+            \ : 2147483648) >= ((has(oldSelf.spec) && has(oldSelf.spec.quotaBytes))\
+            \ ? oldSelf.spec.quotaBytes : 2147483648) || !(has(oldSelf.status) &&\
+            \ has(oldSelf.status.members)) || oldSelf.status.members.all(m, !has(m.databaseBytes)\
+            \ || m.databaseBytes + m.databaseBytes / 10 < ((has(self.spec) && has(self.spec.quotaBytes))\
+            \ ? self.spec.quotaBytes : 2147483648))"
     served: true
     storage: true
     subresources:

@@ -13,5 +13,7 @@ ETCD=${K8S_ETCD:-}                      # URL of an etcd-compatible store to use
 CG=${K8S_CG:-k8se2e}                    # cgroup of all nodes
 PAUSE=localhost/pause:1
 if [ "$NODES" -gt 0 ]; then HOST=$NET.1; else HOST=127.0.0.1; fi
+# The nodes route only IPv4. Without them, Services can be dual-stack.
+if [ "$NODES" -gt 0 ]; then SERVICE_RANGES=$SVC.0.0/16; else SERVICE_RANGES=$SVC.0.0/16,fd00:96::/112; fi
 export KUBECONFIG=$RUN/admin.conf
 export PATH=$BIN:$PATH

@@ -92,7 +92,7 @@ start apiserver kube-apiserver --etcd-servers "$ETCD" --bind-address "$HOST" --a
   --client-ca-file $p/ca.crt --tls-cert-file $p/apiserver.crt --tls-private-key-file $p/apiserver.key \
   --service-account-issuer https://kubernetes.default.svc.cluster.local \
   --service-account-key-file $p/sa.pub --service-account-signing-key-file $p/sa.key \
-  --service-cluster-ip-range "$SVC.0.0/16" --authorization-mode Node,RBAC --enable-admission-plugins NodeRestriction \
+  --service-cluster-ip-range "$SERVICE_RANGES" --authorization-mode Node,RBAC --enable-admission-plugins NodeRestriction \
   --allow-privileged --kubelet-certificate-authority $p/ca.crt --kubelet-preferred-address-types InternalIP \
   --kubelet-client-certificate $p/admin.crt --kubelet-client-key $p/admin.key ${endpoints[@]+"${endpoints[@]}"} ${K8S_APISERVER_ARGS:-}
 until_ok apiserver 180 kubectl get --raw /readyz

@@ -65,7 +65,7 @@ func join(a, b string) string {
 }
 
 // rules are all there are: a rule of a definition that is missing here fails the scenario.
-var rules = []rule{
+var rules = append([]rule{
 	{"replicas must be 1, 3, 5 or 7",
 		[]change{cluster(small + ", replicas: 2"), cluster(small + ", replicas: 0"), cluster(small + ", replicas: 9"), both(small, "replicas: 3", "replicas: 4")},
 		[]change{cluster(small), cluster(small + ", replicas: 1"), cluster(small + ", replicas: 7"), both(small, "replicas: 3", "replicas: 5")}},
@@ -204,7 +204,7 @@ var rules = []rule{
 		[]change{operation("deadlineSeconds: 60"), operation("transferLeader: {}, compact: {}")},
 		[]change{operation("transferLeader: {}"), operation("restart: {}"), operation("replaceMember: {member: m}"), operation("defragment: {}"), operation("compact: {}"),
 			operation("rotateCertificates: {kind: Leaf}"), operation("verifyBackup: {backupRef: b}"), operation("promote: {}"), operation("follow: {}")}},
-}
+}, changeRules...)
 
 // definitions installs the kinds and tries every rule of theirs both ways on the API server.
 func definitions(w *world) error {
@@ -298,7 +298,10 @@ func (w *world) try(c change) error {
 		name = "o"
 	}
 	document := func(spec, version string) string {
-		return fmt.Sprintf("{apiVersion: kvorum.io/v1alpha1, kind: %s, metadata: {name: %s, namespace: rules, resourceVersion: '%s'}, spec: {%s}}", c.kind, name, version, spec)
+		if spec != noSpec {
+			spec = "{" + spec + "}"
+		}
+		return fmt.Sprintf("{apiVersion: kvorum.io/v1alpha1, kind: %s, metadata: {name: %s, namespace: rules, resourceVersion: '%s'}, spec: %s}", c.kind, name, version, spec)
 	}
 	const strict, dryRun = "?fieldValidation=Strict", "&dryRun=All"
 	path := kvorumGroup + "/namespaces/rules/" + strings.ToLower(c.kind) + "s"

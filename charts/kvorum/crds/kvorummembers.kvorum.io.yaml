@@ -85,6 +85,7 @@ spec:
                 type: "string"
               ordinal:
                 description: "The number of the member in its cluster."
+                maximum: 2147483647
                 minimum: 0
                 type: "integer"
               peerURL:
@@ -247,6 +248,9 @@ spec:
                 type: "string"
             type: "object"
         type: "object"
+        x-kubernetes-validations:
+        - message: "spec cannot be removed"
+          rule: "has(self.spec) || !has(oldSelf.spec)"
     served: true
     storage: true
     subresources:

@@ -60,6 +60,7 @@ spec:
                 default: 3600
                 description: "How many seconds the operation may take without progress\
                   \ of a member before it fails. Default: 3600."
+                maximum: 2147483647
                 minimum: 1
                 type: "integer"
               defragment:
@@ -204,6 +205,7 @@ spec:
                 default: 86400
                 description: "How many seconds after it has finished the operation\
                   \ is deleted. Default: 86400."
+                maximum: 2147483647
                 minimum: 0
                 type: "integer"
               verifyBackup:
@@ -272,6 +274,9 @@ spec:
                 type: "string"
             type: "object"
         type: "object"
+        x-kubernetes-validations:
+        - message: "spec cannot be removed"
+          rule: "has(self.spec) || !has(oldSelf.spec)"
     served: true
     storage: true
     subresources:

@@ -113,6 +113,7 @@ spec:
                       - type: "string"
                       description: "The maximum size of the current keys and values\
                         \ below the prefix, for example 100Mi. Default: unlimited."
+                      minLength: 1
                       x-kubernetes-int-or-string: true
                     maxKeys:
                       description: "The maximum number of keys below the prefix. Default:\
@@ -317,6 +318,8 @@ spec:
         - message: "the name must have at most 50 characters, so that usernames fit\
             \ into a certificate"
           rule: "size(self.metadata.name) <= 50"
+        - message: "spec cannot be removed"
+          rule: "has(self.spec) || !has(oldSelf.spec)"
     served: true
     storage: true
     subresources:

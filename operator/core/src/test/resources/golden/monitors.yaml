@@ -2,6 +2,8 @@
 - apiVersion: "monitoring.coreos.com/v1"
   kind: "ServiceMonitor"
   metadata:
+    annotations:
+      kvorum.io/labels-from-spec: "release"
     labels:
       app.kubernetes.io/instance: "kv"
       app.kubernetes.io/managed-by: "kvorum-operator"
@@ -25,6 +27,8 @@
 - apiVersion: "monitoring.coreos.com/v1"
   kind: "PrometheusRule"
   metadata:
+    annotations:
+      kvorum.io/labels-from-spec: "release"
     labels:
       app.kubernetes.io/instance: "kv"
       app.kubernetes.io/managed-by: "kvorum-operator"

@@ -4,8 +4,10 @@ kind: "Pod"
 metadata:
   annotations:
     cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: "tmp"
+    kvorum.io/annotations-from-spec: "note"
     kvorum.io/config-hash: "dea747ba775164c5b6d3e9c804233a8b48204109bb597d80df47af01ccca3132"
     kvorum.io/image: "store/kvorum:1.2.3"
+    kvorum.io/labels-from-spec: "team"
     kvorum.io/start-mode: "EXISTING"
     kvorum.io/start-peers: "kv-0=https://kv-0.kv-peer.shop.svc:2380,kv-4=https://kv-4.kv-peer.shop.svc:2380"
     kvorum.io/start-token: "token-1"

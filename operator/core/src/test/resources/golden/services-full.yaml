@@ -4,6 +4,8 @@
   metadata:
     annotations:
       a: "b"
+      kvorum.io/annotations-from-spec: "a"
+      kvorum.io/labels-from-spec: "c"
     labels:
       app.kubernetes.io/instance: "kv"
       app.kubernetes.io/managed-by: "kvorum-operator"

@@ -18,6 +18,8 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 
 /**
  * Generates a CRD from its class in the form that the API server stores, so that a diff finds no
@@ -46,6 +48,18 @@ final class CrdGeneration {
           "spec.podTemplate.topologySpreadConstraints", "pod.spec.topologySpreadConstraints",
           "spec.podTemplate.securityContext", "pod.spec.securityContext",
           "spec.podTemplate.extraEnv", "pod.spec.containers.env");
+
+  /** The fields that are read into an Integer and have no maximum of their own. */
+  private static final Set<String> INT32 =
+      Set.of(
+          "replicas",
+          "weight",
+          "maxSkew",
+          "minDomains",
+          "maxLagSeconds",
+          "ordinal",
+          "deadlineSeconds",
+          "ttlSecondsAfterFinished");
 
   private CrdGeneration() {}
 
@@ -92,6 +106,10 @@ final class CrdGeneration {
     if (kind == KvorumUser.class) {
       schema.setRequired(List.of("spec"));
     }
+    ChangeRules.addCommon(schema);
+    if (kind == KvorumCluster.class) {
+      ChangeRules.addToCluster(schema);
+    }
     finish("", schema);
     merged(schema.getProperties().get("status"));
     return definition;
@@ -117,6 +135,9 @@ final class CrdGeneration {
    * Removes duplicate rules, and adds defaults to descriptions because kubectl explain omits them.
    */
   private static void finish(String path, JSONSchemaProps schema) {
+    if (path.startsWith("spec.")) {
+      limitToReadable(path.substring(path.lastIndexOf('.') + 1), schema);
+    }
     if (schema.getXKubernetesValidations() != null) {
       schema.setXKubernetesValidations(
           schema.getXKubernetesValidations().stream().distinct().toList());
@@ -137,6 +158,21 @@ final class CrdGeneration {
     }
     if (schema.getItems() != null && schema.getItems().getSchema() != null) {
       finish(path, schema.getItems().getSchema());
+    }
+  }
+
+  /** One resource that the operator cannot deserialize would stop its informer for all others. */
+  private static void limitToReadable(String name, JSONSchemaProps schema) {
+    if (INT32.contains(name)) {
+      schema.setMaximum((double) Integer.MAX_VALUE);
+      schema.setMinimum(
+          Objects.requireNonNullElse(schema.getMinimum(), (double) Integer.MIN_VALUE));
+    }
+    if (Boolean.TRUE.equals(schema.getXKubernetesIntOrString())) {
+      schema.setMinLength(1L);
+    }
+    if (schema.getAdditionalProperties() != null) {
+      limitToReadable("", schema.getAdditionalProperties().getSchema());
     }
   }
 

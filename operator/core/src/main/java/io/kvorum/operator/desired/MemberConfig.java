@@ -51,6 +51,8 @@ public final class MemberConfig {
   /** All options of a member. */
   public static ServerOptions options(KvorumClusterSpec spec, Place place, Beginning beginning) {
     SortedMap<String, String> values = new TreeMap<>(common(spec, ConfigOptions.canonical(spec.config())));
+    // From spec.config, this option would split the cluster at the next restart.
+    values.remove("force-new-cluster");
     values.put("name", place.name());
     values.put("data-dir", place.dataDirectory());
     values.put("listen-client-urls", place.clientListen());

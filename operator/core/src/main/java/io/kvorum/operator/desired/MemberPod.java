@@ -76,7 +76,7 @@ public final class MemberPod {
   public static Pod pod(KvorumCluster cluster, KvorumMember member, OwnerReference owner, Defaults defaults, Start start) {
     KvorumClusterSpec spec = cluster.getSpec();
     String name = member.getSpec().memberName();
-    return new PodBuilder()
+    Pod pod = new PodBuilder()
         .withNewMetadata()
         .withName(name)
         .withNamespace(cluster.getMetadata().getNamespace())
@@ -111,12 +111,12 @@ public final class MemberPod {
                 .withPriorityClassName(spec.podTemplate().priorityClassName().isEmpty() ? null : spec.podTemplate().priorityClassName())
                 .build())
         .build();
+    return SpecMetadata.ofPods(cluster).addTo(pod);
   }
 
-  /** Labels of a pod; they may change while it runs. */
+  /** The operator's own labels of a pod. They may change while it runs. */
   public static Map<String, String> labels(KvorumCluster cluster, KvorumMember member, boolean serving) {
-    Map<String, String> labels = new LinkedHashMap<>(cluster.getSpec().podTemplate().labels());
-    labels.putAll(Names.labels(cluster.getMetadata().getName(), member.getSpec().memberName()));
+    Map<String, String> labels = new LinkedHashMap<>(Names.labels(cluster.getMetadata().getName(), member.getSpec().memberName()));
     labels.put(Names.ROLE, voter(member) ? Names.VOTER : Names.LEARNER);
     labels.put(Names.SERVING, Boolean.toString(serving));
     return labels;
@@ -130,7 +130,6 @@ public final class MemberPod {
   private static Map<String, String> annotations(KvorumCluster cluster, KvorumMember member, Defaults defaults, MemberConfig.Beginning beginning) {
     // What is in the volume for temporary files is not missed: the cluster autoscaler may take the node away.
     Map<String, String> annotations = new LinkedHashMap<>(Map.of(Names.SAFE_TO_EVICT, "tmp"));
-    annotations.putAll(cluster.getSpec().podTemplate().annotations());
     annotations.put(Names.TEMPLATE_HASH, TemplateHash.of(cluster, defaults, beginning.mode()));
     annotations.put(Names.VERSION, cluster.acceptedVersion());
     annotations.put(Names.IMAGE, image(cluster, defaults));

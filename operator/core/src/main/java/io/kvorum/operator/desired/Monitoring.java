@@ -87,18 +87,17 @@ public final class Monitoring {
 
   private static GenericKubernetesResource resource(KvorumCluster cluster, String kind, Map<String, Object> spec) {
     String name = cluster.getMetadata().getName();
-    Map<String, String> labels = new LinkedHashMap<>(cluster.getSpec().monitoring().labels());
-    labels.putAll(Names.labels(name));
-    return new GenericKubernetesResourceBuilder()
+    GenericKubernetesResource resource = new GenericKubernetesResourceBuilder()
         .withApiVersion(API)
         .withKind(kind)
         .withNewMetadata()
         .withName(name)
         .withNamespace(cluster.getMetadata().getNamespace())
-        .withLabels(labels)
+        .withLabels(Names.labels(name))
         .endMetadata()
         .addToAdditionalProperties("spec", spec)
         .build();
+    return new SpecMetadata(cluster.getSpec().monitoring().labels(), Map.of()).addTo(resource);
   }
 
   private static Map<String, Object> ordered(String first, Object one, String second, Object other) {

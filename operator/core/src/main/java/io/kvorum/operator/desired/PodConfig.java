@@ -4,6 +4,7 @@ import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
 import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumMemberSpec;
+import io.kvorum.operator.api.StartMode;
 import io.kvorum.operator.api.TlsSpec;
 import java.util.Map;
 import java.util.TreeMap;
@@ -74,6 +75,15 @@ public final class PodConfig {
     TreeMap<String, String> values = new TreeMap<>(options.values());
     values.put("peer-skip-client-san-verification", "true");
     return new ServerOptions(values);
+  }
+
+  /** Returns the wanted ConfigMap with the options of the mounted one, except that a member does not form its cluster a second time. */
+  public static ConfigMap keepingOptions(ConfigMap wanted, ConfigMap mounted, StartMode mode) {
+    String file = mounted.getData().getOrDefault(FILE, wanted.getData().get(FILE));
+    if (mode == StartMode.EXISTING) {
+      file = file.replace("initial-cluster-state: 'new'", "initial-cluster-state: 'existing'").replaceAll("(?m)^force-new-cluster.*\n", "");
+    }
+    return wanted.edit().addToData(FILE, file).build();
   }
 
   /** The ConfigMap that the member's pod mounts. */

@@ -18,7 +18,7 @@ public final class Storage {
    * @param size what it asks for
    */
   public static PersistentVolumeClaim claim(KvorumCluster cluster, String member, String name, Quantity size) {
-    return PvcMetadata.addTo(cluster, new PersistentVolumeClaimBuilder()
+    return SpecMetadata.ofClaims(cluster).addTo(new PersistentVolumeClaimBuilder()
         .withNewMetadata()
         .withName(name)
         .withNamespace(cluster.getMetadata().getNamespace())
@@ -38,7 +38,7 @@ public final class Storage {
 
   /** A claim that begins with a copy of this one, where the storage can do that. */
   public static PersistentVolumeClaim copy(KvorumCluster cluster, String member, PersistentVolumeClaim original, String memberId) {
-    return PvcMetadata.addTo(cluster, new PersistentVolumeClaimBuilder()
+    return SpecMetadata.ofClaims(cluster).addTo(new PersistentVolumeClaimBuilder()
         .withNewMetadata()
         .withName(Names.copyOf(original.getMetadata().getName()))
         .withNamespace(original.getMetadata().getNamespace())

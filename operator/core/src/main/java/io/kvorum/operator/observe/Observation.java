@@ -195,7 +195,8 @@ public record Observation(
    */
   public record Facts(
       String templateHash, boolean templateByUser, String configHash, boolean configPublished, List<String> missingSecrets, Certificates certificates, boolean holdsLease,
-      int fleetRollouts, boolean namespaceEnds, List<String> workloadProblems, String turn, boolean storageClassMissing, Optional<CredentialsReport> credentials) {
+      int fleetRollouts, boolean namespaceEnds, List<String> workloadProblems, String turn, boolean storageClassMissing, Optional<CredentialsReport> credentials,
+      Optional<String> podRejection) {
     public Facts {
       missingSecrets = List.copyOf(missingSecrets);
       workloadProblems = List.copyOf(workloadProblems);
@@ -205,7 +206,7 @@ public record Observation(
     public Facts(
         String templateHash, boolean templateByUser, String configHash, boolean configPublished, List<String> missingSecrets, Certificates certificates,
         boolean holdsLease, int fleetRollouts, boolean namespaceEnds, List<String> workloadProblems) {
-      this(templateHash, templateByUser, configHash, configPublished, missingSecrets, certificates, holdsLease, fleetRollouts, namespaceEnds, workloadProblems, "", false, Optional.empty());
+      this(templateHash, templateByUser, configHash, configPublished, missingSecrets, certificates, holdsLease, fleetRollouts, namespaceEnds, workloadProblems, "", false, Optional.empty(), Optional.empty());
     }
 
     /** In a namespace that stays. */

@@ -25,6 +25,7 @@ public final class SpecCheck {
     RESERVED_OPTION,
     INVALID_OPTION,
     MISSING_SECRET,
+    POD_REJECTED,
     INVALID_SCHEDULE
   }
 
@@ -54,6 +55,9 @@ public final class SpecCheck {
     Optional<String> schedule = Schedules.problem(spec);
     if (schedule.isPresent()) {
       return Optional.of(new Refusal(Reason.INVALID_SCHEDULE, schedule.get()));
+    }
+    if (situation.facts().podRejection().isPresent()) {
+      return Optional.of(new Refusal(Reason.POD_REJECTED, "no member is restarted, because the API server would reject its new pod: " + situation.facts().podRejection().get()));
     }
     List<String> missing = situation.facts().missingSecrets();
     return missing.isEmpty() ? Optional.empty() : Optional.of(new Refusal(

@@ -33,8 +33,8 @@ class UserMetadataTest {
         .containsEntry("team", "a")
         .doesNotContainKeys(Names.FORMER_MEMBER, Names.INSTANCE);
     assertThat(metadata.getAnnotations()).containsEntry("note", "b");
-    assertThat(PvcMetadata.patch(cluster, claim(cluster))).isEmpty();
-    assertThat(PvcMetadata.patch(cluster(""), claim(cluster("")))).isEmpty();
+    assertThat(SpecMetadata.ofClaims(cluster).patch(claim(cluster))).isEmpty();
+    assertThat(SpecMetadata.ofClaims(cluster("")).patch(claim(cluster("")))).isEmpty();
   }
 
   @Test
@@ -44,7 +44,7 @@ class UserMetadataTest {
     claim.getMetadata().getLabels().put("by-hand", "stays");
 
     Map<String, Object> patch =
-        PvcMetadata.patch(cluster("labels: {team: new}"), claim).orElseThrow();
+        SpecMetadata.ofClaims(cluster("labels: {team: new}")).patch(claim).orElseThrow();
 
     assertThat(patch)
         .isEqualTo(

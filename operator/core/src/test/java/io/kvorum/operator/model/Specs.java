@@ -1,5 +1,6 @@
 package io.kvorum.operator.model;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kvorum.operator.api.KvorumClusterSpec;
 import java.util.HashMap;
@@ -27,6 +28,11 @@ public final class Specs {
     Map<String, Object> fields = new HashMap<>(JSON.convertValue(spec, Map.class));
     fields.put(field, value);
     return JSON.convertValue(fields, KvorumClusterSpec.class);
+  }
+
+  /** Reads any spec from JSON. */
+  public static <T> T of(JsonNode fields, Class<T> type) {
+    return JSON.convertValue(fields, type);
   }
 
   /** Any other kind from a map. */

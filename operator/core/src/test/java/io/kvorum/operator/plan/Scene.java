@@ -92,6 +92,7 @@ final class Scene {
   boolean lease = true;
   String turn = "";
   boolean storageClassMissing;
+  Optional<String> podRejection = Optional.empty();
   List<String> workloadProblems = List.of();
   List<MemberIdentity> identities = List.of();
   Optional<CredentialsReport> credentials = Optional.empty();
@@ -230,7 +231,7 @@ final class Scene {
         new StoreState(
             present(one -> one.answer), listKnown && !list.isEmpty() ? Optional.of(new MemberList(CLUSTER, list)) : Optional.empty(), alarms, auth,
             comparison, failures, standby, quotas, MemberIdentity.disagreement(identities)),
-        new Observation.Facts(template, templateByUser, config, true, missingSecrets, certificates, lease, 0, namespaceEnds, workloadProblems, turn, storageClassMissing, credentials));
+        new Observation.Facts(template, templateByUser, config, true, missingSecrets, certificates, lease, 0, namespaceEnds, workloadProblems, turn, storageClassMissing, credentials, podRejection));
   }
 
   private String clusterId() {

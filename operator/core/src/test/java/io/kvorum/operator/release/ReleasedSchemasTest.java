@@ -40,7 +40,11 @@ class ReleasedSchemasTest {
     current.properties().stream()
         .filter(
             keyword ->
-                narrows(keyword.getKey(), released.path(keyword.getKey()), keyword.getValue()))
+                narrows(
+                    keyword.getKey(),
+                    released.path(keyword.getKey()),
+                    keyword.getValue(),
+                    current.has("x-kubernetes-int-or-string")))
         .forEach(keyword -> differences.add(path + " " + keyword));
     for (var field : released.path("properties").properties()) {
       compare(
@@ -56,8 +60,15 @@ class ReleasedSchemasTest {
     }
   }
 
-  private static boolean narrows(String keyword, JsonNode released, JsonNode current) {
+  private static boolean narrows(
+      String keyword, JsonNode released, JsonNode current, boolean quantity) {
     boolean added = released.isMissingNode();
+    if (added
+        && (Math.abs(current.asLong()) >= Integer.MAX_VALUE
+            || (keyword.equals("minLength") && quantity))) {
+      // No release could deserialize a larger Integer or an empty quantity.
+      return false;
+    }
     return switch (keyword) {
       case "type", "default" -> !current.equals(released);
       case "pattern" -> added;

@@ -8,7 +8,9 @@ import io.kvorum.operator.observe.StoreState.ActiveAlarm;
 import io.kvorum.operator.observe.StoreState.ListedMember;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import io.kvorum.operator.observe.StoreState.MemberList;
+import io.kvorum.operator.quota.Quota;
 import io.kvorum.operator.quota.QuotaChange;
+import io.kvorum.operator.quota.QuotaState;
 import io.kvorum.operator.store.ProgressReport;
 import io.kvorum.operator.store.StoreAdmin;
 import java.time.Instant;
@@ -49,6 +51,7 @@ final class ModelStore implements StoreAdmin {
 
   final Map<String, Entry> list = new TreeMap<>();
   final List<ActiveAlarm> alarms = new ArrayList<>();
+  final Map<String, Quota> quotas = new TreeMap<>();
   /** Ids of the members whose CORRUPT alarm was disarmed, which precedes their removal. */
   private final Set<Long> alarmed = new HashSet<>();
   private final ModelWorld world;
@@ -173,7 +176,8 @@ final class ModelStore implements StoreAdmin {
     return new StoreState(
         answers,
         readable ? Optional.of(new MemberList(clusterId, list.values().stream().map(ModelStore::listed).toList())) : Optional.empty(),
-        readable ? alarms : List.of(), readable ? Optional.of(authEnabled) : Optional.empty());
+        readable ? alarms : List.of(), readable ? Optional.of(authEnabled) : Optional.empty())
+        .withQuotas(readable ? new QuotaState.Listed(List.copyOf(quotas.values()), "", true) : new QuotaState.Unknown());
   }
 
   private static ListedMember listed(Entry entry) {
@@ -290,7 +294,12 @@ final class ModelStore implements StoreAdmin {
 
   @Override
   public void changeQuotas(List<Endpoint> through, List<QuotaChange> changes) {
-    throw new AssertionError("no history has quotas");
+    for (QuotaChange change : changes) {
+      switch (change) {
+        case QuotaChange.Put put -> quotas.put(put.prefix(), put.quota());
+        case QuotaChange.Remove remove -> quotas.remove(remove.prefix());
+      }
+    }
   }
 
   @Override

@@ -339,7 +339,7 @@ final class ModelWorld implements ClusterRuntime {
     Pod pod = new Pod();
     pod.uid = "pod-" + uids++;
     pod.hash = template;
-    pod.version = cluster.getSpec().version();
+    pod.version = cluster.acceptedVersion();
     pod.mode = action.mode();
     pod.restore = action.restore();
     pod.notReadyFor = 1 + random.nextInt(4);

@@ -19,6 +19,7 @@ import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.RestartOrder;
 import io.kvorum.operator.plan.Rollout;
 import io.kvorum.operator.plan.Situation;
+import io.kvorum.operator.plan.SpecCheck;
 import io.kvorum.operator.plan.Steps;
 import io.kvorum.operator.plan.guard.Guards;
 import java.time.Duration;
@@ -39,7 +40,7 @@ import java.util.Optional;
 public final class RestartMember implements Procedure {
   static final String STOP = "Stop";
   static final String START = "Start";
-  static final String AWAIT = "Await";
+  public static final String AWAIT = "Await";
 
   /** Begins; the caller has asked the guards. */
   public static void begin(Situation situation, Draft draft, MemberView member, Cause cause) {
@@ -58,6 +59,12 @@ public final class RestartMember implements Procedure {
       draft.event(EventReason.DOWNTIME, member.name(), member.name() + " is the only voter: the cluster serves no requests until it has restarted");
     }
     new RestartMember().advance(situation, action, draft);
+  }
+
+  /** Whether this action is a restart whose old pod is gone, and that has not seen the new one yet. */
+  public static boolean hasStopped(Situation situation, CurrentAction action) {
+    return action.type() == Type.RESTART_MEMBER && !action.step().equals(AWAIT)
+        && situation.member(action.member()).filter(member -> !member.volumeLost() && member.pod().filter(pod -> pod.uid().equals(action.podUID())).isEmpty()).isPresent();
   }
 
   @Override
@@ -95,6 +102,11 @@ public final class RestartMember implements Procedure {
     }
     boolean learner = member.listed().isPresent() && member.listed().get().learner();
     if (RestartOrder.serves(situation, member) && !learner) {
+      if (action.cause().rolling() && SpecCheck.check(situation).isPresent()) {
+        // The spec has changed again since this restart began.
+        draft.ended();
+        return;
+      }
       if (situation.leads(member) && situation.voterCount() > 1) {
         if (LeaderTransfer.advance(situation, action, member.name(), "", draft) == LeaderTransfer.Result.FAILED) {
           draft.failed();

@@ -1,11 +1,17 @@
 package io.kvorum.operator.plan.rung;
 
+import io.kvorum.operator.api.CurrentAction;
+import io.kvorum.operator.api.StartMode;
 import io.kvorum.operator.event.EventReason;
+import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.Draft;
+import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
+import io.kvorum.operator.plan.Steps;
+import io.kvorum.operator.plan.procedure.RestartMember;
 
-/** Rung 2: paused. Observed and reported, nothing else; what was under way stays recorded. */
+/** Rung 2: paused. The operator only observes and reports, except that it starts a member that it has just stopped for a restart. */
 public final class Pause implements Rung {
   @Override
   public boolean decide(Situation situation, Draft draft) {
@@ -15,8 +21,19 @@ public final class Pause implements Rung {
       draft.memory().paused(paused);
     }
     if (paused) {
+      situation.currentAction().filter(action -> RestartMember.hasStopped(situation, action)).ifPresent(action -> startAgain(situation, action, draft));
       draft.progress(Reason.PAUSED, "spec.paused is set");
     }
     return paused;
+  }
+
+  /** Once the new pod exists, the restart moves to its last step, so that a pod which the user then deletes stays deleted. */
+  private static void startAgain(Situation situation, CurrentAction restart, Draft draft) {
+    MemberView member = situation.member(restart.member()).orElseThrow();
+    if (member.pod().isEmpty()) {
+      draft.act(new Action.StartPod(member.name(), member.spec().initialPeers(), member.spec().clusterToken(), StartMode.EXISTING));
+    } else {
+      draft.current(Steps.to(restart, RestartMember.AWAIT, situation.at()));
+    }
   }
 }

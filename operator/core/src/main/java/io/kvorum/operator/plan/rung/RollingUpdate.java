@@ -69,6 +69,11 @@ public final class RollingUpdate implements Rung {
       stalled(situation, draft, failed.get());
       return true;
     }
+    // Otherwise the next restart could take the last endpoint out of the client Service.
+    if (Upkeep.serve(situation, draft, "")) {
+      draft.progress(Reason.ROLLING_UPDATE, "adding a restarted member to the client Service");
+      return true;
+    }
     if (!situation.mayBegin()) {
       draft.blocked(new Blocked(GuardId.BACKOFF, "the last change failed; the next attempt starts at " + situation.status().memory().retryAfter()), "restarting members");
       return true;

@@ -82,7 +82,7 @@ public final class Upkeep implements Rung {
     return missing.isPresent();
   }
 
-  private static boolean serve(Situation situation, Draft draft, String busy) {
+  static boolean serve(Situation situation, Draft draft, String busy) {
     // No client is sent to a member before the authentication that the cluster asks for is in force.
     boolean authAsWanted = !situation.spec().wantsAuth() || situation.observation().store().authEnabled().orElse(false);
     for (MemberView voter : situation.voters()) {

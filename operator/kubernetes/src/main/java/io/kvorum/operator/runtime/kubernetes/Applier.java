@@ -4,10 +4,12 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.desired.SpecMetadata;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.runtime.RefusedException;
 import io.kvorum.operator.status.Refusal;
@@ -18,6 +20,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Server-side apply of what is wanted, to objects that are not there or are ours. Something that was applied is applied again when what is wanted has changed.
@@ -32,11 +35,11 @@ final class Applier {
   private final Map<String, Applied> applied = new HashMap<>();
 
   /**
-   * @param uid of the object that it was applied to
+   * @param metadata of the object that it was applied to
    * @param content what the API server made of it
    * @param checked when the object last had that content
    */
-  private record Applied(String text, Instant at, String uid, JsonNode content, Instant checked) {}
+  private record Applied(String text, Instant at, ObjectMeta metadata, JsonNode content, Instant checked) {}
 
   Applier(KubernetesClient client, RefusalTracker refusals, Clock clock) {
     this.client = client;
@@ -59,21 +62,21 @@ final class Applier {
       }
       HasMetadata found = found(wanted);
       if (found != null && content(found).equals(before.content)) {
-        applied.put(RefusalTracker.name(wanted), new Applied(text, before.at, before.uid, before.content, now));
+        applied.put(RefusalTracker.name(wanted), new Applied(text, before.at, before.metadata, before.content, now));
         return;
       }
     }
     HasMetadata written;
     try {
-      written = write(wanted, before == null ? "" : before.uid);
+      written = write(wanted, Optional.ofNullable(before).map(Applied::metadata));
     } catch (KubernetesClientException e) {
       if (before == null || e.getCode() != HttpURLConnection.HTTP_CONFLICT) {
         throw e;
       }
       // The object that we know is gone, and another one may have its name.
-      written = write(wanted, "");
+      written = write(wanted, Optional.empty());
     }
-    applied.put(RefusalTracker.name(wanted), new Applied(text, now, written.getMetadata().getUid(), content(written), now));
+    applied.put(RefusalTracker.name(wanted), new Applied(text, now, written.getMetadata().edit().withManagedFields().build(), content(written), now));
   }
 
   /** The object without what Kubernetes changes by itself. */
@@ -90,14 +93,14 @@ final class Applier {
     apply(wanted);
   }
 
-  /** @param known uid of the object, when it is known to be ours */
-  private HasMetadata write(HasMetadata wanted, String known) {
+  /** @param known metadata of the object, when it is known to be ours */
+  private HasMetadata write(HasMetadata wanted, Optional<ObjectMeta> known) {
     HasMetadata found = known.isEmpty() ? found(wanted) : null;
     if (found != null && Ownership.of(found, wanted) != Ownership.Owner.OURS) {
       throw refusals.taken(wanted, found);
     }
-    String uid = found == null ? known : found.getMetadata().getUid();
-    if (uid.isEmpty()) {
+    Optional<ObjectMeta> before = found == null ? known : Optional.of(found.getMetadata());
+    if (before.isEmpty()) {
       if (!served(wanted)) {
         String why = "this Kubernetes cluster has no kind " + wanted.getKind() + " of " + wanted.getApiVersion();
         throw refusals.note(new Refusal(RefusalTracker.name(wanted), true, EventReason.OBJECT_REFUSED, why));
@@ -106,8 +109,10 @@ final class Applier {
       return refusals.writing(wanted, true, () -> client.resource(wanted).fieldManager(Names.FIELD_MANAGER).serverSideApply());
     }
     HasMetadata precise = Serialization.clone(wanted);
-    precise.getMetadata().setUid(uid);
-    return refusals.writing(wanted, false, () -> client.resource(precise).fieldManager(Names.FIELD_MANAGER).forceConflicts().serverSideApply());
+    precise.getMetadata().setUid(before.get().getUid());
+    HasMetadata written = refusals.writing(wanted, false, () -> client.resource(precise).fieldManager(Names.FIELD_MANAGER).forceConflicts().serverSideApply());
+    SpecMetadata.leftovers(before.get(), wanted.getMetadata(), written.getMetadata()).ifPresent(patch -> new Writes(client, refusals).merge(written, patch));
+    return written;
   }
 
   /**

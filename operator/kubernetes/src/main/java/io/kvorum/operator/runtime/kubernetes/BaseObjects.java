@@ -19,8 +19,8 @@ import io.kvorum.operator.desired.Monitoring;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.NetworkPolicies;
 import io.kvorum.operator.desired.PodConfig;
-import io.kvorum.operator.desired.PvcMetadata;
 import io.kvorum.operator.desired.Services;
+import io.kvorum.operator.desired.SpecMetadata;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.runtime.Owners;
 import io.kvorum.operator.runtime.RefusedException;
@@ -64,7 +64,7 @@ final class BaseObjects {
   }
 
   /** @param certificates a text, by member, that changes with its certificate files; empty without any */
-  void apply(KvorumCluster cluster, List<KvorumMember> members, List<Pod> pods, UnaryOperator<String> certificates) {
+  void apply(KvorumCluster cluster, List<KvorumMember> members, List<Pod> pods, Set<String> outdated, UnaryOperator<String> certificates) {
     Services.all(cluster).forEach(service -> want(owned(service, cluster)));
     if (cluster.getSpec().services().external() == null) {
       remove(owned(Services.external(cluster), cluster));
@@ -77,7 +77,7 @@ final class BaseObjects {
     for (KvorumMember member : members) {
       Pod pod = running.get(member.getSpec().memberName());
       if (pod != null) {
-        want(configMap(cluster, member, nextBeginning(cluster, pod)));
+        want(runningConfig(cluster, member, pod, outdated.contains(pod.getMetadata().getName())));
         RefusedException.tolerate(() -> metadata(cluster, member, pod, certificates.apply(member.getSpec().memberName())));
       }
     }
@@ -88,7 +88,7 @@ final class BaseObjects {
     for (PersistentVolumeClaim claim : claims) {
       Map<String, String> labels = claim.getMetadata().getLabels();
       if (labels.containsKey(Names.MEMBER) && !labels.containsKey(Names.FORMER_MEMBER)) {
-        PvcMetadata.patch(cluster, claim).ifPresent(patch -> RefusedException.tolerate(() -> writes.merge(claim, patch)));
+        SpecMetadata.ofClaims(cluster).patch(claim).ifPresent(patch -> RefusedException.tolerate(() -> writes.merge(claim, patch)));
       }
     }
   }
@@ -100,12 +100,23 @@ final class BaseObjects {
   }
 
   /** Whether all running members can read their present configuration. */
-  boolean configPublished(KvorumCluster cluster, List<KvorumMember> members, List<Pod> pods) {
+  boolean configPublished(KvorumCluster cluster, List<KvorumMember> members, List<Pod> pods, Set<String> outdated) {
     Map<String, KvorumMember> byName = new HashMap<>();
     members.forEach(member -> byName.put(member.getSpec().memberName(), member));
     return pods.stream()
-        .filter(pod -> byName.containsKey(pod.getMetadata().getName()))
+        .filter(pod -> byName.containsKey(pod.getMetadata().getName()) && !outdated.contains(pod.getMetadata().getName()))
         .allMatch(pod -> applier.isOlder(configMap(cluster, byName.get(pod.getMetadata().getName()), nextBeginning(cluster, pod)), MOUNTED));
+  }
+
+  /**
+   * An outdated pod keeps its options. Its container reads them whenever it restarts, and the new ones may need another image or mount, or may be what the
+   * first member of the rolling update has failed on.
+   */
+  private ConfigMap runningConfig(KvorumCluster cluster, KvorumMember member, Pod pod, boolean outdated) {
+    MemberConfig.Beginning beginning = nextBeginning(cluster, pod);
+    ConfigMap wanted = configMap(cluster, member, beginning);
+    ConfigMap mounted = outdated ? client.resource(wanted).get() : null;
+    return mounted == null ? wanted : PodConfig.keepingOptions(wanted, mounted, beginning.mode());
   }
 
   /** How a pod was started. */
@@ -144,7 +155,10 @@ final class BaseObjects {
     if (!labels.entrySet().containsAll(wanted.entrySet())) {
       writes.label(pod, wanted);
     }
-    Map<String, String> annotations = new HashMap<>(cluster.getSpec().podTemplate().annotations());
+    Map<String, String> annotations = new HashMap<>();
+    if (!pod.getMetadata().getAnnotations().containsKey(Names.SAFE_TO_EVICT)) {
+      annotations.put(Names.SAFE_TO_EVICT, "tmp");
+    }
     annotations.put(Names.CONFIG_HASH, PodConfig.options(cluster, member.getSpec(), nextBeginning(cluster, pod)).hash());
     if (!certificates.isEmpty()) {
       annotations.put(Names.CERTIFICATES_HASH, certificates);
@@ -152,6 +166,8 @@ final class BaseObjects {
     if (!pod.getMetadata().getAnnotations().entrySet().containsAll(annotations.entrySet())) {
       writes.annotate(pod, annotations);
     }
+    // This comes last, so that a rejected key does not hold up the operator's own.
+    SpecMetadata.ofPods(cluster).patch(pod).ifPresent(patch -> writes.merge(pod, patch));
   }
 
   private void budget(KvorumCluster cluster, List<KvorumMember> members) {

@@ -39,6 +39,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -70,6 +71,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
   private KvorumCluster cluster;
   private List<KvorumMember> members = List.of();
   private List<KvorumMember> formerMembers = List.of();
+  private Set<String> outdatedPods = Set.of();
   private List<PersistentVolumeClaim> seenClaims = List.of();
   private Optional<Boolean> seenAuth = Optional.empty();
 
@@ -152,8 +154,10 @@ public final class KubernetesRuntime implements ClusterRuntime {
     access = certificates.access(cluster);
     List<Pod> pods = pods();
     rollouts.observe(cluster, members, pods);
-    List<PodState> podStates = pods.stream().map(Surroundings::pod).toList();
+    List<PodState> podStates = pods.stream().map(pod -> PullSettings.outdatedIfCorrected(pod, cluster, rollouts.defaults())).map(Surroundings::pod).toList();
     seenClaims = reader.claims(cluster, members);
+    String template = TemplateHash.of(cluster, rollouts.defaults());
+    outdatedPods = podStates.stream().filter(pod -> !pod.templateHash().equals(template)).map(PodState::member).collect(Collectors.toSet());
     List<NodeState> nodes = Surroundings.nodes(installation.caches().nodes(), podStates, cluster.getSpec().podTemplate().tolerations());
     return new Observation(
         installation.clock().instant(), cluster, members, podStates, reader.claimStates(cluster, members, seenClaims, podStates, nodes), nodes, reader.operations(),
@@ -177,11 +181,11 @@ public final class KubernetesRuntime implements ClusterRuntime {
 
   private Observation.Facts facts(List<Pod> pods, List<PersistentVolumeClaim> claims) {
     return new Observation.Facts(
-        TemplateHash.of(cluster, rollouts.defaults()), true, MemberConfig.sharedHash(cluster.getSpec()), base.configPublished(cluster, members, pods),
+        TemplateHash.of(cluster, rollouts.defaults()), true, MemberConfig.sharedHash(cluster.getSpec()), base.configPublished(cluster, members, pods, outdatedPods),
         certificates.missing(cluster), certificateFacts(), installation.leads().getAsBoolean(), rollouts.otherRollouts(),
         cluster.getMetadata().getDeletionTimestamp() != null && BackupObjects.namespaceEnds(client, target.namespace()),
         installation.caches().workloadProblems(target.namespace(), target.name()), rollouts.waitReason(), storageClasses.missing(cluster, members, claims),
-        installation.caches().credentials(target.namespace(), target.name()));
+        installation.caches().credentials(target.namespace(), target.name()), outdatedPods.isEmpty() ? Optional.empty() : PodPreflight.rejection(client, cluster, members, rollouts.defaults()));
   }
 
   @Override
@@ -244,7 +248,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     RefusedException.tolerate(() -> rollouts.rememberImages(cluster, members, pods()));
     RefusedException.tolerate(() -> storageClasses.remember(cluster, members, reader.cachedClaims()));
     certificates.apply(cluster, members);
-    base.apply(cluster, members, pods(), member -> certificates.stamp(cluster, member));
+    base.apply(cluster, members, pods(), outdatedPods, member -> certificates.stamp(cluster, member));
     base.claims(cluster, reader.cachedClaims());
     autoscaler.apply(new Situation(observation), pods(), seenClaims, refusals.present());
     RefusedException.tolerate(() -> hold.apply(cluster, members));

@@ -60,6 +60,7 @@ final class MemberPods {
                         && "Bound".equals(claim.getStatus().getPhase()));
     MemberPod.Start start = new MemberPod.Start(beginning, mayServe, !bound, action.restore());
     Pod pod = MemberPod.pod(cluster, member, Owners.controlledBy(member), defaults, start);
+    PullSettings.record(pod, cluster, defaults);
     writes.create(
         StorageClasses.ignoringReplacedMember(
             pod, cluster, member, members, reader.cachedClaims()));

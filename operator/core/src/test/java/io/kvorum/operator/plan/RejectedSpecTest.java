@@ -1,0 +1,37 @@
+package io.kvorum.operator.plan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.operator.api.KvorumMemberSpec;
+import io.kvorum.operator.api.StartMode;
+import io.kvorum.operator.desired.MemberConfig;
+import io.kvorum.operator.desired.PodConfig;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** A spec that the operator rejects does not reach a member. */
+class RejectedSpecTest {
+  @Test
+  void noPodIsDeletedWhileItsSuccessorWouldBeRejected() {
+    Scene scene = Scene.of(3);
+    scene.template = "t2";
+    Plan begun = scene.plan();
+    assertThat(begun.action()).containsInstanceOf(Action.DeletePod.class);
+
+    scene.podRejection = Optional.of("no PriorityClass");
+    assertThat(scene.plan().action()).isEmpty();
+    assertThat(scene.written().condition("SpecAccepted").orElseThrow().reason())
+        .isEqualTo("PodRejected");
+    assertThat(scene.current(begun.currentAction().orElseThrow()).plan().action()).isEmpty();
+  }
+
+  @Test
+  void configCannotForceANewCluster() {
+    Scene scene = Scene.of(3).spec("config", Map.of("force-new-cluster", "true"));
+    KvorumMemberSpec member = scene.observe().members().getFirst().getSpec();
+    var beginning = new MemberConfig.Beginning(StartMode.EXISTING, "token", member.initialPeers());
+    assertThat(PodConfig.options(scene.cluster, member, beginning).values())
+        .doesNotContainKey("force-new-cluster");
+  }
+}

@@ -1,0 +1,43 @@
+package io.kvorum.operator.runtime.kubernetes;
+
+import io.fabric8.kubernetes.api.model.Pod;
+import io.kvorum.operator.api.Api;
+import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.desired.Defaults;
+import io.kvorum.operator.desired.Images;
+import io.kvorum.operator.desired.MemberPod;
+import io.kvorum.operator.desired.Names;
+import java.util.stream.Collectors;
+
+/**
+ * The pull policy and pull Secrets are not in the template hash, because a running member does not
+ * need them. A pod that cannot pull its image does. An annotation records what the operator asked
+ * for, because admission plugins change both fields.
+ */
+final class PullSettings {
+  private static final String ANNOTATION = Api.GROUP + "/pull-settings";
+
+  private PullSettings() {}
+
+  /** Annotates a pod that is about to be created. */
+  static void record(Pod pod, KvorumCluster cluster, Defaults defaults) {
+    pod.getMetadata().getAnnotations().put(ANNOTATION, wanted(cluster, defaults));
+  }
+
+  /**
+   * Returns the pod without its template hash if it fails to pull with settings that have changed.
+   */
+  static Pod outdatedIfCorrected(Pod pod, KvorumCluster cluster, Defaults defaults) {
+    return Surroundings.imageFault(pod)
+            && !Surroundings.annotation(pod, ANNOTATION).equals(wanted(cluster, defaults))
+        ? pod.edit().editMetadata().removeFromAnnotations(Names.TEMPLATE_HASH).endMetadata().build()
+        : pod;
+  }
+
+  private static String wanted(KvorumCluster cluster, Defaults defaults) {
+    return MemberPod.pullPolicy(cluster.getSpec())
+        + Images.pullSecrets(cluster.getSpec().image(), defaults).stream()
+            .map(secret -> "," + secret.getName())
+            .collect(Collectors.joining());
+  }
+}
