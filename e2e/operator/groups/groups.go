@@ -63,6 +63,13 @@ func All() []Group {
 				{"backup-applied-again", "etcd-snapshot"},
 			},
 		}},
+		{"slow-members", 1, 420 * time.Second, [][][]string{
+			{{"install-operator"}},
+			{{"slow-start"}, {"slow-restore"}},
+		}},
+		{"platforms", 3, 270 * time.Second, [][][]string{
+			{{"install-operator", "pod-policy", "autoscaler"}},
+		}},
 		{"volumes", 1, 330 * time.Second, [][][]string{
 			{{"install-operator"}},
 			{
