@@ -42,7 +42,7 @@ func rotation() []turn {
 		of("hostile", 60, `^e2e/hostile/`, portFiles),
 		of("tenants", 330, `^e2e/tenants/|^store/.*/main/.*/(audit|auth|kv|lease|load|propose|quota|share|watch)/`, portFiles),
 		of("gateway", 15, `^e2e/clients/`, portFiles),
-		of("apiserver", 200, `^operator/(kubernetes|src)/`, operatorFiles),
+		of("apiserver", 300, `^operator/(kubernetes|src)/`, operatorFiles),
 		of("agent", 60, `^(e2e|store)/agent/`),
 		of("java-exhaustive", 300, `^store/(raft|mvcc|core|migration|repository)/|^operator/(core|engine)/`),
 		of("space", 70, `^e2e/space/`, storageFiles, `/propose/`),

@@ -28,6 +28,7 @@ import io.kvorum.operator.desired.MemberPod;
 import io.kvorum.operator.desired.PodConfig;
 import io.kvorum.operator.desired.PodSecurity;
 import io.kvorum.operator.desired.Secrets;
+import io.kvorum.operator.workload.AgentSecret;
 import io.kvorum.operator.workload.Workload;
 import java.util.ArrayList;
 import java.util.List;
@@ -108,7 +109,7 @@ record Sidecar(
       arguments.add("--cert=" + file(Secrets.CERTIFICATE));
       arguments.add("--key=" + file(Secrets.KEY));
     }
-    if (cluster.getSpec().wantsAuth()) {
+    if (AgentSecret.needsPassword(cluster.getSpec())) {
       arguments.add("--user=" + workload.user());
       arguments.add("--password-file=" + file(Secrets.PASSWORD));
     }

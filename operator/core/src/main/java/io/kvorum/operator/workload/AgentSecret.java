@@ -3,6 +3,8 @@ package io.kvorum.operator.workload;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.kvorum.operator.api.Api;
+import io.kvorum.operator.api.KvorumClusterSpec;
+import io.kvorum.operator.api.TlsSpec;
 import io.kvorum.operator.certificates.KeyPairPem;
 import io.kvorum.operator.certificates.Leaf;
 import io.kvorum.operator.desired.Names;
@@ -46,7 +48,7 @@ public final class AgentSecret {
    * What agents show and trust.
    *
    * @param trusted the authorities of the cluster's members; empty without TLS
-   * @param password empty while the cluster has no users
+   * @param password empty if the agents have never needed one
    * @param certificate that clients must show; empty when they need none
    */
   public record Content(String trusted, String password, Optional<KeyPairPem> certificate) {
@@ -54,6 +56,14 @@ public final class AgentSecret {
     public String toString() {
       return "Content[password=" + !password.isEmpty() + ", certificate=" + certificate.isPresent() + "]";
     }
+  }
+
+  /**
+   * Whether agents get a password. The arguments of a running agent cannot change, so it gets one as soon as authentication could be enabled, unless its
+   * certificate would identify it.
+   */
+  public static boolean needsPassword(KvorumClusterSpec spec) {
+    return spec.wantsAuth() || (spec.tls().client().on() && spec.tls().client().clientAuth() != TlsSpec.ClientAuth.REQUIRED);
   }
 
   /** The Secret with this content. */

@@ -38,6 +38,13 @@ class InjectionTest {
       """;
 
   @Test
+  void anAgentCanLogInWhenAuthenticationIsEnabledLater() {
+    Pod pod = Pods.web("", Pods.PLAIN);
+    Pod patched = Pods.patched(pod, Pods.decide(pod, "shop", Pods.cluster("  auth: {enabled: false}\n")));
+    assertThat(agent(patched).getArgs()).contains("--user=agent:shop:web");
+  }
+
+  @Test
   void podOfADeploymentThatIsRegistered() {
     Pod pod =
         Pods.web(

@@ -185,7 +185,8 @@ public final class KubernetesRuntime implements ClusterRuntime {
         certificates.missing(cluster), certificateFacts(), installation.leads().getAsBoolean(), rollouts.otherRollouts(),
         cluster.getMetadata().getDeletionTimestamp() != null && BackupObjects.namespaceEnds(client, target.namespace()),
         installation.caches().workloadProblems(target.namespace(), target.name()), rollouts.waitReason(), storageClasses.missing(cluster, members, claims),
-        installation.caches().credentials(target.namespace(), target.name()), outdatedPods.isEmpty() ? Optional.empty() : PodPreflight.rejection(client, cluster, members, rollouts.defaults()));
+        installation.caches().credentials(target.namespace(), target.name()),
+        PodPreflight.rejection(client, cluster, members, pods.stream().filter(pod -> outdatedPods.contains(pod.getMetadata().getName())).toList(), rollouts.defaults()));
   }
 
   @Override

@@ -253,7 +253,11 @@ public final class WorkloadRuntime implements AutoCloseable {
   private SecretSeen seen(Workload workload, Secret secret) {
     Content now = AgentSecret.content(secret);
     boolean current = now.trusted().equals(trusted()) && Objects.equals(now.certificate(), certificate(workload, now)) && AgentSecret.marked(secret);
-    return new SecretSeen(AgentSecret.cluster(secret), !now.password().isEmpty(), current, AgentSecret.justRestored(secret, installation.clock().instant()));
+    return new SecretSeen(AgentSecret.cluster(secret), !now.password().isEmpty(), current && !lacksPassword(now), AgentSecret.justRestored(secret, installation.clock().instant()));
+  }
+
+  private boolean lacksPassword(Content content) {
+    return content.password().isEmpty() && AgentSecret.needsPassword(cluster.getSpec());
   }
 
   private String trusted() {
@@ -325,7 +329,7 @@ public final class WorkloadRuntime implements AutoCloseable {
       throw new StoreException(StoreException.Reason.REFUSED, "the Secret " + workload.secret() + " exists already and was not created by the operator");
     }
     Content now = ours ? AgentSecret.content(stored.get()) : new Content("", "", Optional.empty());
-    String password = now.password().isEmpty() && action.credentials() ? newPassword() : now.password();
+    String password = lacksPassword(now) || (now.password().isEmpty() && action.credentials()) ? newPassword() : now.password();
     Secret wanted = AgentSecret.of(workload, ref, new Content(trusted(), password, certificate(workload, now)));
     Secret present = stored.orElseGet(() -> client.resource(wanted).create());
     Map<String, Object> data = new HashMap<>(wanted.getData());

@@ -142,6 +142,30 @@ class SpecChangesIT extends ApiServerFixture {
   }
 
   @Test
+  void theNewPodMayUseTheQuotaOfTheOldOneButNoMore() {
+    start();
+    client
+        .resource(
+            "apiVersion: v1\n"
+                + "kind: ResourceQuota\n"
+                + "metadata: {name: q}\n"
+                + "spec: {hard: {pods: 1, requests.memory: 512Mi}}")
+        .inNamespace(namespace)
+        .create();
+    edit("resources: {requests: {memory: 513Mi}}");
+    await(
+        () ->
+            runtime
+                .surroundings()
+                .facts()
+                .podRejection()
+                .orElse("")
+                .contains("requests.memory=384Mi"));
+    edit("resources: {requests: {memory: 512Mi}}");
+    assertThat(runtime.surroundings().facts().podRejection()).isEmpty();
+  }
+
+  @Test
   void aPullSecretReplacesOnlyAPodThatCannotPull() {
     start();
     edit("image: {pullSecrets: [registry]}");

@@ -184,6 +184,19 @@ class WorkloadRuntimeIT extends ApiServerFixture {
   }
 
   @Test
+  void aRunningAgentHasItsPasswordBeforeAuthenticationIsEnabled() {
+    apply("auth: {enabled: false}");
+    pod(namespace, "web", Map.of());
+    look();
+    String mounted = text(SECRET, "password");
+    assertThat(users.users).isEmpty();
+
+    apply("auth: {enabled: true}");
+    look();
+    assertThat(users.passwords).containsEntry(user(), mounted);
+  }
+
+  @Test
   void aDeploymentOfNoReplicasKeepsItsUserAndALabelTakenOffTakesItAway() {
     String deployment =
         """
