@@ -43,8 +43,7 @@ spec:
     name: "v1alpha1"
     schema:
       openAPIV3Schema:
-        description: "A KvorumBackup requests one backup of a cluster and records\
-          \ the result. It is immutable, and it outlives its cluster."
+        description: "A KvorumBackup requests one backup of a cluster and records the result. It is immutable, and it outlives its cluster."
         properties:
           spec:
             description: "The desired state."
@@ -56,8 +55,7 @@ spec:
                 type: "string"
               deletionPolicy:
                 default: "Retain"
-                description: "Whether the stored data is kept (Retain) or deleted\
-                  \ (Delete) when this resource is deleted. Default: Retain."
+                description: "Whether the stored data is kept (Retain) or deleted (Delete) when this resource is deleted. Default: Retain."
                 enum:
                 - "Delete"
                 - "Retain"
@@ -65,6 +63,42 @@ spec:
               destination:
                 description: "Where the backup is stored. Default: the cluster's spec.backup.destination."
                 properties:
+                  azure:
+                    description: "A container in Azure Blob Storage. It needs version 0.4.0 or later."
+                    properties:
+                      account:
+                        description: "Name of the storage account."
+                        maxLength: 24
+                        pattern: "^[a-z0-9]{3,24}$"
+                        type: "string"
+                      caSecretRef:
+                        description: "Name of a Secret with the CA certificate of the endpoint, under the key ca.crt. Default: the system's trusted CAs."
+                        maxLength: 253
+                        type: "string"
+                      container:
+                        description: "Name of the container, which must exist."
+                        maxLength: 63
+                        minLength: 3
+                        pattern: "^[a-z0-9]+(-[a-z0-9]+)*$"
+                        type: "string"
+                      credentialsSecretRef:
+                        description: "Name of a Secret with AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN. Default: the workload identity of backup.serviceAccountName."
+                        maxLength: 253
+                        type: "string"
+                      endpoint:
+                        description: "URL of the account's Blob service. Default: https://ACCOUNT.blob.core.windows.net."
+                        maxLength: 512
+                        pattern: "^(https?://[!-~]+)?$"
+                        type: "string"
+                      prefix:
+                        description: "Path within the container, for example shop/demo. Each cluster needs its own."
+                        maxLength: 512
+                        pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
+                        type: "string"
+                    required:
+                    - "account"
+                    - "container"
+                    type: "object"
                   gcs:
                     description: "A bucket in Google Cloud Storage."
                     properties:
@@ -75,13 +109,16 @@ spec:
                         pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                         type: "string"
                       credentialsSecretRef:
-                        description: "Name of a Secret with an HMAC key, stored as\
-                          \ AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
+                        description: "Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: the workload identity of backup.serviceAccountName, which needs version 0.4.0 or later."
                         maxLength: 253
                         type: "string"
+                      endpoint:
+                        description: "URL of a private or regional endpoint. Default: https://storage.googleapis.com."
+                        maxLength: 512
+                        pattern: "^(https?://[!-~]+)?$"
+                        type: "string"
                       prefix:
-                        description: "Path within the bucket, for example shop/demo.\
-                          \ Each cluster needs its own."
+                        description: "Path within the bucket, for example shop/demo. Each cluster needs its own."
                         maxLength: 512
                         pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
                         type: "string"
@@ -92,14 +129,12 @@ spec:
                     description: "A directory on a PVC."
                     properties:
                       claimName:
-                        description: "Name of a PVC in this namespace. Every node\
-                          \ that runs backup Jobs must be able to mount it."
+                        description: "Name of a PVC in this namespace. Every node that runs backup Jobs must be able to mount it."
                         maxLength: 253
                         minLength: 1
                         type: "string"
                       path:
-                        description: "Directory within the volume, for example shop/demo.\
-                          \ Each cluster needs its own."
+                        description: "Directory within the volume, for example shop/demo. Each cluster needs its own."
                         maxLength: 512
                         pattern: "^[^\\x00-\\x1f\\x7f]*$"
                         type: "string"
@@ -116,31 +151,29 @@ spec:
                         pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                         type: "string"
                       caSecretRef:
-                        description: "Name of a Secret with the CA certificate of\
-                          \ the endpoint, under the key ca.crt. Default: the system's\
-                          \ trusted CAs."
+                        description: "Name of a Secret with the CA certificate of the endpoint, under the key ca.crt. Default: the system's trusted CAs."
                         maxLength: 253
                         type: "string"
                       credentialsSecretRef:
-                        description: "Name of a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY\
-                          \ and, optionally, AWS_SESSION_TOKEN."
+                        description: "Name of a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN. Default: the IAM role of backup.serviceAccountName."
                         maxLength: 253
                         type: "string"
                       endpoint:
-                        description: "URL of the S3 endpoint, for example https://s3.example:9000.\
-                          \ Default: Amazon S3."
+                        description: "URL of the S3 endpoint, for example https://s3.example:9000. Default: Amazon S3."
                         maxLength: 512
                         pattern: "^(https?://[!-~]+)?$"
                         type: "string"
+                      kmsKeyID:
+                        description: "ID or ARN of the KMS key for server-side encryption. It needs version 0.4.0 or later."
+                        maxLength: 2048
+                        pattern: "^[^\\x00-\\x1f\\x7f]*$"
+                        type: "string"
                       pathStyle:
                         default: false
-                        description: "Whether the bucket name is part of the URL's\
-                          \ path instead of its host name. Most self-hosted storage\
-                          \ needs this. Default: false."
+                        description: "Whether the bucket name is part of the URL's path instead of its host name. Most self-hosted storage needs this. Default: false."
                         type: "boolean"
                       prefix:
-                        description: "Path within the bucket, for example shop/demo.\
-                          \ Each cluster needs its own."
+                        description: "Path within the bucket, for example shop/demo. Each cluster needs its own."
                         maxLength: 512
                         pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
                         type: "string"
@@ -148,34 +181,35 @@ spec:
                         description: "Region of the bucket, for example eu-central-1."
                         maxLength: 64
                         type: "string"
+                      serverSideEncryption:
+                        description: "The encryption that uploads ask for: AES256, aws:kms or aws:kms:dsse. It needs version 0.4.0 or later. Default: aws:kms if kmsKeyID is set, or else the bucket's default."
+                        maxLength: 16
+                        pattern: "^(AES256|aws:kms|aws:kms:dsse)?$"
+                        type: "string"
                     required:
                     - "bucket"
                     type: "object"
+                    x-kubernetes-validations:
+                    - message: "serverSideEncryption AES256 uses no kmsKeyID"
+                      rule: "!has(self.kmsKeyID) || !has(self.serverSideEncryption) || self.serverSideEncryption != 'AES256'"
                 type: "object"
                 x-kubernetes-validations:
-                - message: "a destination must have exactly one of s3, gcs and pvc"
-                  rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.pvc)\
-                    \ ? 1 : 0) == 1"
+                - message: "a destination must have exactly one of s3, gcs, azure and pvc"
+                  rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.pvc) ? 1 : 0) == 1"
               encryptionKeySecretRef:
-                description: "Name of a Secret with the encryption key, in the same\
-                  \ format as for the cluster's spec.backup. It requires destination.\
-                  \ If destination is not set, the cluster's key is used."
+                description: "Name of a Secret with the encryption key, in the same format as for the cluster's spec.backup. It requires destination. If destination is not set, the cluster's key is used."
                 maxLength: 253
                 type: "string"
               type:
                 default: "Full"
-                description: "Full backs up all data. Delta is an incremental backup\
-                  \ of the writes since the previous backup. A delta that has no backup\
-                  \ to build on becomes a full backup. Default: Full."
+                description: "Full backs up all data. Delta is an incremental backup of the writes since the previous backup. A delta that has no backup to build on becomes a full backup. Default: Full."
                 enum:
                 - "Delta"
                 - "Full"
                 type: "string"
               verify:
                 default: false
-                description: "Whether the backup is restored into a temporary directory\
-                  \ and compared with the live data. Only this proves that it can\
-                  \ be restored. Default: false."
+                description: "Whether the backup is restored into a temporary directory and compared with the live data. Only this proves that it can be restored. Default: false."
                 type: "boolean"
             required:
             - "clusterRef"
@@ -212,12 +246,10 @@ spec:
                     maxLength: 128
                     type: "string"
                   newBytes:
-                    description: "The bytes that this backup uploaded. The rest was\
-                      \ already in the repository."
+                    description: "The bytes that this backup uploaded. The rest was already in the repository."
                     type: "integer"
                   previous:
-                    description: "ID of the backup that this delta builds on. Empty\
-                      \ for a full backup."
+                    description: "ID of the backup that this delta builds on. Empty for a full backup."
                     maxLength: 128
                     type: "string"
                   previousSha256:
@@ -229,15 +261,13 @@ spec:
                     maxLength: 64
                     type: "string"
                   sizeBytes:
-                    description: "The bytes that a restore reads from this backup,\
-                      \ excluding the backups that it builds on."
+                    description: "The bytes that a restore reads from this backup, excluding the backups that it builds on."
                     type: "integer"
                   toRevision:
                     description: "The last revision in the backup."
                     type: "integer"
                   uri:
-                    description: "URL of the backup, for use in spec.bootstrap.recovery.location\
-                      \ of a new cluster."
+                    description: "URL of the backup, for use in spec.bootstrap.recovery.location of a new cluster."
                     maxLength: 1024
                     type: "string"
                   version:
@@ -257,8 +287,7 @@ spec:
                 maxLength: 64
                 type: "string"
               conditions:
-                description: "The conditions Completed, Verified, RepositoryChecked,\
-                  \ OwnsData and DeletesData."
+                description: "The conditions Completed, Verified, RepositoryChecked, OwnsData and DeletesData."
                 items:
                   properties:
                     lastTransitionTime:
@@ -266,13 +295,11 @@ spec:
                       maxLength: 64
                       type: "string"
                     message:
-                      description: "A human-readable explanation of the status, and\
-                        \ what to do about it."
+                      description: "A human-readable explanation of the status, and what to do about it."
                       maxLength: 2048
                       type: "string"
                     observedGeneration:
-                      description: "The generation of the resource that the condition\
-                        \ describes."
+                      description: "The generation of the resource that the condition describes."
                       type: "integer"
                     reason:
                       description: "A machine-readable reason for the status."
@@ -300,9 +327,44 @@ spec:
                 - "type"
                 x-kubernetes-list-type: "map"
               destination:
-                description: "Where the backup was stored. It does not follow later\
-                  \ changes to the cluster's destination."
+                description: "Where the backup was stored. It does not follow later changes to the cluster's destination."
                 properties:
+                  azure:
+                    description: "A container in Azure Blob Storage. It needs version 0.4.0 or later."
+                    properties:
+                      account:
+                        description: "Name of the storage account."
+                        maxLength: 24
+                        pattern: "^[a-z0-9]{3,24}$"
+                        type: "string"
+                      caSecretRef:
+                        description: "Name of a Secret with the CA certificate of the endpoint, under the key ca.crt. Default: the system's trusted CAs."
+                        maxLength: 253
+                        type: "string"
+                      container:
+                        description: "Name of the container, which must exist."
+                        maxLength: 63
+                        minLength: 3
+                        pattern: "^[a-z0-9]+(-[a-z0-9]+)*$"
+                        type: "string"
+                      credentialsSecretRef:
+                        description: "Name of a Secret with AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN. Default: the workload identity of backup.serviceAccountName."
+                        maxLength: 253
+                        type: "string"
+                      endpoint:
+                        description: "URL of the account's Blob service. Default: https://ACCOUNT.blob.core.windows.net."
+                        maxLength: 512
+                        pattern: "^(https?://[!-~]+)?$"
+                        type: "string"
+                      prefix:
+                        description: "Path within the container, for example shop/demo. Each cluster needs its own."
+                        maxLength: 512
+                        pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
+                        type: "string"
+                    required:
+                    - "account"
+                    - "container"
+                    type: "object"
                   gcs:
                     description: "A bucket in Google Cloud Storage."
                     properties:
@@ -313,13 +375,16 @@ spec:
                         pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                         type: "string"
                       credentialsSecretRef:
-                        description: "Name of a Secret with an HMAC key, stored as\
-                          \ AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
+                        description: "Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: the workload identity of backup.serviceAccountName, which needs version 0.4.0 or later."
                         maxLength: 253
                         type: "string"
+                      endpoint:
+                        description: "URL of a private or regional endpoint. Default: https://storage.googleapis.com."
+                        maxLength: 512
+                        pattern: "^(https?://[!-~]+)?$"
+                        type: "string"
                       prefix:
-                        description: "Path within the bucket, for example shop/demo.\
-                          \ Each cluster needs its own."
+                        description: "Path within the bucket, for example shop/demo. Each cluster needs its own."
                         maxLength: 512
                         pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
                         type: "string"
@@ -330,14 +395,12 @@ spec:
                     description: "A directory on a PVC."
                     properties:
                       claimName:
-                        description: "Name of a PVC in this namespace. Every node\
-                          \ that runs backup Jobs must be able to mount it."
+                        description: "Name of a PVC in this namespace. Every node that runs backup Jobs must be able to mount it."
                         maxLength: 253
                         minLength: 1
                         type: "string"
                       path:
-                        description: "Directory within the volume, for example shop/demo.\
-                          \ Each cluster needs its own."
+                        description: "Directory within the volume, for example shop/demo. Each cluster needs its own."
                         maxLength: 512
                         pattern: "^[^\\x00-\\x1f\\x7f]*$"
                         type: "string"
@@ -354,31 +417,29 @@ spec:
                         pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                         type: "string"
                       caSecretRef:
-                        description: "Name of a Secret with the CA certificate of\
-                          \ the endpoint, under the key ca.crt. Default: the system's\
-                          \ trusted CAs."
+                        description: "Name of a Secret with the CA certificate of the endpoint, under the key ca.crt. Default: the system's trusted CAs."
                         maxLength: 253
                         type: "string"
                       credentialsSecretRef:
-                        description: "Name of a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY\
-                          \ and, optionally, AWS_SESSION_TOKEN."
+                        description: "Name of a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN. Default: the IAM role of backup.serviceAccountName."
                         maxLength: 253
                         type: "string"
                       endpoint:
-                        description: "URL of the S3 endpoint, for example https://s3.example:9000.\
-                          \ Default: Amazon S3."
+                        description: "URL of the S3 endpoint, for example https://s3.example:9000. Default: Amazon S3."
                         maxLength: 512
                         pattern: "^(https?://[!-~]+)?$"
                         type: "string"
+                      kmsKeyID:
+                        description: "ID or ARN of the KMS key for server-side encryption. It needs version 0.4.0 or later."
+                        maxLength: 2048
+                        pattern: "^[^\\x00-\\x1f\\x7f]*$"
+                        type: "string"
                       pathStyle:
                         default: false
-                        description: "Whether the bucket name is part of the URL's\
-                          \ path instead of its host name. Most self-hosted storage\
-                          \ needs this. Default: false."
+                        description: "Whether the bucket name is part of the URL's path instead of its host name. Most self-hosted storage needs this. Default: false."
                         type: "boolean"
                       prefix:
-                        description: "Path within the bucket, for example shop/demo.\
-                          \ Each cluster needs its own."
+                        description: "Path within the bucket, for example shop/demo. Each cluster needs its own."
                         maxLength: 512
                         pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
                         type: "string"
@@ -386,17 +447,23 @@ spec:
                         description: "Region of the bucket, for example eu-central-1."
                         maxLength: 64
                         type: "string"
+                      serverSideEncryption:
+                        description: "The encryption that uploads ask for: AES256, aws:kms or aws:kms:dsse. It needs version 0.4.0 or later. Default: aws:kms if kmsKeyID is set, or else the bucket's default."
+                        maxLength: 16
+                        pattern: "^(AES256|aws:kms|aws:kms:dsse)?$"
+                        type: "string"
                     required:
                     - "bucket"
                     type: "object"
+                    x-kubernetes-validations:
+                    - message: "serverSideEncryption AES256 uses no kmsKeyID"
+                      rule: "!has(self.kmsKeyID) || !has(self.serverSideEncryption) || self.serverSideEncryption != 'AES256'"
                 type: "object"
                 x-kubernetes-validations:
-                - message: "a destination must have exactly one of s3, gcs and pvc"
-                  rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.pvc)\
-                    \ ? 1 : 0) == 1"
+                - message: "a destination must have exactly one of s3, gcs, azure and pvc"
+                  rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.pvc) ? 1 : 0) == 1"
               encryptionKeySecretRef:
-                description: "Name of the Secret with the encryption key. Empty if\
-                  \ the backup is not encrypted."
+                description: "Name of the Secret with the encryption key. Empty if the backup is not encrypted."
                 maxLength: 253
                 type: "string"
               heartbeatAt:
@@ -408,17 +475,14 @@ spec:
                 maxLength: 63
                 type: "string"
               message:
-                description: "Why the backup failed, what it is waiting for, or its\
-                  \ progress."
+                description: "Why the backup failed, what it is waiting for, or its progress."
                 maxLength: 2048
                 type: "string"
               observedGeneration:
                 description: "The generation of the spec that was last reconciled."
                 type: "integer"
               phase:
-                description: "The phase of the backup. Completed means that it is\
-                  \ stored. Verified means that it was restored and matched the live\
-                  \ data."
+                description: "The phase of the backup. Completed means that it is stored. Verified means that it was restored and matched the live data."
                 enum:
                 - "Completed"
                 - "Failed"
@@ -435,6 +499,10 @@ spec:
                 description: "The earliest time of the next attempt."
                 maxLength: 64
                 type: "string"
+              serviceAccountName:
+                description: "The ServiceAccount that took the backup. Its Jobs use it after the cluster has been deleted."
+                maxLength: 253
+                type: "string"
               size:
                 description: "The size of the backup, for example 312Mi."
                 maxLength: 32
@@ -448,8 +516,7 @@ spec:
                 maxLength: 64
                 type: "string"
               type:
-                description: "The type of backup that is taken. It is Full if a requested\
-                  \ delta had no backup to build on."
+                description: "The type of backup that is taken. It is Full if a requested delta had no backup to build on."
                 enum:
                 - "Delta"
                 - "Full"
@@ -465,13 +532,11 @@ spec:
                     description: "Whether the restored content matches the live member's."
                     type: "boolean"
                   message:
-                    description: "Why the content does not match, or could not be\
-                      \ compared."
+                    description: "Why the content does not match, or could not be compared."
                     maxLength: 2048
                     type: "string"
                   request:
-                    description: "The value of the annotation kvorum.io/verify that\
-                      \ requested the verification. Empty if spec.verify did."
+                    description: "The value of the annotation kvorum.io/verify that requested the verification. Empty if spec.verify did."
                     maxLength: 253
                     type: "string"
                   restoredRevision:
@@ -484,8 +549,7 @@ spec:
             type: "object"
         type: "object"
         x-kubernetes-validations:
-        - message: "the name must have at most 63 characters, so that it fits into\
-            \ a label"
+        - message: "the name must have at most 63 characters, so that it fits into a label"
           rule: "size(self.metadata.name) <= 63"
         - message: "spec cannot be removed"
           rule: "has(self.spec) || !has(oldSelf.spec)"

@@ -59,65 +59,49 @@ spec:
     name: "v1alpha1"
     schema:
       openAPIV3Schema:
-        description: "A KvorumCluster describes a Kvorum cluster: its members, version,\
-          \ storage and other settings. Only version and storage.size are required."
+        description: "A KvorumCluster describes a Kvorum cluster: its members, version, storage and other settings. Only version and storage.size are required."
         properties:
           spec:
             description: "The desired state."
             properties:
               auth:
-                description: "Authentication and RBAC. Default: anyone who can connect\
-                  \ may read and write all keys."
+                description: "Authentication and RBAC. Default: anyone who can connect may read and write all keys."
                 properties:
                   enabled:
                     default: false
-                    description: "Whether clients must authenticate. It requires TLS\
-                      \ for clients, and can be enabled and disabled at any time.\
-                      \ Default: false."
+                    description: "Whether clients must authenticate. It requires TLS for clients, and can be enabled and disabled at any time. Default: false."
                     type: "boolean"
                   rootCredentialsSecretRef:
-                    description: "Name of a Secret that has the root password under\
-                      \ the key password. Default: the operator creates the Secret\
-                      \ CLUSTER-root."
+                    description: "Name of a Secret that has the root password under the key password. Default: the operator creates the Secret CLUSTER-root."
                     maxLength: 253
                     type: "string"
                 type: "object"
               autoCompaction:
-                description: "Automatic compaction of old revisions by the members.\
-                  \ Default: disabled."
+                description: "Automatic compaction of old revisions by the members. Default: disabled."
                 properties:
                   mode:
                     default: "Periodic"
-                    description: "Whether retention is a duration (Periodic) or a\
-                      \ number of revisions (Revision). Default: Periodic."
+                    description: "Whether retention is a duration (Periodic) or a number of revisions (Revision). Default: Periodic."
                     enum:
                     - "Periodic"
                     - "Revision"
                     type: "string"
                   retention:
                     default: "1h"
-                    description: "How much history to keep: a duration such as 1h,\
-                      \ or a number of revisions such as 10000. Default: 1h."
+                    description: "How much history to keep: a duration such as 1h, or a number of revisions such as 10000. Default: 1h."
                     maxLength: 32
                     type: "string"
                 type: "object"
               backup:
-                description: "The backup destination and continuous incremental backups.\
-                  \ For scheduled full backups, create a KvorumBackupSchedule."
+                description: "The backup destination and continuous incremental backups. For scheduled full backups, create a KvorumBackupSchedule."
                 properties:
                   allowSharedRepository:
                     default: false
-                    description: "Whether this cluster may write to and prune a repository\
-                      \ that has another cluster's backups. If false, such a backup\
-                      \ fails with ForeignRepository, unless this cluster was restored\
-                      \ from that repository. Default: false."
+                    description: "Whether this cluster may write to and prune a repository that has another cluster's backups. If false, such a backup fails with ForeignRepository, unless this cluster was restored from that repository. Default: false."
                     type: "boolean"
                   allowedDestinations:
                     default: "Any"
-                    description: "Which destinations the cluster's KvorumBackups may\
-                      \ use. Any allows every destination. Own allows only the destination\
-                      \ and encryption key set here, so that someone who may create\
-                      \ a KvorumBackup cannot copy the data elsewhere. Default: Any."
+                    description: "Which destinations the cluster's KvorumBackups may use. Any allows every destination. Own allows only the destination and encryption key set here, so that someone who may create a KvorumBackup cannot copy the data elsewhere. Default: Any."
                     enum:
                     - "Any"
                     - "Own"
@@ -126,24 +110,19 @@ spec:
                     anyOf:
                     - type: "integer"
                     - type: "string"
-                    description: "Maximum rate at which a backup reads from its member,\
-                      \ in bytes per second, for example 20Mi. Default: unlimited."
+                    description: "Maximum rate at which a backup reads from its member, in bytes per second, for example 20Mi. Default: unlimited."
                     minLength: 1
                     x-kubernetes-int-or-string: true
                   delta:
-                    description: "Continuous incremental backups (deltas). A delta\
-                      \ contains the writes since the previous backup."
+                    description: "Continuous incremental backups (deltas). A delta contains the writes since the previous backup."
                     properties:
                       enabled:
                         default: false
-                        description: "Whether the operator takes deltas automatically.\
-                          \ It requires a destination. Default: false."
+                        description: "Whether the operator takes deltas automatically. It requires a destination. Default: false."
                         type: "boolean"
                       interval:
                         default: "5m"
-                        description: "Time from the end of one backup to the start\
-                          \ of the next delta. It determines how much data you can\
-                          \ lose (the RPO). Default: 5m."
+                        description: "Time from the end of one backup to the start of the next delta. It determines how much data you can lose (the RPO). Default: 5m."
                         maxLength: 32
                         pattern: "^([0-9]{1,6}(ms|s|m|h))+$"
                         type: "string"
@@ -151,16 +130,49 @@ spec:
                         anyOf:
                         - type: "integer"
                         - type: "string"
-                        description: "Maximum total size of the deltas after one full\
-                          \ backup. When it is reached, the operator takes a new full\
-                          \ backup. Default: 1Gi."
+                        description: "Maximum total size of the deltas after one full backup. When it is reached, the operator takes a new full backup. Default: 1Gi."
                         minLength: 1
                         x-kubernetes-int-or-string: true
                     type: "object"
                   destination:
-                    description: "Where backups are stored, unless a backup has its\
-                      \ own destination."
+                    description: "Where backups are stored, unless a backup has its own destination."
                     properties:
+                      azure:
+                        description: "A container in Azure Blob Storage. It needs version 0.4.0 or later."
+                        properties:
+                          account:
+                            description: "Name of the storage account."
+                            maxLength: 24
+                            pattern: "^[a-z0-9]{3,24}$"
+                            type: "string"
+                          caSecretRef:
+                            description: "Name of a Secret with the CA certificate of the endpoint, under the key ca.crt. Default: the system's trusted CAs."
+                            maxLength: 253
+                            type: "string"
+                          container:
+                            description: "Name of the container, which must exist."
+                            maxLength: 63
+                            minLength: 3
+                            pattern: "^[a-z0-9]+(-[a-z0-9]+)*$"
+                            type: "string"
+                          credentialsSecretRef:
+                            description: "Name of a Secret with AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN. Default: the workload identity of backup.serviceAccountName."
+                            maxLength: 253
+                            type: "string"
+                          endpoint:
+                            description: "URL of the account's Blob service. Default: https://ACCOUNT.blob.core.windows.net."
+                            maxLength: 512
+                            pattern: "^(https?://[!-~]+)?$"
+                            type: "string"
+                          prefix:
+                            description: "Path within the container, for example shop/demo. Each cluster needs its own."
+                            maxLength: 512
+                            pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
+                            type: "string"
+                        required:
+                        - "account"
+                        - "container"
+                        type: "object"
                       gcs:
                         description: "A bucket in Google Cloud Storage."
                         properties:
@@ -171,13 +183,16 @@ spec:
                             pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                             type: "string"
                           credentialsSecretRef:
-                            description: "Name of a Secret with an HMAC key, stored\
-                              \ as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
+                            description: "Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: the workload identity of backup.serviceAccountName, which needs version 0.4.0 or later."
                             maxLength: 253
                             type: "string"
+                          endpoint:
+                            description: "URL of a private or regional endpoint. Default: https://storage.googleapis.com."
+                            maxLength: 512
+                            pattern: "^(https?://[!-~]+)?$"
+                            type: "string"
                           prefix:
-                            description: "Path within the bucket, for example shop/demo.\
-                              \ Each cluster needs its own."
+                            description: "Path within the bucket, for example shop/demo. Each cluster needs its own."
                             maxLength: 512
                             pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
                             type: "string"
@@ -188,14 +203,12 @@ spec:
                         description: "A directory on a PVC."
                         properties:
                           claimName:
-                            description: "Name of a PVC in this namespace. Every node\
-                              \ that runs backup Jobs must be able to mount it."
+                            description: "Name of a PVC in this namespace. Every node that runs backup Jobs must be able to mount it."
                             maxLength: 253
                             minLength: 1
                             type: "string"
                           path:
-                            description: "Directory within the volume, for example\
-                              \ shop/demo. Each cluster needs its own."
+                            description: "Directory within the volume, for example shop/demo. Each cluster needs its own."
                             maxLength: 512
                             pattern: "^[^\\x00-\\x1f\\x7f]*$"
                             type: "string"
@@ -212,31 +225,29 @@ spec:
                             pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                             type: "string"
                           caSecretRef:
-                            description: "Name of a Secret with the CA certificate\
-                              \ of the endpoint, under the key ca.crt. Default: the\
-                              \ system's trusted CAs."
+                            description: "Name of a Secret with the CA certificate of the endpoint, under the key ca.crt. Default: the system's trusted CAs."
                             maxLength: 253
                             type: "string"
                           credentialsSecretRef:
-                            description: "Name of a Secret with AWS_ACCESS_KEY_ID,\
-                              \ AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN."
+                            description: "Name of a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN. Default: the IAM role of backup.serviceAccountName."
                             maxLength: 253
                             type: "string"
                           endpoint:
-                            description: "URL of the S3 endpoint, for example https://s3.example:9000.\
-                              \ Default: Amazon S3."
+                            description: "URL of the S3 endpoint, for example https://s3.example:9000. Default: Amazon S3."
                             maxLength: 512
                             pattern: "^(https?://[!-~]+)?$"
                             type: "string"
+                          kmsKeyID:
+                            description: "ID or ARN of the KMS key for server-side encryption. It needs version 0.4.0 or later."
+                            maxLength: 2048
+                            pattern: "^[^\\x00-\\x1f\\x7f]*$"
+                            type: "string"
                           pathStyle:
                             default: false
-                            description: "Whether the bucket name is part of the URL's\
-                              \ path instead of its host name. Most self-hosted storage\
-                              \ needs this. Default: false."
+                            description: "Whether the bucket name is part of the URL's path instead of its host name. Most self-hosted storage needs this. Default: false."
                             type: "boolean"
                           prefix:
-                            description: "Path within the bucket, for example shop/demo.\
-                              \ Each cluster needs its own."
+                            description: "Path within the bucket, for example shop/demo. Each cluster needs its own."
                             maxLength: 512
                             pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
                             type: "string"
@@ -244,27 +255,27 @@ spec:
                             description: "Region of the bucket, for example eu-central-1."
                             maxLength: 64
                             type: "string"
+                          serverSideEncryption:
+                            description: "The encryption that uploads ask for: AES256, aws:kms or aws:kms:dsse. It needs version 0.4.0 or later. Default: aws:kms if kmsKeyID is set, or else the bucket's default."
+                            maxLength: 16
+                            pattern: "^(AES256|aws:kms|aws:kms:dsse)?$"
+                            type: "string"
                         required:
                         - "bucket"
                         type: "object"
+                        x-kubernetes-validations:
+                        - message: "serverSideEncryption AES256 uses no kmsKeyID"
+                          rule: "!has(self.kmsKeyID) || !has(self.serverSideEncryption) || self.serverSideEncryption != 'AES256'"
                     type: "object"
                     x-kubernetes-validations:
-                    - message: "a destination must have exactly one of s3, gcs and\
-                        \ pvc"
-                      rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.pvc)\
-                        \ ? 1 : 0) == 1"
+                    - message: "a destination must have exactly one of s3, gcs, azure and pvc"
+                      rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.pvc) ? 1 : 0) == 1"
                   encryptionKeySecretRef:
-                    description: "Name of a Secret that has a 32-byte encryption key\
-                      \ under the key named key: raw, in base64 or as 64 hexadecimal\
-                      \ digits. Keep a copy, because no backup can be read without\
-                      \ the key. Default: backups are not encrypted."
+                    description: "Name of a Secret that has a 32-byte encryption key under the key named key: raw, in base64 or as 64 hexadecimal digits. Keep a copy, because no backup can be read without the key. Default: backups are not encrypted."
                     maxLength: 253
                     type: "string"
                   resources:
-                    description: "CPU and memory of the Jobs that take and delete\
-                      \ backups. A verification Job gets the resources of a member.\
-                      \ Default: requests of 100m and 256Mi, a memory limit of 768Mi,\
-                      \ and the members' CPU limit."
+                    description: "CPU and memory of the Jobs that take and delete backups. A verification Job gets the resources of a member. Default: requests of 100m and 256Mi, a memory limit of 768Mi, and the members' CPU limit."
                     properties:
                       claims:
                         description: "See kubectl explain pod.spec.containers.resources.claims"
@@ -299,53 +310,72 @@ spec:
                         type: "object"
                     type: "object"
                   serviceAccountName:
-                    description: "Name of the ServiceAccount of the backup Jobs, for\
-                      \ example one with a cloud identity for the bucket. Default:\
-                      \ the ServiceAccount named default."
+                    description: "Name of the ServiceAccount of the backup Jobs, for example one with a cloud identity for the bucket. Default: the ServiceAccount named default."
                     maxLength: 253
                     type: "string"
                 type: "object"
               bootstrap:
-                description: "The data that a new cluster starts with. It is read\
-                  \ once and cannot be changed. Default: the cluster adopts the PVCs\
-                  \ of an earlier cluster of this name, or starts empty if there are\
-                  \ none."
+                description: "The data that a new cluster starts with. It is read once and cannot be changed. Default: the cluster adopts the PVCs of an earlier cluster of this name, or starts empty if there are none."
                 properties:
                   empty:
-                    description: "Starts the cluster empty even if a deleted cluster\
-                      \ of the same name has left PVCs. They are kept, but not used.\
-                      \ If false, the new cluster adopts them."
+                    description: "Starts the cluster empty even if a deleted cluster of the same name has left PVCs. They are kept, but not used. If false, the new cluster adopts them."
                     type: "boolean"
                   etcdSnapshot:
-                    description: "Creates the cluster from a snapshot of etcd, with\
-                      \ its keys, leases, users and roles."
+                    description: "Creates the cluster from a snapshot of etcd, with its keys, leases, users and roles."
                     properties:
                       location:
-                        description: "URL of the file: s3://bucket/path/file, gs://bucket/path/file\
-                          \ or pvc://claim/path/file. It may contain letters, digits,\
-                          \ dots, hyphens and underscores."
+                        description: "URL of the file: s3://bucket/path/file, gs://bucket/path/file, azblob://container/path/file or pvc://claim/path/file. It may contain letters, digits, dots, hyphens and underscores."
                         maxLength: 1024
-                        pattern: "^(s3|gs|pvc)://[A-Za-z0-9._-]+(/[A-Za-z0-9_-][A-Za-z0-9._-]*)+$"
+                        pattern: "^(s3|gs|azblob|pvc)://[A-Za-z0-9._-]+(/[A-Za-z0-9_-][A-Za-z0-9._-]*)+$"
                         type: "string"
                       revisionBump:
                         default: 1000000000
-                        description: "How much the revision is raised. The earlier\
-                          \ revisions are then marked as compacted, so that clients\
-                          \ read again and miss nothing. With 0, revisions and history\
-                          \ stay as they are, which is safe only if etcd accepted\
-                          \ no write after the snapshot. Default: 1000000000."
+                        description: "How much the revision is raised. The earlier revisions are then marked as compacted, so that clients read again and miss nothing. With 0, revisions and history stay as they are, which is safe only if etcd accepted no write after the snapshot. Default: 1000000000."
                         minimum: 0
                         type: "integer"
                       skipHashCheck:
                         default: false
-                        description: "Accepts a file without an integrity hash, such\
-                          \ as member/snap/db of a cleanly stopped etcd. Default:\
-                          \ false."
+                        description: "Accepts a file without an integrity hash, such as member/snap/db of a cleanly stopped etcd. Default: false."
                         type: "boolean"
                       source:
-                        description: "The endpoint and credentials for a bucket. Default:\
-                          \ those of spec.backup.destination."
+                        description: "The endpoint and credentials for a bucket. Default: those of spec.backup.destination."
                         properties:
+                          azure:
+                            description: "A container in Azure Blob Storage. It needs version 0.4.0 or later."
+                            properties:
+                              account:
+                                description: "Name of the storage account."
+                                maxLength: 24
+                                pattern: "^[a-z0-9]{3,24}$"
+                                type: "string"
+                              caSecretRef:
+                                description: "Name of a Secret with the CA certificate of the endpoint, under the key ca.crt. Default: the system's trusted CAs."
+                                maxLength: 253
+                                type: "string"
+                              container:
+                                description: "Name of the container, which must exist."
+                                maxLength: 63
+                                minLength: 3
+                                pattern: "^[a-z0-9]+(-[a-z0-9]+)*$"
+                                type: "string"
+                              credentialsSecretRef:
+                                description: "Name of a Secret with AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN. Default: the workload identity of backup.serviceAccountName."
+                                maxLength: 253
+                                type: "string"
+                              endpoint:
+                                description: "URL of the account's Blob service. Default: https://ACCOUNT.blob.core.windows.net."
+                                maxLength: 512
+                                pattern: "^(https?://[!-~]+)?$"
+                                type: "string"
+                              prefix:
+                                description: "Path within the container, for example shop/demo. Each cluster needs its own."
+                                maxLength: 512
+                                pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
+                                type: "string"
+                            required:
+                            - "account"
+                            - "container"
+                            type: "object"
                           gcs:
                             description: "A bucket in Google Cloud Storage."
                             properties:
@@ -356,13 +386,16 @@ spec:
                                 pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                                 type: "string"
                               credentialsSecretRef:
-                                description: "Name of a Secret with an HMAC key, stored\
-                                  \ as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
+                                description: "Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: the workload identity of backup.serviceAccountName, which needs version 0.4.0 or later."
                                 maxLength: 253
                                 type: "string"
+                              endpoint:
+                                description: "URL of a private or regional endpoint. Default: https://storage.googleapis.com."
+                                maxLength: 512
+                                pattern: "^(https?://[!-~]+)?$"
+                                type: "string"
                               prefix:
-                                description: "Path within the bucket, for example\
-                                  \ shop/demo. Each cluster needs its own."
+                                description: "Path within the bucket, for example shop/demo. Each cluster needs its own."
                                 maxLength: 512
                                 pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
                                 type: "string"
@@ -373,15 +406,12 @@ spec:
                             description: "A directory on a PVC."
                             properties:
                               claimName:
-                                description: "Name of a PVC in this namespace. Every\
-                                  \ node that runs backup Jobs must be able to mount\
-                                  \ it."
+                                description: "Name of a PVC in this namespace. Every node that runs backup Jobs must be able to mount it."
                                 maxLength: 253
                                 minLength: 1
                                 type: "string"
                               path:
-                                description: "Directory within the volume, for example\
-                                  \ shop/demo. Each cluster needs its own."
+                                description: "Directory within the volume, for example shop/demo. Each cluster needs its own."
                                 maxLength: 512
                                 pattern: "^[^\\x00-\\x1f\\x7f]*$"
                                 type: "string"
@@ -389,8 +419,7 @@ spec:
                             - "claimName"
                             type: "object"
                           s3:
-                            description: "A bucket in Amazon S3 or in S3-compatible\
-                              \ storage."
+                            description: "A bucket in Amazon S3 or in S3-compatible storage."
                             properties:
                               bucket:
                                 description: "Name of the bucket, which must exist."
@@ -399,31 +428,29 @@ spec:
                                 pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                                 type: "string"
                               caSecretRef:
-                                description: "Name of a Secret with the CA certificate\
-                                  \ of the endpoint, under the key ca.crt. Default:\
-                                  \ the system's trusted CAs."
+                                description: "Name of a Secret with the CA certificate of the endpoint, under the key ca.crt. Default: the system's trusted CAs."
                                 maxLength: 253
                                 type: "string"
                               credentialsSecretRef:
-                                description: "Name of a Secret with AWS_ACCESS_KEY_ID,\
-                                  \ AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN."
+                                description: "Name of a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN. Default: the IAM role of backup.serviceAccountName."
                                 maxLength: 253
                                 type: "string"
                               endpoint:
-                                description: "URL of the S3 endpoint, for example\
-                                  \ https://s3.example:9000. Default: Amazon S3."
+                                description: "URL of the S3 endpoint, for example https://s3.example:9000. Default: Amazon S3."
                                 maxLength: 512
                                 pattern: "^(https?://[!-~]+)?$"
                                 type: "string"
+                              kmsKeyID:
+                                description: "ID or ARN of the KMS key for server-side encryption. It needs version 0.4.0 or later."
+                                maxLength: 2048
+                                pattern: "^[^\\x00-\\x1f\\x7f]*$"
+                                type: "string"
                               pathStyle:
                                 default: false
-                                description: "Whether the bucket name is part of the\
-                                  \ URL's path instead of its host name. Most self-hosted\
-                                  \ storage needs this. Default: false."
+                                description: "Whether the bucket name is part of the URL's path instead of its host name. Most self-hosted storage needs this. Default: false."
                                 type: "boolean"
                               prefix:
-                                description: "Path within the bucket, for example\
-                                  \ shop/demo. Each cluster needs its own."
+                                description: "Path within the bucket, for example shop/demo. Each cluster needs its own."
                                 maxLength: 512
                                 pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
                                 type: "string"
@@ -431,56 +458,93 @@ spec:
                                 description: "Region of the bucket, for example eu-central-1."
                                 maxLength: 64
                                 type: "string"
+                              serverSideEncryption:
+                                description: "The encryption that uploads ask for: AES256, aws:kms or aws:kms:dsse. It needs version 0.4.0 or later. Default: aws:kms if kmsKeyID is set, or else the bucket's default."
+                                maxLength: 16
+                                pattern: "^(AES256|aws:kms|aws:kms:dsse)?$"
+                                type: "string"
                             required:
                             - "bucket"
                             type: "object"
+                            x-kubernetes-validations:
+                            - message: "serverSideEncryption AES256 uses no kmsKeyID"
+                              rule: "!has(self.kmsKeyID) || !has(self.serverSideEncryption) || self.serverSideEncryption != 'AES256'"
                         type: "object"
                         x-kubernetes-validations:
-                        - message: "a destination must have exactly one of s3, gcs\
-                            \ and pvc"
-                          rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0)\
-                            \ + (has(self.pvc) ? 1 : 0) == 1"
+                        - message: "a destination must have exactly one of s3, gcs, azure and pvc"
+                          rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.pvc) ? 1 : 0) == 1"
                     required:
                     - "location"
                     type: "object"
                   recovery:
                     description: "Restores the cluster from a backup."
                     properties:
+                      asOf:
+                        description: "Reads the versions that the bucket had at this time, for example 2026-01-02T03:04:05Z. Set it if backups in a bucket with versioning were deleted or overwritten. It needs version 0.4.0 or later."
+                        maxLength: 64
+                        pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]{1,9})?(Z|[+-][0-9]{2}:[0-9]{2})$"
+                        type: "string"
                       backupRef:
-                        description: "Name of a KvorumBackup in this namespace. Set\
-                          \ either this or location."
+                        description: "Name of a KvorumBackup in this namespace. Set either this or location."
                         maxLength: 253
                         type: "string"
                       encryptionKeySecretRef:
-                        description: "Name of the Secret with the key that the backup\
-                          \ was encrypted with. Default: spec.backup.encryptionKeySecretRef."
+                        description: "Name of the Secret with the key that the backup was encrypted with. Default: spec.backup.encryptionKeySecretRef."
                         maxLength: 253
                         type: "string"
                       location:
-                        description: "URL of a backup (its status.artefact.uri), or\
-                          \ URL of a repository to select its newest backup: s3://bucket/prefix,\
-                          \ gs://bucket/prefix or pvc://claim/path."
+                        description: "URL of a backup (its status.artefact.uri), or URL of a repository to select its newest backup: s3://bucket/prefix, gs://bucket/prefix, azblob://container/prefix or pvc://claim/path."
                         maxLength: 1024
-                        pattern: "^(s3|gs|pvc)://[^/]+(/.*)?$"
+                        pattern: "^(s3|gs|azblob|pvc)://[^/]+(/.*)?$"
                         type: "string"
                       markCompacted:
                         default: true
-                        description: "Whether the restored revisions are marked as\
-                          \ compacted. Watches from before the restore then fail,\
-                          \ so that clients read again and miss nothing. Default:\
-                          \ true."
+                        description: "Whether the restored revisions are marked as compacted. Watches from before the restore then fail, so that clients read again and miss nothing. Default: true."
                         type: "boolean"
                       revisionBump:
                         default: 1000000000
-                        description: "How much the revision is raised, so that no\
-                          \ client has seen a higher revision than the restored cluster's.\
-                          \ Default: 1000000000."
+                        description: "How much the revision is raised, so that no client has seen a higher revision than the restored cluster's. Default: 1000000000."
                         minimum: 0
                         type: "integer"
                       source:
-                        description: "The endpoint and credentials for location. Default:\
-                          \ those of spec.backup.destination."
+                        description: "The endpoint and credentials for location. Default: those of spec.backup.destination."
                         properties:
+                          azure:
+                            description: "A container in Azure Blob Storage. It needs version 0.4.0 or later."
+                            properties:
+                              account:
+                                description: "Name of the storage account."
+                                maxLength: 24
+                                pattern: "^[a-z0-9]{3,24}$"
+                                type: "string"
+                              caSecretRef:
+                                description: "Name of a Secret with the CA certificate of the endpoint, under the key ca.crt. Default: the system's trusted CAs."
+                                maxLength: 253
+                                type: "string"
+                              container:
+                                description: "Name of the container, which must exist."
+                                maxLength: 63
+                                minLength: 3
+                                pattern: "^[a-z0-9]+(-[a-z0-9]+)*$"
+                                type: "string"
+                              credentialsSecretRef:
+                                description: "Name of a Secret with AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN. Default: the workload identity of backup.serviceAccountName."
+                                maxLength: 253
+                                type: "string"
+                              endpoint:
+                                description: "URL of the account's Blob service. Default: https://ACCOUNT.blob.core.windows.net."
+                                maxLength: 512
+                                pattern: "^(https?://[!-~]+)?$"
+                                type: "string"
+                              prefix:
+                                description: "Path within the container, for example shop/demo. Each cluster needs its own."
+                                maxLength: 512
+                                pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
+                                type: "string"
+                            required:
+                            - "account"
+                            - "container"
+                            type: "object"
                           gcs:
                             description: "A bucket in Google Cloud Storage."
                             properties:
@@ -491,13 +555,16 @@ spec:
                                 pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                                 type: "string"
                               credentialsSecretRef:
-                                description: "Name of a Secret with an HMAC key, stored\
-                                  \ as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
+                                description: "Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: the workload identity of backup.serviceAccountName, which needs version 0.4.0 or later."
                                 maxLength: 253
                                 type: "string"
+                              endpoint:
+                                description: "URL of a private or regional endpoint. Default: https://storage.googleapis.com."
+                                maxLength: 512
+                                pattern: "^(https?://[!-~]+)?$"
+                                type: "string"
                               prefix:
-                                description: "Path within the bucket, for example\
-                                  \ shop/demo. Each cluster needs its own."
+                                description: "Path within the bucket, for example shop/demo. Each cluster needs its own."
                                 maxLength: 512
                                 pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
                                 type: "string"
@@ -508,15 +575,12 @@ spec:
                             description: "A directory on a PVC."
                             properties:
                               claimName:
-                                description: "Name of a PVC in this namespace. Every\
-                                  \ node that runs backup Jobs must be able to mount\
-                                  \ it."
+                                description: "Name of a PVC in this namespace. Every node that runs backup Jobs must be able to mount it."
                                 maxLength: 253
                                 minLength: 1
                                 type: "string"
                               path:
-                                description: "Directory within the volume, for example\
-                                  \ shop/demo. Each cluster needs its own."
+                                description: "Directory within the volume, for example shop/demo. Each cluster needs its own."
                                 maxLength: 512
                                 pattern: "^[^\\x00-\\x1f\\x7f]*$"
                                 type: "string"
@@ -524,8 +588,7 @@ spec:
                             - "claimName"
                             type: "object"
                           s3:
-                            description: "A bucket in Amazon S3 or in S3-compatible\
-                              \ storage."
+                            description: "A bucket in Amazon S3 or in S3-compatible storage."
                             properties:
                               bucket:
                                 description: "Name of the bucket, which must exist."
@@ -534,31 +597,29 @@ spec:
                                 pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                                 type: "string"
                               caSecretRef:
-                                description: "Name of a Secret with the CA certificate\
-                                  \ of the endpoint, under the key ca.crt. Default:\
-                                  \ the system's trusted CAs."
+                                description: "Name of a Secret with the CA certificate of the endpoint, under the key ca.crt. Default: the system's trusted CAs."
                                 maxLength: 253
                                 type: "string"
                               credentialsSecretRef:
-                                description: "Name of a Secret with AWS_ACCESS_KEY_ID,\
-                                  \ AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN."
+                                description: "Name of a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN. Default: the IAM role of backup.serviceAccountName."
                                 maxLength: 253
                                 type: "string"
                               endpoint:
-                                description: "URL of the S3 endpoint, for example\
-                                  \ https://s3.example:9000. Default: Amazon S3."
+                                description: "URL of the S3 endpoint, for example https://s3.example:9000. Default: Amazon S3."
                                 maxLength: 512
                                 pattern: "^(https?://[!-~]+)?$"
                                 type: "string"
+                              kmsKeyID:
+                                description: "ID or ARN of the KMS key for server-side encryption. It needs version 0.4.0 or later."
+                                maxLength: 2048
+                                pattern: "^[^\\x00-\\x1f\\x7f]*$"
+                                type: "string"
                               pathStyle:
                                 default: false
-                                description: "Whether the bucket name is part of the\
-                                  \ URL's path instead of its host name. Most self-hosted\
-                                  \ storage needs this. Default: false."
+                                description: "Whether the bucket name is part of the URL's path instead of its host name. Most self-hosted storage needs this. Default: false."
                                 type: "boolean"
                               prefix:
-                                description: "Path within the bucket, for example\
-                                  \ shop/demo. Each cluster needs its own."
+                                description: "Path within the bucket, for example shop/demo. Each cluster needs its own."
                                 maxLength: 512
                                 pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
                                 type: "string"
@@ -566,30 +627,32 @@ spec:
                                 description: "Region of the bucket, for example eu-central-1."
                                 maxLength: 64
                                 type: "string"
+                              serverSideEncryption:
+                                description: "The encryption that uploads ask for: AES256, aws:kms or aws:kms:dsse. It needs version 0.4.0 or later. Default: aws:kms if kmsKeyID is set, or else the bucket's default."
+                                maxLength: 16
+                                pattern: "^(AES256|aws:kms|aws:kms:dsse)?$"
+                                type: "string"
                             required:
                             - "bucket"
                             type: "object"
+                            x-kubernetes-validations:
+                            - message: "serverSideEncryption AES256 uses no kmsKeyID"
+                              rule: "!has(self.kmsKeyID) || !has(self.serverSideEncryption) || self.serverSideEncryption != 'AES256'"
                         type: "object"
                         x-kubernetes-validations:
-                        - message: "a destination must have exactly one of s3, gcs\
-                            \ and pvc"
-                          rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0)\
-                            \ + (has(self.pvc) ? 1 : 0) == 1"
+                        - message: "a destination must have exactly one of s3, gcs, azure and pvc"
+                          rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.pvc) ? 1 : 0) == 1"
                       target:
-                        description: "The target of a point-in-time recovery (PITR).\
-                          \ Default: the backup and its deltas are restored completely."
+                        description: "The target of a point-in-time recovery (PITR). Default: the backup and its deltas are restored completely."
                         properties:
                           revision:
-                            description: "The last revision to restore. Set either\
-                              \ this or time."
+                            description: "The last revision to restore. Set either this or time."
                             minimum: 1
                             type: "integer"
                           time:
-                            description: "The time up to which writes are restored,\
-                              \ for example 2026-01-02T03:04:05Z."
+                            description: "The time up to which writes are restored, for example 2026-01-02T03:04:05Z."
                             maxLength: 64
-                            pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\\\
-                              .[0-9]{1,9})?(Z|[+-][0-9]{2}:[0-9]{2})$"
+                            pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]{1,9})?(Z|[+-][0-9]{2}:[0-9]{2})$"
                             type: "string"
                         type: "object"
                         x-kubernetes-validations:
@@ -597,15 +660,12 @@ spec:
                           rule: "!(has(self.revision) && has(self.time))"
                     type: "object"
                     x-kubernetes-validations:
-                    - message: "a recovery must have exactly one of backupRef and\
-                        \ location"
+                    - message: "a recovery must have exactly one of backupRef and location"
                       rule: "has(self.backupRef) != has(self.location)"
                     - message: "source requires location"
                       rule: "!has(self.source) || has(self.location)"
                   volumeClaim:
-                    description: "Name of a PVC that a deleted cluster of the same\
-                      \ name has left. The new cluster continues with its data. Prefer\
-                      \ the PVC with the annotation kvorum.io/stopped-last."
+                    description: "Name of a PVC that a deleted cluster of the same name has left. The new cluster continues with its data. Prefer the PVC with the annotation kvorum.io/stopped-last."
                     maxLength: 253
                     pattern: "^data-.+-[0-9]+-[0-9a-f]+$"
                     type: "string"
@@ -614,44 +674,30 @@ spec:
                 - message: "set either recovery or volumeClaim, not both"
                   rule: "!(has(self.recovery) && has(self.volumeClaim))"
                 - message: "empty cannot be combined with recovery or volumeClaim"
-                  rule: "!(has(self.empty) && self.empty) || !(has(self.recovery)\
-                    \ || has(self.volumeClaim))"
-                - message: "etcdSnapshot cannot be combined with recovery, volumeClaim\
-                    \ or empty"
-                  rule: "!has(self.etcdSnapshot) || !(has(self.recovery) || has(self.volumeClaim)\
-                    \ || (has(self.empty) && self.empty))"
+                  rule: "!(has(self.empty) && self.empty) || !(has(self.recovery) || has(self.volumeClaim))"
+                - message: "etcdSnapshot cannot be combined with recovery, volumeClaim or empty"
+                  rule: "!has(self.etcdSnapshot) || !(has(self.recovery) || has(self.volumeClaim) || (has(self.empty) && self.empty))"
               config:
                 additionalProperties:
                   maxLength: 1024
                   type: "string"
-                description: "Server options that have no field of their own, by their\
-                  \ command-line names without the leading dashes, for example {log-level:\
-                  \ debug, snapshot-count: \"5000\"}. Options that the operator sets\
-                  \ itself are rejected."
+                description: "Server options that have no field of their own, by their command-line names without the leading dashes, for example {log-level: debug, snapshot-count: \"5000\"}. Options that the operator sets itself are rejected."
                 maxProperties: 64
                 type: "object"
               deletion:
-                description: "Deletion protection, and the final backup of a deleted\
-                  \ or hibernated cluster."
+                description: "Deletion protection, and the final backup of a deleted or hibernated cluster."
                 properties:
                   finalBackup:
                     default: false
-                    description: "Whether a backup is taken and verified before a\
-                      \ deleted or hibernated cluster stops. It requires backup.destination.\
-                      \ Default: false."
+                    description: "Whether a backup is taken and verified before a deleted or hibernated cluster stops. It requires backup.destination. Default: false."
                     type: "boolean"
                   protect:
                     default: false
-                    description: "Deletion protection. While it is true, requests\
-                      \ to delete the cluster, its members' PVCs or its CAs are rejected.\
-                      \ If the cluster is deleted anyway, its members keep running\
-                      \ until this is set to false. Default: false."
+                    description: "Deletion protection. While it is true, requests to delete the cluster, its members' PVCs or its CAs are rejected. If the cluster is deleted anyway, its members keep running until this is set to false. Default: false."
                     type: "boolean"
                 type: "object"
               electionTimeout:
-                description: "How long members wait for the leader before they elect\
-                  \ a new one, for example 1s. It is usually ten times heartbeatInterval.\
-                  \ Default: the server's default."
+                description: "How long members wait for the leader before they elect a new one, for example 1s. It is usually ten times heartbeatInterval. Default: the server's default."
                 maxLength: 32
                 pattern: "^([0-9]{1,6}(ms|s|m|h))+$"
                 type: "string"
@@ -660,51 +706,41 @@ spec:
                 properties:
                   maxAttempts:
                     default: 3
-                    description: "How many times the pod is re-created before the\
-                      \ member is replaced. Default: 3."
+                    description: "How many times the pod is re-created before the member is replaced. Default: 3."
                     maximum: 100
                     minimum: 0
                     type: "integer"
                   recreateAfter:
                     default: "5m"
-                    description: "How long a member may be unhealthy without progress\
-                      \ before its pod is re-created on the same PVC. Default: 5m."
+                    description: "How long a member may be unhealthy without progress before its pod is re-created on the same PVC. Default: 5m."
                     maxLength: 32
                     pattern: "^([0-9]{1,6}(ms|s|m|h))+$"
                     type: "string"
                   replaceAfter:
                     default: "15m"
-                    description: "How long a member may be unhealthy without progress\
-                      \ before it is replaced by a new member with a new PVC. The\
-                      \ other members must have a quorum. Default: 15m."
+                    description: "How long a member may be unhealthy without progress before it is replaced by a new member with a new PVC. The other members must have a quorum. Default: 15m."
                     maxLength: 32
                     pattern: "^([0-9]{1,6}(ms|s|m|h))+$"
                     type: "string"
                 type: "object"
               heartbeatInterval:
-                description: "How often the leader sends heartbeats, for example 100ms.\
-                  \ It should be close to the round-trip time between members. Default:\
-                  \ the server's default."
+                description: "How often the leader sends heartbeats, for example 100ms. It should be close to the round-trip time between members. Default: the server's default."
                 maxLength: 32
                 pattern: "^([0-9]{1,6}(ms|s|m|h))+$"
                 type: "string"
               hibernated:
                 default: false
-                description: "Stops all pods and keeps all PVCs. Set it back to false\
-                  \ to start the cluster again with its data. Default: false."
+                description: "Stops all pods and keeps all PVCs. Set it back to false to start the cluster again with its data. Default: false."
                 type: "boolean"
               image:
-                description: "The members' image. Default: the image and the pull\
-                  \ Secrets that the operator was installed with."
+                description: "The members' image. Default: the image and the pull Secrets that the operator was installed with."
                 properties:
                   digests:
                     additionalProperties:
                       maxLength: 71
                       pattern: "^sha256:[0-9a-f]{64}$"
                       type: "string"
-                    description: "The image digest of each version, for policies that\
-                      \ require one, for example {0.4.0: \"sha256:...\"}. A version\
-                      \ that is not listed is pulled by its tag."
+                    description: "The image digest of each version, for policies that require one, for example {0.4.0: \"sha256:...\"}. A version that is not listed is pulled by its tag."
                     maxProperties: 64
                     type: "object"
                   pullPolicy:
@@ -715,33 +751,26 @@ spec:
                     - "Never"
                     type: "string"
                   pullSecrets:
-                    description: "Names of image pull Secrets in this namespace. Default:\
-                      \ those that the operator was installed with."
+                    description: "Names of image pull Secrets in this namespace. Default: those that the operator was installed with."
                     items:
                       maxLength: 253
                       type: "string"
                     maxItems: 16
                     type: "array"
                   repository:
-                    description: "The image without its tag, for example registry.example/mirror/kvorum.\
-                      \ The tag is spec.version. Default: the operator's default image."
+                    description: "The image without its tag, for example registry.example/mirror/kvorum. The tag is spec.version. Default: the operator's default image."
                     maxLength: 512
                     type: "string"
                 type: "object"
               injection:
-                description: "Which pods may get an agent for this cluster as a sidecar,\
-                  \ through the label kvorum.io/inject. Default: the pods in the cluster's\
-                  \ own namespace."
+                description: "Which pods may get an agent for this cluster as a sidecar, through the label kvorum.io/inject. Default: the pods in the cluster's own namespace."
                 properties:
                   enabled:
                     default: true
-                    description: "Whether agents are injected into pods. If false,\
-                      \ new pods get no agent, and the users of all workloads are\
-                      \ removed from the cluster. Default: true."
+                    description: "Whether agents are injected into pods. If false, new pods get no agent, and the users of all workloads are removed from the cluster. Default: true."
                     type: "boolean"
                   namespaces:
-                    description: "Other namespaces whose pods may get an agent, for\
-                      \ example [{name: web, prefixes: [shop/web/]}]."
+                    description: "Other namespaces whose pods may get an agent, for example [{name: web, prefixes: [shop/web/]}]."
                     items:
                       properties:
                         name:
@@ -751,9 +780,7 @@ spec:
                           pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
                           type: "string"
                         prefixes:
-                          description: "The key prefixes that pods in the namespace\
-                            \ may request, including longer ones that start with them.\
-                            \ If it is empty, the pods can only discover services."
+                          description: "The key prefixes that pods in the namespace may request, including longer ones that start with them. If it is empty, the pods can only discover services."
                           items:
                             maxLength: 512
                             minLength: 1
@@ -769,19 +796,15 @@ spec:
                 type: "object"
                 x-kubernetes-validations:
                 - message: "each namespace may be listed only once"
-                  rule: "!has(self.namespaces) || self.namespaces.all(one, self.namespaces.exists_one(other,\
-                    \ other.name == one.name))"
+                  rule: "!has(self.namespaces) || self.namespaces.all(one, self.namespaces.exists_one(other, other.name == one.name))"
               jobTemplate:
-                description: "Labels and annotations of backup Jobs, their pods and\
-                  \ inspection pods, for example to keep them out of a service mesh.\
-                  \ They override those of podTemplate."
+                description: "Labels and annotations of backup Jobs, their pods and inspection pods, for example to keep them out of a service mesh. They override those of podTemplate."
                 properties:
                   annotations:
                     additionalProperties:
                       maxLength: 4096
                       type: "string"
-                    description: "Additional annotations, for example {linkerd.io/inject:\
-                      \ disabled}."
+                    description: "Additional annotations, for example {linkerd.io/inject: disabled}."
                     maxProperties: 64
                     type: "object"
                   labels:
@@ -789,8 +812,7 @@ spec:
                       maxLength: 63
                       pattern: "^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$"
                       type: "string"
-                    description: "Additional labels, for example {sidecar.istio.io/inject:\
-                      \ \"false\"}."
+                    description: "Additional labels, for example {sidecar.istio.io/inject: \"false\"}."
                     maxProperties: 64
                     type: "object"
                 type: "object"
@@ -805,10 +827,7 @@ spec:
                 description: "The placement of the leader."
                 properties:
                   preferredZones:
-                    description: "The zones in which the leader should run, in order\
-                      \ of preference, for example [eu-1a, eu-1b]. List the zone with\
-                      \ the most clients first. Default: the leader stays where it\
-                      \ was elected."
+                    description: "The zones in which the leader should run, in order of preference, for example [eu-1a, eu-1b]. List the zone with the most clients first. Default: the leader stays where it was elected."
                     items:
                       maxLength: 63
                       type: "string"
@@ -816,41 +835,34 @@ spec:
                     type: "array"
                 type: "object"
               maintenance:
-                description: "Scheduled compaction and defragmentation, and what happens\
-                  \ when the database is full."
+                description: "Scheduled compaction and defragmentation, and what happens when the database is full."
                 properties:
                   compaction:
-                    description: "Scheduled compaction, which removes old revisions\
-                      \ of keys. Default: only autoCompaction applies."
+                    description: "Scheduled compaction, which removes old revisions of keys. Default: only autoCompaction applies."
                     properties:
                       keepRevisions:
                         default: 1000
-                        description: "How many of the newest revisions to keep. Default:\
-                          \ 1000."
+                        description: "How many of the newest revisions to keep. Default: 1000."
                         minimum: 0
                         type: "integer"
                       schedule:
-                        description: "A cron expression with five fields, for example\
-                          \ 0 4 * * *."
+                        description: "A cron expression with five fields, for example 0 4 * * *."
                         maxLength: 128
                         type: "string"
                       timeZone:
                         default: "UTC"
-                        description: "Time zone of the schedule, for example Europe/Berlin.\
-                          \ Default: UTC."
+                        description: "Time zone of the schedule, for example Europe/Berlin. Default: UTC."
                         maxLength: 64
                         type: "string"
                     required:
                     - "schedule"
                     type: "object"
                   defragmentation:
-                    description: "Scheduled defragmentation, which releases unused\
-                      \ disk space on one member at a time. Default: never."
+                    description: "Scheduled defragmentation, which releases unused disk space on one member at a time. Default: never."
                     properties:
                       fragmentationAbove:
                         default: 30
-                        description: "A member is defragmented only if at least this\
-                          \ percentage of its database is unused. Default: 30."
+                        description: "A member is defragmented only if at least this percentage of its database is unused. Default: 30."
                         maximum: 100
                         minimum: 0
                         type: "integer"
@@ -859,19 +871,16 @@ spec:
                         - type: "integer"
                         - type: "string"
                         default: "64Mi"
-                        description: "A member is defragmented only if that releases\
-                          \ at least this much space. Default: 64Mi."
+                        description: "A member is defragmented only if that releases at least this much space. Default: 64Mi."
                         minLength: 1
                         x-kubernetes-int-or-string: true
                       schedule:
-                        description: "A cron expression with five fields, for example\
-                          \ 30 4 * * 0. The defragmentation starts only within update.maintenanceWindows."
+                        description: "A cron expression with five fields, for example 30 4 * * 0. The defragmentation starts only within update.maintenanceWindows."
                         maxLength: 128
                         type: "string"
                       timeZone:
                         default: "UTC"
-                        description: "Time zone of the schedule, for example Europe/Berlin.\
-                          \ Default: UTC."
+                        description: "Time zone of the schedule, for example Europe/Berlin. Default: UTC."
                         maxLength: 64
                         type: "string"
                     required:
@@ -879,52 +888,41 @@ spec:
                     type: "object"
                   onQuotaExceeded:
                     default: "Alert"
-                    description: "What happens when the database reaches its quota:\
-                      \ Alert (a condition reports it) or CompactAndDefragment (the\
-                      \ operator frees space and allows writes again). Default: Alert."
+                    description: "What happens when the database reaches its quota: Alert (a condition reports it) or CompactAndDefragment (the operator frees space and allows writes again). Default: Alert."
                     enum:
                     - "Alert"
                     - "CompactAndDefragment"
                     type: "string"
                 type: "object"
               monitoring:
-                description: "Resources for the Prometheus Operator. They are created\
-                  \ only if its CRDs are installed."
+                description: "Resources for the Prometheus Operator. They are created only if its CRDs are installed."
                 properties:
                   dashboard:
                     default: false
-                    description: "Has no effect. For Grafana dashboards, set dashboards.enabled\
-                      \ in the operator's Helm chart. Default: false."
+                    description: "Has no effect. For Grafana dashboards, set dashboards.enabled in the operator's Helm chart. Default: false."
                     type: "boolean"
                   labels:
                     additionalProperties:
                       maxLength: 63
                       pattern: "^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$"
                       type: "string"
-                    description: "Additional labels for both resources. kube-prometheus-stack\
-                      \ selects only resources with {release: ITS_RELEASE_NAME}."
+                    description: "Additional labels for both resources. kube-prometheus-stack selects only resources with {release: ITS_RELEASE_NAME}."
                     maxProperties: 64
                     type: "object"
                   prometheusRule:
                     default: false
-                    description: "Whether to create a PrometheusRule with alerts for\
-                      \ missing members, a lost quorum, no leader, a nearly full database\
-                      \ and a slow disk. Default: false."
+                    description: "Whether to create a PrometheusRule with alerts for missing members, a lost quorum, no leader, a nearly full database and a slow disk. Default: false."
                     type: "boolean"
                   serviceMonitor:
                     default: false
-                    description: "Whether to create a ServiceMonitor, so that Prometheus\
-                      \ scrapes every member's metrics. Default: false."
+                    description: "Whether to create a ServiceMonitor, so that Prometheus scrapes every member's metrics. Default: false."
                     type: "boolean"
                 type: "object"
               networkPolicy:
-                description: "A NetworkPolicy for the members' pods. Default: none\
-                  \ is created."
+                description: "A NetworkPolicy for the members' pods. Default: none is created."
                 properties:
                   clients:
-                    description: "Who may connect to the client port, in the format\
-                      \ of a NetworkPolicy's from list. Default: all pods in the cluster's\
-                      \ namespace."
+                    description: "Who may connect to the client port, in the format of a NetworkPolicy's from list. Default: all pods in the cluster's namespace."
                     items:
                       properties:
                         ipBlock:
@@ -1001,19 +999,14 @@ spec:
                     type: "array"
                   egress:
                     default: false
-                    description: "Whether the policies also limit the egress of members\
-                      \ and backup Jobs to the members, DNS and the ports of the cluster's\
-                      \ buckets. Set it in a namespace that denies egress by default.\
-                      \ Default: false."
+                    description: "Whether the policies also limit the egress of members and backup Jobs to the members, DNS and the ports of the cluster's buckets. Set it in a namespace that denies egress by default. Default: false."
                     type: "boolean"
                   enabled:
                     default: false
-                    description: "Whether the operator creates the NetworkPolicies.\
-                      \ Default: false."
+                    description: "Whether the operator creates the NetworkPolicies. Default: false."
                     type: "boolean"
                   metrics:
-                    description: "Who may connect to the metrics port, in the format\
-                      \ of a NetworkPolicy's from list. Default: all pods in all namespaces."
+                    description: "Who may connect to the metrics port, in the format of a NetworkPolicy's from list. Default: all pods in all namespaces."
                     items:
                       properties:
                         ipBlock:
@@ -1091,9 +1084,7 @@ spec:
                 type: "object"
               paused:
                 default: false
-                description: "Pauses reconciliation. The operator still reports the\
-                  \ status, but it changes, repairs and restarts nothing. The members\
-                  \ keep serving. Default: false."
+                description: "Pauses reconciliation. The operator still reports the status, but it changes, repairs and restarts nothing. The members keep serving. Default: false."
                 type: "boolean"
               podTemplate:
                 description: "Additional settings for the members' pods."
@@ -1228,19 +1219,15 @@ spec:
                                             description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions"
                                             properties:
                                               key:
-                                                description: "See kubectl explain\
-                                                  \ pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions.key"
+                                                description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions.key"
                                                 type: "string"
                                               operator:
-                                                description: "See kubectl explain\
-                                                  \ pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions.operator"
+                                                description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions.operator"
                                                 type: "string"
                                               values:
-                                                description: "See kubectl explain\
-                                                  \ pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions.values"
+                                                description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions.values"
                                                 items:
-                                                  description: "See kubectl explain\
-                                                    \ pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions.values"
+                                                  description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions.values"
                                                   type: "string"
                                                 type: "array"
                                             type: "object"
@@ -1272,19 +1259,15 @@ spec:
                                             description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions"
                                             properties:
                                               key:
-                                                description: "See kubectl explain\
-                                                  \ pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions.key"
+                                                description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions.key"
                                                 type: "string"
                                               operator:
-                                                description: "See kubectl explain\
-                                                  \ pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions.operator"
+                                                description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions.operator"
                                                 type: "string"
                                               values:
-                                                description: "See kubectl explain\
-                                                  \ pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions.values"
+                                                description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions.values"
                                                 items:
-                                                  description: "See kubectl explain\
-                                                    \ pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions.values"
+                                                  description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions.values"
                                                   type: "string"
                                                 type: "array"
                                             type: "object"
@@ -1417,19 +1400,15 @@ spec:
                                             description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions"
                                             properties:
                                               key:
-                                                description: "See kubectl explain\
-                                                  \ pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions.key"
+                                                description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions.key"
                                                 type: "string"
                                               operator:
-                                                description: "See kubectl explain\
-                                                  \ pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions.operator"
+                                                description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions.operator"
                                                 type: "string"
                                               values:
-                                                description: "See kubectl explain\
-                                                  \ pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions.values"
+                                                description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions.values"
                                                 items:
-                                                  description: "See kubectl explain\
-                                                    \ pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions.values"
+                                                  description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions.values"
                                                   type: "string"
                                                 type: "array"
                                             type: "object"
@@ -1461,19 +1440,15 @@ spec:
                                             description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions"
                                             properties:
                                               key:
-                                                description: "See kubectl explain\
-                                                  \ pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions.key"
+                                                description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions.key"
                                                 type: "string"
                                               operator:
-                                                description: "See kubectl explain\
-                                                  \ pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions.operator"
+                                                description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions.operator"
                                                 type: "string"
                                               values:
-                                                description: "See kubectl explain\
-                                                  \ pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions.values"
+                                                description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions.values"
                                                 items:
-                                                  description: "See kubectl explain\
-                                                    \ pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions.values"
+                                                  description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions.values"
                                                   type: "string"
                                                 type: "array"
                                             type: "object"
@@ -1591,13 +1566,11 @@ spec:
                     additionalProperties:
                       maxLength: 4096
                       type: "string"
-                    description: "Additional annotations for the pods. A change needs\
-                      \ no restart."
+                    description: "Additional annotations for the pods. A change needs no restart."
                     maxProperties: 64
                     type: "object"
                   extraEnv:
-                    description: "Additional environment variables for the members\
-                      \ and backup Jobs, for example [{name: TZ, value: UTC}]."
+                    description: "Additional environment variables for the members and backup Jobs, for example [{name: TZ, value: UTC}]."
                     items:
                       properties:
                         name:
@@ -1687,8 +1660,7 @@ spec:
                       maxLength: 63
                       pattern: "^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$"
                       type: "string"
-                    description: "Additional labels for the pods. A change needs no\
-                      \ restart."
+                    description: "Additional labels for the pods. A change needs no restart."
                     maxProperties: 64
                     type: "object"
                   nodeSelector:
@@ -1696,19 +1668,15 @@ spec:
                       maxLength: 63
                       pattern: "^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$"
                       type: "string"
-                    description: "Labels that a node must have, for example {disk:\
-                      \ fast}."
+                    description: "Labels that a node must have, for example {disk: fast}."
                     maxProperties: 64
                     type: "object"
                   priorityClassName:
-                    description: "The PriorityClass of the pods. A high priority protects\
-                      \ members from preemption."
+                    description: "The PriorityClass of the pods. A high priority protects members from preemption."
                     maxLength: 253
                     type: "string"
                   securityContext:
-                    description: "The security context of the pods. Default: user,\
-                      \ group and fsGroup 1001, or the IDs that the platform assigns,\
-                      \ as on OpenShift."
+                    description: "The security context of the pods. Default: user, group and fsGroup 1001, or the IDs that the platform assigns, as on OpenShift."
                     properties:
                       appArmorProfile:
                         description: "See kubectl explain pod.spec.securityContext.appArmorProfile"
@@ -1804,13 +1772,11 @@ spec:
                         type: "object"
                     type: "object"
                   terminationGracePeriodSeconds:
-                    description: "How many seconds a member has to transfer its leadership\
-                      \ and close its files. Default: 60."
+                    description: "How many seconds a member has to transfer its leadership and close its files. Default: 60."
                     minimum: 1
                     type: "integer"
                   tolerations:
-                    description: "The tolerations of the pods. They also apply to\
-                      \ the pods of backup Jobs."
+                    description: "The tolerations of the pods. They also apply to the pods of backup Jobs."
                     items:
                       properties:
                         effect:
@@ -1832,8 +1798,7 @@ spec:
                     maxItems: 64
                     type: "array"
                   topologySpreadConstraints:
-                    description: "How the members are spread. Default: over nodes\
-                      \ and, if possible, over zones."
+                    description: "How the members are spread. Default: over nodes and, if possible, over zones."
                     items:
                       properties:
                         labelSelector:
@@ -1897,33 +1862,26 @@ spec:
                     type: "array"
                 type: "object"
               quotaBytes:
-                description: "The maximum size of the database in bytes, at least\
-                  \ 64 MiB. When it is reached, writes are rejected until space is\
-                  \ freed. Default: 2147483648 (2 GiB)."
+                description: "The maximum size of the database in bytes, at least 64 MiB. When it is reached, writes are rejected until space is freed. Default: 2147483648 (2 GiB)."
                 minimum: 67108864
                 type: "integer"
               quotas:
-                description: "Limits on the keys below prefixes. A write over a quota\
-                  \ is rejected, and writes to other prefixes continue. The operator\
-                  \ removes only the quotas that it has set."
+                description: "Limits on the keys below prefixes. A write over a quota is rejected, and writes to other prefixes continue. The operator removes only the quotas that it has set."
                 items:
                   properties:
                     maxBytes:
                       anyOf:
                       - type: "integer"
                       - type: "string"
-                      description: "The maximum size of the current keys and values\
-                        \ below the prefix, for example 100Mi. Default: unlimited."
+                      description: "The maximum size of the current keys and values below the prefix, for example 100Mi. Default: unlimited."
                       minLength: 1
                       x-kubernetes-int-or-string: true
                     maxKeys:
-                      description: "The maximum number of keys below the prefix. Default:\
-                        \ unlimited."
+                      description: "The maximum number of keys below the prefix. Default: unlimited."
                       minimum: 1
                       type: "integer"
                     prefix:
-                      description: "The key prefix, for example shop/web/. The empty\
-                        \ string matches all keys."
+                      description: "The key prefix, for example shop/web/. The empty string matches all keys."
                       maxLength: 256
                       pattern: "^[^\\x00-\\x1f\\x7f]*$"
                       type: "string"
@@ -1937,9 +1895,7 @@ spec:
                 type: "array"
               replicas:
                 default: 3
-                description: "The number of voting members: 1, 3, 5 or 7. Three members\
-                  \ tolerate one failure, and five tolerate two. It can be changed\
-                  \ at any time. Default: 3."
+                description: "The number of voting members: 1, 3, 5 or 7. Three members tolerate one failure, and five tolerate two. It can be changed at any time. Default: 3."
                 maximum: 2147483647
                 minimum: -2147483648
                 type: "integer"
@@ -1947,9 +1903,7 @@ spec:
                 - message: "replicas must be 1, 3, 5 or 7"
                   rule: "self in [1, 3, 5, 7]"
               resources:
-                description: "CPU and memory of each member's container. The JVM uses\
-                  \ half of a memory limit for its heap. Default: requests of 100m\
-                  \ and 384Mi, and no limits."
+                description: "CPU and memory of each member's container. The JVM uses half of a memory limit for its heap. Default: requests of 100m and 384Mi, and no limits."
                 properties:
                   claims:
                     description: "See kubectl explain pod.spec.containers.resources.claims"
@@ -1987,36 +1941,29 @@ spec:
                 description: "The Services that clients connect to."
                 properties:
                   client:
-                    description: "The Service CLUSTER-client, which selects all voters\
-                      \ that are serving."
+                    description: "The Service CLUSTER-client, which selects all voters that are serving."
                     properties:
                       annotations:
                         additionalProperties:
                           maxLength: 4096
                           type: "string"
-                        description: "Annotations of the Service, for example to configure\
-                          \ a cloud load balancer."
+                        description: "Annotations of the Service, for example to configure a cloud load balancer."
                         maxProperties: 64
                         type: "object"
                       externalTrafficPolicy:
-                        description: "With Local, a node sends external traffic only\
-                          \ to its own members, which see the client's address. Default:\
-                          \ Cluster."
+                        description: "With Local, a node sends external traffic only to its own members, which see the client's address. Default: Cluster."
                         enum:
                         - "Cluster"
                         - "Local"
                         type: "string"
                       internalTrafficPolicy:
-                        description: "With Local, a pod reaches only the members on\
-                          \ its own node. Default: Cluster."
+                        description: "With Local, a pod reaches only the members on its own node. Default: Cluster."
                         enum:
                         - "Cluster"
                         - "Local"
                         type: "string"
                       ipFamilies:
-                        description: "The IP families of the Service, for example\
-                          \ [IPv6, IPv4]. The first one cannot be changed. Default:\
-                          \ Kubernetes chooses."
+                        description: "The IP families of the Service, for example [IPv6, IPv4]. The first one cannot be changed. Default: Kubernetes chooses."
                         items:
                           enum:
                           - "IPv4"
@@ -2026,9 +1973,7 @@ spec:
                         minItems: 1
                         type: "array"
                       ipFamilyPolicy:
-                        description: "Whether the Service has one IP family or both.\
-                          \ Default: SingleStack for a new Service. An existing Service\
-                          \ keeps its policy."
+                        description: "Whether the Service has one IP family or both. Default: SingleStack for a new Service. An existing Service keeps its policy."
                         enum:
                         - "PreferDualStack"
                         - "RequireDualStack"
@@ -2043,15 +1988,12 @@ spec:
                         maxProperties: 64
                         type: "object"
                       loadBalancerClass:
-                        description: "The load balancer implementation, for example\
-                          \ service.k8s.aws/nlb. It cannot be changed while the type\
-                          \ is LoadBalancer."
+                        description: "The load balancer implementation, for example service.k8s.aws/nlb. It cannot be changed while the type is LoadBalancer."
                         maxLength: 317
                         minLength: 1
                         type: "string"
                       loadBalancerSourceRanges:
-                        description: "The client addresses that the load balancer\
-                          \ admits, for example [203.0.113.0/24]. Default: all addresses."
+                        description: "The client addresses that the load balancer admits, for example [203.0.113.0/24]. Default: all addresses."
                         items:
                           maxLength: 49
                           type: "string"
@@ -2059,8 +2001,7 @@ spec:
                         type: "array"
                       type:
                         default: "ClusterIP"
-                        description: "Type of the Service: ClusterIP, NodePort or\
-                          \ LoadBalancer. Default: ClusterIP."
+                        description: "Type of the Service: ClusterIP, NodePort or LoadBalancer. Default: ClusterIP."
                         enum:
                         - "ClusterIP"
                         - "LoadBalancer"
@@ -2068,64 +2009,42 @@ spec:
                         type: "string"
                     type: "object"
                     x-kubernetes-validations:
-                    - message: "loadBalancerClass and loadBalancerSourceRanges require\
-                        \ the type LoadBalancer"
-                      rule: "self.type == 'LoadBalancer' || !(has(self.loadBalancerClass)\
-                        \ || has(self.loadBalancerSourceRanges))"
-                    - message: "externalTrafficPolicy requires the type NodePort or\
-                        \ LoadBalancer"
+                    - message: "loadBalancerClass and loadBalancerSourceRanges require the type LoadBalancer"
+                      rule: "self.type == 'LoadBalancer' || !(has(self.loadBalancerClass) || has(self.loadBalancerSourceRanges))"
+                    - message: "externalTrafficPolicy requires the type NodePort or LoadBalancer"
                       rule: "self.type != 'ClusterIP' || !has(self.externalTrafficPolicy)"
-                    - message: "each source range must be in CIDR notation, such as\
-                        \ 203.0.113.0/24"
-                      rule: "!has(self.loadBalancerSourceRanges) || self.loadBalancerSourceRanges.all(range,\
-                        \ range.matches('^([0-9]{1,3}([.][0-9]{1,3}){3}/([12]?[0-9]|3[0-2])|[0-9a-fA-F]*:[0-9a-fA-F:]+/[0-9]{1,3})$'))"
-                    - message: "two ipFamilies must differ, and require the ipFamilyPolicy\
-                        \ PreferDualStack or RequireDualStack"
-                      rule: "!has(self.ipFamilies) || size(self.ipFamilies) < 2 ||\
-                        \ (self.ipFamilies[0] != self.ipFamilies[1] && has(self.ipFamilyPolicy)\
-                        \ && self.ipFamilyPolicy != 'SingleStack')"
-                    - message: "Kubernetes cannot change the class of a load balancer;\
-                        \ change the type to ClusterIP first, which deletes the load\
-                        \ balancer"
-                      rule: "self.type != 'LoadBalancer' || oldSelf.type != 'LoadBalancer'\
-                        \ || (has(self.loadBalancerClass) == has(oldSelf.loadBalancerClass)\
-                        \ && (!has(self.loadBalancerClass) || self.loadBalancerClass\
-                        \ == oldSelf.loadBalancerClass))"
-                    - message: "Kubernetes cannot change the first IP family of a\
-                        \ Service; add the other family as the second one"
-                      rule: "!has(self.ipFamilies) || !has(oldSelf.ipFamilies) ||\
-                        \ self.ipFamilies[0] == oldSelf.ipFamilies[0]"
+                    - message: "each source range must be in CIDR notation, such as 203.0.113.0/24"
+                      rule: "!has(self.loadBalancerSourceRanges) || self.loadBalancerSourceRanges.all(range, range.matches('^([0-9]{1,3}([.][0-9]{1,3}){3}/([12]?[0-9]|3[0-2])|[0-9a-fA-F]*:[0-9a-fA-F:]+/[0-9]{1,3})$'))"
+                    - message: "two ipFamilies must differ, and require the ipFamilyPolicy PreferDualStack or RequireDualStack"
+                      rule: "!has(self.ipFamilies) || size(self.ipFamilies) < 2 || (self.ipFamilies[0] != self.ipFamilies[1] && has(self.ipFamilyPolicy) && self.ipFamilyPolicy != 'SingleStack')"
+                    - message: "Kubernetes cannot change the class of a load balancer; change the type to ClusterIP first, which deletes the load balancer"
+                      rule: "self.type != 'LoadBalancer' || oldSelf.type != 'LoadBalancer' || (has(self.loadBalancerClass) == has(oldSelf.loadBalancerClass) && (!has(self.loadBalancerClass) || self.loadBalancerClass == oldSelf.loadBalancerClass))"
+                    - message: "Kubernetes cannot change the first IP family of a Service; add the other family as the second one"
+                      rule: "!has(self.ipFamilies) || !has(oldSelf.ipFamilies) || self.ipFamilies[0] == oldSelf.ipFamilies[0]"
                   external:
-                    description: "A second Service, CLUSTER-external, for clients\
-                      \ outside the Kubernetes cluster. Default: none is created."
+                    description: "A second Service, CLUSTER-external, for clients outside the Kubernetes cluster. Default: none is created."
                     properties:
                       annotations:
                         additionalProperties:
                           maxLength: 4096
                           type: "string"
-                        description: "Annotations of the Service, for example to configure\
-                          \ a cloud load balancer."
+                        description: "Annotations of the Service, for example to configure a cloud load balancer."
                         maxProperties: 64
                         type: "object"
                       externalTrafficPolicy:
-                        description: "With Local, a node sends external traffic only\
-                          \ to its own members, which see the client's address. Default:\
-                          \ Cluster."
+                        description: "With Local, a node sends external traffic only to its own members, which see the client's address. Default: Cluster."
                         enum:
                         - "Cluster"
                         - "Local"
                         type: "string"
                       internalTrafficPolicy:
-                        description: "With Local, a pod reaches only the members on\
-                          \ its own node. Default: Cluster."
+                        description: "With Local, a pod reaches only the members on its own node. Default: Cluster."
                         enum:
                         - "Cluster"
                         - "Local"
                         type: "string"
                       ipFamilies:
-                        description: "The IP families of the Service, for example\
-                          \ [IPv6, IPv4]. The first one cannot be changed. Default:\
-                          \ Kubernetes chooses."
+                        description: "The IP families of the Service, for example [IPv6, IPv4]. The first one cannot be changed. Default: Kubernetes chooses."
                         items:
                           enum:
                           - "IPv4"
@@ -2135,9 +2054,7 @@ spec:
                         minItems: 1
                         type: "array"
                       ipFamilyPolicy:
-                        description: "Whether the Service has one IP family or both.\
-                          \ Default: SingleStack for a new Service. An existing Service\
-                          \ keeps its policy."
+                        description: "Whether the Service has one IP family or both. Default: SingleStack for a new Service. An existing Service keeps its policy."
                         enum:
                         - "PreferDualStack"
                         - "RequireDualStack"
@@ -2152,15 +2069,12 @@ spec:
                         maxProperties: 64
                         type: "object"
                       loadBalancerClass:
-                        description: "The load balancer implementation, for example\
-                          \ service.k8s.aws/nlb. It cannot be changed while the type\
-                          \ is LoadBalancer."
+                        description: "The load balancer implementation, for example service.k8s.aws/nlb. It cannot be changed while the type is LoadBalancer."
                         maxLength: 317
                         minLength: 1
                         type: "string"
                       loadBalancerSourceRanges:
-                        description: "The client addresses that the load balancer\
-                          \ admits, for example [203.0.113.0/24]. Default: all addresses."
+                        description: "The client addresses that the load balancer admits, for example [203.0.113.0/24]. Default: all addresses."
                         items:
                           maxLength: 49
                           type: "string"
@@ -2168,8 +2082,7 @@ spec:
                         type: "array"
                       type:
                         default: "ClusterIP"
-                        description: "Type of the Service: ClusterIP, NodePort or\
-                          \ LoadBalancer. Default: ClusterIP."
+                        description: "Type of the Service: ClusterIP, NodePort or LoadBalancer. Default: ClusterIP."
                         enum:
                         - "ClusterIP"
                         - "LoadBalancer"
@@ -2177,54 +2090,32 @@ spec:
                         type: "string"
                     type: "object"
                     x-kubernetes-validations:
-                    - message: "loadBalancerClass and loadBalancerSourceRanges require\
-                        \ the type LoadBalancer"
-                      rule: "self.type == 'LoadBalancer' || !(has(self.loadBalancerClass)\
-                        \ || has(self.loadBalancerSourceRanges))"
-                    - message: "externalTrafficPolicy requires the type NodePort or\
-                        \ LoadBalancer"
+                    - message: "loadBalancerClass and loadBalancerSourceRanges require the type LoadBalancer"
+                      rule: "self.type == 'LoadBalancer' || !(has(self.loadBalancerClass) || has(self.loadBalancerSourceRanges))"
+                    - message: "externalTrafficPolicy requires the type NodePort or LoadBalancer"
                       rule: "self.type != 'ClusterIP' || !has(self.externalTrafficPolicy)"
-                    - message: "each source range must be in CIDR notation, such as\
-                        \ 203.0.113.0/24"
-                      rule: "!has(self.loadBalancerSourceRanges) || self.loadBalancerSourceRanges.all(range,\
-                        \ range.matches('^([0-9]{1,3}([.][0-9]{1,3}){3}/([12]?[0-9]|3[0-2])|[0-9a-fA-F]*:[0-9a-fA-F:]+/[0-9]{1,3})$'))"
-                    - message: "two ipFamilies must differ, and require the ipFamilyPolicy\
-                        \ PreferDualStack or RequireDualStack"
-                      rule: "!has(self.ipFamilies) || size(self.ipFamilies) < 2 ||\
-                        \ (self.ipFamilies[0] != self.ipFamilies[1] && has(self.ipFamilyPolicy)\
-                        \ && self.ipFamilyPolicy != 'SingleStack')"
-                    - message: "Kubernetes cannot change the class of a load balancer;\
-                        \ change the type to ClusterIP first, which deletes the load\
-                        \ balancer"
-                      rule: "self.type != 'LoadBalancer' || oldSelf.type != 'LoadBalancer'\
-                        \ || (has(self.loadBalancerClass) == has(oldSelf.loadBalancerClass)\
-                        \ && (!has(self.loadBalancerClass) || self.loadBalancerClass\
-                        \ == oldSelf.loadBalancerClass))"
-                    - message: "Kubernetes cannot change the first IP family of a\
-                        \ Service; add the other family as the second one"
-                      rule: "!has(self.ipFamilies) || !has(oldSelf.ipFamilies) ||\
-                        \ self.ipFamilies[0] == oldSelf.ipFamilies[0]"
+                    - message: "each source range must be in CIDR notation, such as 203.0.113.0/24"
+                      rule: "!has(self.loadBalancerSourceRanges) || self.loadBalancerSourceRanges.all(range, range.matches('^([0-9]{1,3}([.][0-9]{1,3}){3}/([12]?[0-9]|3[0-2])|[0-9a-fA-F]*:[0-9a-fA-F:]+/[0-9]{1,3})$'))"
+                    - message: "two ipFamilies must differ, and require the ipFamilyPolicy PreferDualStack or RequireDualStack"
+                      rule: "!has(self.ipFamilies) || size(self.ipFamilies) < 2 || (self.ipFamilies[0] != self.ipFamilies[1] && has(self.ipFamilyPolicy) && self.ipFamilyPolicy != 'SingleStack')"
+                    - message: "Kubernetes cannot change the class of a load balancer; change the type to ClusterIP first, which deletes the load balancer"
+                      rule: "self.type != 'LoadBalancer' || oldSelf.type != 'LoadBalancer' || (has(self.loadBalancerClass) == has(oldSelf.loadBalancerClass) && (!has(self.loadBalancerClass) || self.loadBalancerClass == oldSelf.loadBalancerClass))"
+                    - message: "Kubernetes cannot change the first IP family of a Service; add the other family as the second one"
+                      rule: "!has(self.ipFamilies) || !has(oldSelf.ipFamilies) || self.ipFamilies[0] == oldSelf.ipFamilies[0]"
                 type: "object"
               standby:
-                description: "Makes a new cluster a read-only copy of another etcd\
-                  \ or Kvorum cluster, until a KvorumOperation promotes it. A cluster\
-                  \ that has its own data, or that was promoted, follows only after\
-                  \ a follow operation."
+                description: "Makes a new cluster a read-only copy of another etcd or Kvorum cluster, until a KvorumOperation promotes it. A cluster that has its own data, or that was promoted, follows only after a follow operation."
                 properties:
                   caSecretRef:
-                    description: "Name of a Secret with the CA certificate of the\
-                      \ source, under the key ca.crt. Default: the system's trusted\
-                      \ CAs."
+                    description: "Name of a Secret with the CA certificate of the source, under the key ca.crt. Default: the system's trusted CAs."
                     maxLength: 253
                     type: "string"
                   certificateSecretRef:
-                    description: "Name of a Secret with a client certificate for the\
-                      \ source, under the keys tls.crt and tls.key."
+                    description: "Name of a Secret with a client certificate for the source, under the keys tls.crt and tls.key."
                     maxLength: 253
                     type: "string"
                   endpoints:
-                    description: "Client URLs of the source, for example [https://etcd.example:2379].\
-                      \ A change restarts no member."
+                    description: "Client URLs of the source, for example [https://etcd.example:2379]. A change restarts no member."
                     items:
                       maxLength: 300
                       type: "string"
@@ -2233,21 +2124,17 @@ spec:
                     type: "array"
                   maxLagSeconds:
                     default: 30
-                    description: "With a greater lag than this, the condition StandbyInSync\
-                      \ is false. Default: 30."
+                    description: "With a greater lag than this, the condition StandbyInSync is false. Default: 30."
                     maximum: 2147483647
                     minimum: 1
                     type: "integer"
                   passwordSecretRef:
-                    description: "Name of a Secret with that user's password, under\
-                      \ the key password. The operator also logs in to the standby\
-                      \ with it, because a standby has the source's users."
+                    description: "Name of a Secret with that user's password, under the key password. The operator also logs in to the standby with it, because a standby has the source's users."
                     maxLength: 253
                     type: "string"
                   username:
                     default: "root"
-                    description: "A user of the source that has the root role. It\
-                      \ is used only with passwordSecretRef. Default: root."
+                    description: "A user of the source that has the root role. It is used only with passwordSecretRef. Default: root."
                     maxLength: 253
                     minLength: 1
                     pattern: "^[^\\x00-\\x1f\\x7f]*$"
@@ -2265,8 +2152,7 @@ spec:
                     additionalProperties:
                       maxLength: 4096
                       type: "string"
-                    description: "Additional annotations for the members' PVCs. A\
-                      \ change also applies to existing PVCs."
+                    description: "Additional annotations for the members' PVCs. A change also applies to existing PVCs."
                     maxProperties: 64
                     type: "object"
                   labels:
@@ -2274,8 +2160,7 @@ spec:
                       maxLength: 63
                       pattern: "^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$"
                       type: "string"
-                    description: "Additional labels for the members' PVCs. A change\
-                      \ also applies to existing PVCs."
+                    description: "Additional labels for the members' PVCs. A change also applies to existing PVCs."
                     maxProperties: 64
                     type: "object"
                   retention:
@@ -2283,17 +2168,14 @@ spec:
                     properties:
                       whenDeleted:
                         default: "Retain"
-                        description: "Whether the PVCs are kept (Retain) or deleted\
-                          \ (Delete) when the cluster is deleted. Default: Retain."
+                        description: "Whether the PVCs are kept (Retain) or deleted (Delete) when the cluster is deleted. Default: Retain."
                         enum:
                         - "Delete"
                         - "Retain"
                         type: "string"
                       whenRemoved:
                         default: "Delete"
-                        description: "Whether a PVC is kept (Retain) or deleted (Delete)\
-                          \ when its member is removed or replaced. The other members\
-                          \ have the same data. Default: Delete."
+                        description: "Whether a PVC is kept (Retain) or deleted (Delete) when its member is removed or replaced. The other members have the same data. Default: Delete."
                         enum:
                         - "Delete"
                         - "Retain"
@@ -2303,23 +2185,16 @@ spec:
                     anyOf:
                     - type: "integer"
                     - type: "string"
-                    description: "Size of each member's PVC, for example 8Gi, and\
-                      \ at least 64Mi. Plan for twice the database quota. It can be\
-                      \ raised, but not lowered."
+                    description: "Size of each member's PVC, for example 8Gi, and at least 64Mi. Plan for twice the database quota. It can be raised, but not lowered."
                     minLength: 1
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: "storage.size cannot be lowered, because volumes cannot\
-                        \ shrink"
-                      rule: "quantity(string(self)).compareTo(quantity(string(oldSelf)))\
-                        \ >= 0"
+                    - message: "storage.size cannot be lowered, because volumes cannot shrink"
+                      rule: "quantity(string(self)).compareTo(quantity(string(oldSelf))) >= 0"
                     - message: "storage.size must be at least 64Mi"
-                      rule: "quantity(string(self)).compareTo(quantity('64Mi')) >=\
-                        \ 0"
+                      rule: "quantity(string(self)).compareTo(quantity('64Mi')) >= 0"
                   storageClassName:
-                    description: "The StorageClass of the PVCs. A change replaces\
-                      \ the members one at a time. Default: new PVCs get the default\
-                      \ StorageClass."
+                    description: "The StorageClass of the PVCs. A change replaces the members one at a time. Default: new PVCs get the default StorageClass."
                     maxLength: 253
                     type: "string"
                 required:
@@ -2333,8 +2208,7 @@ spec:
                   peer:
                     mode: "Managed"
                     clientAuth: "Optional"
-                description: "TLS and mTLS. Default: all connections use TLS, with\
-                  \ certificates that the operator issues and renews."
+                description: "TLS and mTLS. Default: all connections use TLS, with certificates that the operator issues and renews."
                 properties:
                   client:
                     default:
@@ -2344,25 +2218,18 @@ spec:
                     properties:
                       clientAuth:
                         default: "Optional"
-                        description: "Whether clients must present a certificate (mTLS).\
-                          \ Required enforces one, and Optional and None do not. Members\
-                          \ always present certificates to each other. Default: Optional."
+                        description: "Whether clients must present a certificate (mTLS). Required enforces one, and Optional and None do not. Members always present certificates to each other. Default: Optional."
                         enum:
                         - "None"
                         - "Optional"
                         - "Required"
                         type: "string"
                       extraNames:
-                        description: "For tls.client, additional DNS names and IP\
-                          \ addresses (SANs) for the members' certificates, for example\
-                          \ [etcd.example.com, 203.0.113.7]. The addresses of the\
-                          \ cluster's load balancers are added automatically. A change\
-                          \ restarts no member."
+                        description: "For tls.client, additional DNS names and IP addresses (SANs) for the members' certificates, for example [etcd.example.com, 203.0.113.7]. The addresses of the cluster's load balancers are added automatically. A change restarts no member."
                         items:
                           maxLength: 253
                           minLength: 1
-                          pattern: "^((\\*\\.)?[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?(\\\
-                            .[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*|([0-9a-fA-F]{1,4}:){7}[0-9a-fA-F]{1,4}|([0-9a-fA-F]{1,4}(:[0-9a-fA-F]{1,4}){0,5})?::([0-9a-fA-F]{1,4}(:[0-9a-fA-F]{1,4}){0,5})?)$"
+                          pattern: "^((\\*\\.)?[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*|([0-9a-fA-F]{1,4}:){7}[0-9a-fA-F]{1,4}|([0-9a-fA-F]{1,4}(:[0-9a-fA-F]{1,4}){0,5})?::([0-9a-fA-F]{1,4}(:[0-9a-fA-F]{1,4}){0,5})?)$"
                           type: "string"
                         maxItems: 32
                         type: "array"
@@ -2371,14 +2238,12 @@ spec:
                         properties:
                           group:
                             default: "cert-manager.io"
-                            description: "The API group of the issuer. Change it for\
-                              \ an external issuer. Default: cert-manager.io."
+                            description: "The API group of the issuer. Change it for an external issuer. Default: cert-manager.io."
                             maxLength: 253
                             type: "string"
                           kind:
                             default: "Issuer"
-                            description: "Issuer (in this namespace) or ClusterIssuer.\
-                              \ Default: Issuer."
+                            description: "Issuer (in this namespace) or ClusterIssuer. Default: Issuer."
                             maxLength: 63
                             type: "string"
                           name:
@@ -2390,9 +2255,7 @@ spec:
                         type: "object"
                       mode:
                         default: "Managed"
-                        description: "Who issues the certificates: Managed (the operator,\
-                          \ which also renews them), CertManager (a cert-manager issuer),\
-                          \ Secret (you) or Disabled (no encryption). Default: Managed."
+                        description: "Who issues the certificates: Managed (the operator, which also renews them), CertManager (a cert-manager issuer), Secret (you) or Disabled (no encryption). Default: Managed."
                         enum:
                         - "CertManager"
                         - "Disabled"
@@ -2400,20 +2263,16 @@ spec:
                         - "Secret"
                         type: "string"
                       secretRef:
-                        description: "For mode Secret, the name of a Secret with ca.crt,\
-                          \ tls.crt and tls.key for all members. The certificate's\
-                          \ SANs must cover *.CLUSTER-peer.NAMESPACE.svc and CLUSTER-client.NAMESPACE.svc."
+                        description: "For mode Secret, the name of a Secret with ca.crt, tls.crt and tls.key for all members. The certificate's SANs must cover *.CLUSTER-peer.NAMESPACE.svc and CLUSTER-client.NAMESPACE.svc."
                         maxLength: 253
                         type: "string"
                     required:
                     - "mode"
                     type: "object"
                     x-kubernetes-validations:
-                    - message: "secretRef is required with mode Secret, and is not\
-                        \ allowed with other modes"
+                    - message: "secretRef is required with mode Secret, and is not allowed with other modes"
                       rule: "(self.mode == 'Secret') == has(self.secretRef)"
-                    - message: "issuerRef is required with mode CertManager, and is\
-                        \ not allowed with other modes"
+                    - message: "issuerRef is required with mode CertManager, and is not allowed with other modes"
                       rule: "(self.mode == 'CertManager') == has(self.issuerRef)"
                     - message: "extraNames requires mode Managed or CertManager"
                       rule: "!has(self.extraNames) || self.mode in ['Managed', 'CertManager']"
@@ -2421,30 +2280,22 @@ spec:
                     default:
                       mode: "Managed"
                       clientAuth: "Optional"
-                    description: "TLS between members. It cannot be enabled or disabled\
-                      \ after the cluster is created."
+                    description: "TLS between members. It cannot be enabled or disabled after the cluster is created."
                     properties:
                       clientAuth:
                         default: "Optional"
-                        description: "Whether clients must present a certificate (mTLS).\
-                          \ Required enforces one, and Optional and None do not. Members\
-                          \ always present certificates to each other. Default: Optional."
+                        description: "Whether clients must present a certificate (mTLS). Required enforces one, and Optional and None do not. Members always present certificates to each other. Default: Optional."
                         enum:
                         - "None"
                         - "Optional"
                         - "Required"
                         type: "string"
                       extraNames:
-                        description: "For tls.client, additional DNS names and IP\
-                          \ addresses (SANs) for the members' certificates, for example\
-                          \ [etcd.example.com, 203.0.113.7]. The addresses of the\
-                          \ cluster's load balancers are added automatically. A change\
-                          \ restarts no member."
+                        description: "For tls.client, additional DNS names and IP addresses (SANs) for the members' certificates, for example [etcd.example.com, 203.0.113.7]. The addresses of the cluster's load balancers are added automatically. A change restarts no member."
                         items:
                           maxLength: 253
                           minLength: 1
-                          pattern: "^((\\*\\.)?[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?(\\\
-                            .[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*|([0-9a-fA-F]{1,4}:){7}[0-9a-fA-F]{1,4}|([0-9a-fA-F]{1,4}(:[0-9a-fA-F]{1,4}){0,5})?::([0-9a-fA-F]{1,4}(:[0-9a-fA-F]{1,4}){0,5})?)$"
+                          pattern: "^((\\*\\.)?[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*|([0-9a-fA-F]{1,4}:){7}[0-9a-fA-F]{1,4}|([0-9a-fA-F]{1,4}(:[0-9a-fA-F]{1,4}){0,5})?::([0-9a-fA-F]{1,4}(:[0-9a-fA-F]{1,4}){0,5})?)$"
                           type: "string"
                         maxItems: 32
                         type: "array"
@@ -2453,14 +2304,12 @@ spec:
                         properties:
                           group:
                             default: "cert-manager.io"
-                            description: "The API group of the issuer. Change it for\
-                              \ an external issuer. Default: cert-manager.io."
+                            description: "The API group of the issuer. Change it for an external issuer. Default: cert-manager.io."
                             maxLength: 253
                             type: "string"
                           kind:
                             default: "Issuer"
-                            description: "Issuer (in this namespace) or ClusterIssuer.\
-                              \ Default: Issuer."
+                            description: "Issuer (in this namespace) or ClusterIssuer. Default: Issuer."
                             maxLength: 63
                             type: "string"
                           name:
@@ -2472,9 +2321,7 @@ spec:
                         type: "object"
                       mode:
                         default: "Managed"
-                        description: "Who issues the certificates: Managed (the operator,\
-                          \ which also renews them), CertManager (a cert-manager issuer),\
-                          \ Secret (you) or Disabled (no encryption). Default: Managed."
+                        description: "Who issues the certificates: Managed (the operator, which also renews them), CertManager (a cert-manager issuer), Secret (you) or Disabled (no encryption). Default: Managed."
                         enum:
                         - "CertManager"
                         - "Disabled"
@@ -2482,20 +2329,16 @@ spec:
                         - "Secret"
                         type: "string"
                       secretRef:
-                        description: "For mode Secret, the name of a Secret with ca.crt,\
-                          \ tls.crt and tls.key for all members. The certificate's\
-                          \ SANs must cover *.CLUSTER-peer.NAMESPACE.svc and CLUSTER-client.NAMESPACE.svc."
+                        description: "For mode Secret, the name of a Secret with ca.crt, tls.crt and tls.key for all members. The certificate's SANs must cover *.CLUSTER-peer.NAMESPACE.svc and CLUSTER-client.NAMESPACE.svc."
                         maxLength: 253
                         type: "string"
                     required:
                     - "mode"
                     type: "object"
                     x-kubernetes-validations:
-                    - message: "secretRef is required with mode Secret, and is not\
-                        \ allowed with other modes"
+                    - message: "secretRef is required with mode Secret, and is not allowed with other modes"
                       rule: "(self.mode == 'Secret') == has(self.secretRef)"
-                    - message: "issuerRef is required with mode CertManager, and is\
-                        \ not allowed with other modes"
+                    - message: "issuerRef is required with mode CertManager, and is not allowed with other modes"
                       rule: "(self.mode == 'CertManager') == has(self.issuerRef)"
                     - message: "extraNames requires mode Managed or CertManager"
                       rule: "!has(self.extraNames) || self.mode in ['Managed', 'CertManager']"
@@ -2508,34 +2351,26 @@ spec:
                 properties:
                   leader:
                     default: "TransferThenRestart"
-                    description: "What happens when only the leader is left to restart.\
-                      \ TransferThenRestart transfers its leadership and restarts\
-                      \ it. WaitForUser leaves that to you. Default: TransferThenRestart."
+                    description: "What happens when only the leader is left to restart. TransferThenRestart transfers its leadership and restarts it. WaitForUser leaves that to you. Default: TransferThenRestart."
                     enum:
                     - "TransferThenRestart"
                     - "WaitForUser"
                     type: "string"
                   maintenanceWindows:
-                    description: "The time windows in which members may be restarted\
-                      \ for a change, for example [{schedule: \"0 4 * * *\", durationMinutes:\
-                      \ 120}]. Default: any time."
+                    description: "The time windows in which members may be restarted for a change, for example [{schedule: \"0 4 * * *\", durationMinutes: 120}]. Default: any time."
                     items:
                       properties:
                         durationMinutes:
-                          description: "How many minutes the window stays open. Default:\
-                            \ 60."
+                          description: "How many minutes the window stays open. Default: 60."
                           maximum: 10080
                           minimum: 1
                           type: "integer"
                         schedule:
-                          description: "When the window opens, as a cron expression\
-                            \ with five fields (minute, hour, day of month, month,\
-                            \ day of week), for example 0 4 * * 0."
+                          description: "When the window opens, as a cron expression with five fields (minute, hour, day of month, month, day of week), for example 0 4 * * 0."
                           maxLength: 128
                           type: "string"
                         timeZone:
-                          description: "Time zone of the schedule, for example Europe/Berlin.\
-                            \ Default: UTC."
+                          description: "Time zone of the schedule, for example Europe/Berlin. Default: UTC."
                           maxLength: 64
                           type: "string"
                       required:
@@ -2545,42 +2380,31 @@ spec:
                     type: "array"
                   maxLagEntries:
                     default: 1000
-                    description: "How many Raft log entries a member may lag behind\
-                      \ the leader and still count as caught up. Default: 1000."
+                    description: "How many Raft log entries a member may lag behind the leader and still count as caught up. Default: 1000."
                     minimum: 0
                     type: "integer"
                   minReadySeconds:
                     default: 10
-                    description: "How many seconds a restarted member must stay healthy\
-                      \ before the next one is restarted. Default: 10."
+                    description: "How many seconds a restarted member must stay healthy before the next one is restarted. Default: 10."
                     maximum: 86400
                     minimum: 0
                     type: "integer"
                   progressDeadlineSeconds:
                     default: 1800
-                    description: "How many seconds the update of one member may take\
-                      \ without progress before it counts as failed. Default: 1800."
+                    description: "How many seconds the update of one member may take without progress before it counts as failed. Default: 1800."
                     maximum: 604800
                     minimum: 1
                     type: "integer"
                   strategy:
                     default: "Rolling"
-                    description: "Who restarts the members after a change: Rolling\
-                      \ (the operator, one at a time and the leader last) or Manual\
-                      \ (you, by deleting pods or with a KvorumOperation). Default:\
-                      \ Rolling."
+                    description: "Who restarts the members after a change: Rolling (the operator, one at a time and the leader last) or Manual (you, by deleting pods or with a KvorumOperation). Default: Rolling."
                     enum:
                     - "Manual"
                     - "Rolling"
                     type: "string"
                 type: "object"
               version:
-                description: "The Kvorum version that the members run, which is also\
-                  \ the tag of their image, for example 0.4.0. A change causes a rolling\
-                  \ update. Raise it by one minor version at a time. You can roll\
-                  \ back until every member has run a new minor version. As an exception,\
-                  \ 0.4 can follow 0.1 to 0.3, and can return to them if they support\
-                  \ the cluster's feature level."
+                description: "The Kvorum version that the members run, which is also the tag of their image, for example 0.4.0. A change causes a rolling update. Raise it by one minor version at a time. You can roll back until every member has run a new minor version. As an exception, 0.4 can follow 0.1 to 0.3, and can return to them if they support the cluster's feature level."
                 maxLength: 64
                 pattern: "^[0-9]{1,4}\\.[0-9]{1,4}\\.[0-9]{1,4}(-[0-9A-Za-z.-]+)?$"
                 type: "string"
@@ -2590,140 +2414,51 @@ spec:
             type: "object"
             x-kubernetes-validations:
             - message: "bootstrap is read once and cannot be changed"
-              rule: "has(self.bootstrap) == has(oldSelf.bootstrap) && (!has(self.bootstrap)\
-                \ || self.bootstrap == oldSelf.bootstrap)"
+              rule: "has(self.bootstrap) == has(oldSelf.bootstrap) && (!has(self.bootstrap) || self.bootstrap == oldSelf.bootstrap)"
             - message: "auth requires TLS for clients"
-              rule: "!(has(self.auth) && self.auth.enabled) || (has(self.tls) && self.tls.client.mode\
-                \ != 'Disabled')"
-            - message: "TLS between peers cannot be enabled or disabled after the\
-                \ cluster is created"
-              rule: "has(self.tls) == has(oldSelf.tls) && (!has(self.tls) || (self.tls.peer.mode\
-                \ == 'Disabled') == (oldSelf.tls.peer.mode == 'Disabled'))"
+              rule: "!(has(self.auth) && self.auth.enabled) || (has(self.tls) && self.tls.client.mode != 'Disabled')"
+            - message: "TLS between peers cannot be enabled or disabled after the cluster is created"
+              rule: "has(self.tls) == has(oldSelf.tls) && (!has(self.tls) || (self.tls.peer.mode == 'Disabled') == (oldSelf.tls.peer.mode == 'Disabled'))"
             - message: "delta backups and a final backup require backup.destination"
-              rule: "!((has(self.backup) && has(self.backup.delta) && self.backup.delta.enabled)\
-                \ || (has(self.deletion) && self.deletion.finalBackup)) || (has(self.backup)\
-                \ && has(self.backup.destination))"
+              rule: "!((has(self.backup) && has(self.backup.delta) && self.backup.delta.enabled) || (has(self.deletion) && self.deletion.finalBackup)) || (has(self.backup) && has(self.backup.destination))"
             - message: "each prefix may have only one quota"
-              rule: "!has(self.quotas) || self.quotas.all(a, self.quotas.exists_one(b,\
-                \ b.prefix == a.prefix))"
-            - message: "electionTimeout (default 1s) must be between five times heartbeatInterval\
-                \ (default 100ms) and 50s, and neither may be zero"
-              rule: "(duration(has(self.heartbeatInterval) ? self.heartbeatInterval\
-                \ : '100ms') == duration(has(oldSelf.heartbeatInterval) ? oldSelf.heartbeatInterval\
-                \ : '100ms') && duration(has(self.electionTimeout) ? self.electionTimeout\
-                \ : '1s') == duration(has(oldSelf.electionTimeout) ? oldSelf.electionTimeout\
-                \ : '1s')) || [duration(has(self.heartbeatInterval) ? self.heartbeatInterval\
-                \ : '100ms')].all(h, [duration(has(self.electionTimeout) ? self.electionTimeout\
-                \ : '1s')].all(e, h > duration('0s') && h + h + h + h + h <= e &&\
-                \ e <= duration('50s')))"
-            - message: "members with the old and the new timing would miss each other's\
-                \ heartbeats; raise electionTimeout first or lower heartbeatInterval\
-                \ first, and wait for that rolling update"
-              rule: "![duration(has(self.heartbeatInterval) ? self.heartbeatInterval\
-                \ : '100ms')].all(h, [duration(has(self.electionTimeout) ? self.electionTimeout\
-                \ : '1s')].all(e, h > duration('0s') && h + h + h + h + h <= e &&\
-                \ e <= duration('50s'))) || ![duration(has(oldSelf.heartbeatInterval)\
-                \ ? oldSelf.heartbeatInterval : '100ms')].all(h, [duration(has(oldSelf.electionTimeout)\
-                \ ? oldSelf.electionTimeout : '1s')].all(e, h > duration('0s') &&\
-                \ h + h + h + h + h <= e && e <= duration('50s'))) || (duration(has(self.heartbeatInterval)\
-                \ ? self.heartbeatInterval : '100ms') + duration(has(self.heartbeatInterval)\
-                \ ? self.heartbeatInterval : '100ms') <= duration(has(oldSelf.electionTimeout)\
-                \ ? oldSelf.electionTimeout : '1s') && duration(has(oldSelf.heartbeatInterval)\
-                \ ? oldSelf.heartbeatInterval : '100ms') + duration(has(oldSelf.heartbeatInterval)\
-                \ ? oldSelf.heartbeatInterval : '100ms') <= duration(has(self.electionTimeout)\
-                \ ? self.electionTimeout : '1s'))"
-            - message: "config has an option that the operator sets itself; use its\
-                \ own field, or remove it"
-              rule: "!has(self.config) || self.config.all(k, !k.matches('^(name|(data|wal)-dir|config-file|initial-cluster.*|.*-urls|discovery(-srv)?|force-new-cluster(-id)?|quota-backend-bytes|auto-(compaction-.*|tls)|heartbeat-interval|election-timeout|standby-(of|cacert|cert|key|user|password-file)|(cert|key|trusted-ca|client-cert|peer|experimental-peer)-.*)$')\
-                \ || (false) || (has(oldSelf.config) && k in oldSelf.config && oldSelf.config[k]\
-                \ == self.config[k]))"
-            - message: "config.log-level must be debug, info, warn, error, panic or\
-                \ fatal"
-              rule: "!has(self.config) || self.config.all(k, !k.matches('^(log-level)$')\
-                \ || (self.config[k].matches('^(|(?i)debug|info|warn|warning|error|dpanic|panic|fatal)$'))\
-                \ || (has(oldSelf.config) && k in oldSelf.config && oldSelf.config[k]\
-                \ == self.config[k]))"
-            - message: "config.max-learners and config.max-txn-ops must be positive\
-                \ numbers"
-              rule: "!has(self.config) || self.config.all(k, !k.matches('^(max-learners|max-txn-ops)$')\
-                \ || (self.config[k].matches('^(|[1-9][0-9]{0,17})$')) || (has(oldSelf.config)\
-                \ && k in oldSelf.config && oldSelf.config[k] == self.config[k]))"
+              rule: "!has(self.quotas) || self.quotas.all(a, self.quotas.exists_one(b, b.prefix == a.prefix))"
+            - message: "electionTimeout (default 1s) must be between five times heartbeatInterval (default 100ms) and 50s, and neither may be zero"
+              rule: "(duration(has(self.heartbeatInterval) ? self.heartbeatInterval : '100ms') == duration(has(oldSelf.heartbeatInterval) ? oldSelf.heartbeatInterval : '100ms') && duration(has(self.electionTimeout) ? self.electionTimeout : '1s') == duration(has(oldSelf.electionTimeout) ? oldSelf.electionTimeout : '1s')) || [duration(has(self.heartbeatInterval) ? self.heartbeatInterval : '100ms')].all(h, [duration(has(self.electionTimeout) ? self.electionTimeout : '1s')].all(e, h > duration('0s') && h + h + h + h + h <= e && e <= duration('50s')))"
+            - message: "members with the old and the new timing would miss each other's heartbeats; raise electionTimeout first or lower heartbeatInterval first, and wait for that rolling update"
+              rule: "![duration(has(self.heartbeatInterval) ? self.heartbeatInterval : '100ms')].all(h, [duration(has(self.electionTimeout) ? self.electionTimeout : '1s')].all(e, h > duration('0s') && h + h + h + h + h <= e && e <= duration('50s'))) || ![duration(has(oldSelf.heartbeatInterval) ? oldSelf.heartbeatInterval : '100ms')].all(h, [duration(has(oldSelf.electionTimeout) ? oldSelf.electionTimeout : '1s')].all(e, h > duration('0s') && h + h + h + h + h <= e && e <= duration('50s'))) || (duration(has(self.heartbeatInterval) ? self.heartbeatInterval : '100ms') + duration(has(self.heartbeatInterval) ? self.heartbeatInterval : '100ms') <= duration(has(oldSelf.electionTimeout) ? oldSelf.electionTimeout : '1s') && duration(has(oldSelf.heartbeatInterval) ? oldSelf.heartbeatInterval : '100ms') + duration(has(oldSelf.heartbeatInterval) ? oldSelf.heartbeatInterval : '100ms') <= duration(has(self.electionTimeout) ? self.electionTimeout : '1s'))"
+            - message: "config has an option that the operator sets itself; use its own field, or remove it"
+              rule: "!has(self.config) || self.config.all(k, !k.matches('^(name|(data|wal)-dir|config-file|initial-cluster.*|.*-urls|discovery(-srv)?|force-new-cluster(-id)?|quota-backend-bytes|auto-(compaction-.*|tls)|heartbeat-interval|election-timeout|standby-(of|cacert|cert|key|user|password-file)|(cert|key|trusted-ca|client-cert|peer|experimental-peer)-.*)$') || (false) || (has(oldSelf.config) && k in oldSelf.config && oldSelf.config[k] == self.config[k]))"
+            - message: "config.log-level must be debug, info, warn, error, panic or fatal"
+              rule: "!has(self.config) || self.config.all(k, !k.matches('^(log-level)$') || (self.config[k].matches('^(|(?i)debug|info|warn|warning|error|dpanic|panic|fatal)$')) || (has(oldSelf.config) && k in oldSelf.config && oldSelf.config[k] == self.config[k]))"
+            - message: "config.max-learners and config.max-txn-ops must be positive numbers"
+              rule: "!has(self.config) || self.config.all(k, !k.matches('^(max-learners|max-txn-ops)$') || (self.config[k].matches('^(|[1-9][0-9]{0,17})$')) || (has(oldSelf.config) && k in oldSelf.config && oldSelf.config[k] == self.config[k]))"
             - message: "config.corrupt-check-time must be a duration such as 10m"
-              rule: "!has(self.config) || self.config.all(k, !k.matches('^(corrupt-check-time)$')\
-                \ || (self.config[k].matches('^(|[0-9]{1,18}|([0-9]{1,6}([.][0-9]+)?(ns|us|ms|s|m|h))+)$'))\
-                \ || (has(oldSelf.config) && k in oldSelf.config && oldSelf.config[k]\
-                \ == self.config[k]))"
-            - message: "config.compact-hash-check-time must be a positive duration\
-                \ such as 1m"
-              rule: "!has(self.config) || self.config.all(k, !k.matches('^(compact-hash-check-time)$')\
-                \ || (self.config[k].matches('^(|[0-9]{1,18}|([0-9]{1,6}([.][0-9]+)?(ns|us|ms|s|m|h))+)$')\
-                \ && self.config[k].matches('^(|.*[1-9].*)$')) || (has(oldSelf.config)\
-                \ && k in oldSelf.config && oldSelf.config[k] == self.config[k]))"
-            - message: "autoCompaction.retention must be a number in mode Revision,\
-                \ and a duration such as 24h in mode Periodic"
-              rule: "!has(self.autoCompaction) || (has(oldSelf.autoCompaction) &&\
-                \ self.autoCompaction == oldSelf.autoCompaction) || (self.autoCompaction.mode\
-                \ == 'Revision' ? self.autoCompaction.retention.matches('^([0-9]{0,18})$')\
-                \ : self.autoCompaction.retention.matches('^([0-9]{0,6}|([0-9]{1,6}([.][0-9]+)?(ns|us|ms|s|m|h))+)$'))"
-            - message: "podTemplate.labels has an invalid key; use a name such as\
-                \ team or example.com/team"
-              rule: "!(has(self.podTemplate) && has(self.podTemplate.labels)) || self.podTemplate.labels.all(k,\
-                \ k.matches('^(([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)$')\
-                \ || ((has(oldSelf.podTemplate) && has(oldSelf.podTemplate.labels))\
-                \ && k in oldSelf.podTemplate.labels))"
-            - message: "podTemplate.annotations has an invalid key; use a name such\
-                \ as team or example.com/team"
-              rule: "!(has(self.podTemplate) && has(self.podTemplate.annotations))\
-                \ || self.podTemplate.annotations.all(k, k.matches('^((?i)([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)$')\
-                \ || ((has(oldSelf.podTemplate) && has(oldSelf.podTemplate.annotations))\
-                \ && k in oldSelf.podTemplate.annotations))"
-            - message: "jobTemplate.labels has an invalid key; use a name such as\
-                \ team or example.com/team"
-              rule: "!(has(self.jobTemplate) && has(self.jobTemplate.labels)) || self.jobTemplate.labels.all(k,\
-                \ k.matches('^(([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)$')\
-                \ || ((has(oldSelf.jobTemplate) && has(oldSelf.jobTemplate.labels))\
-                \ && k in oldSelf.jobTemplate.labels))"
-            - message: "jobTemplate.annotations has an invalid key; use a name such\
-                \ as team or example.com/team"
-              rule: "!(has(self.jobTemplate) && has(self.jobTemplate.annotations))\
-                \ || self.jobTemplate.annotations.all(k, k.matches('^((?i)([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)$')\
-                \ || ((has(oldSelf.jobTemplate) && has(oldSelf.jobTemplate.annotations))\
-                \ && k in oldSelf.jobTemplate.annotations))"
-            - message: "storage.labels has an invalid key; use a name such as team\
-                \ or example.com/team"
-              rule: "!(has(self.storage) && has(self.storage.labels)) || self.storage.labels.all(k,\
-                \ k.matches('^(([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)$')\
-                \ || ((has(oldSelf.storage) && has(oldSelf.storage.labels)) && k in\
-                \ oldSelf.storage.labels))"
-            - message: "storage.annotations has an invalid key; use a name such as\
-                \ team or example.com/team"
-              rule: "!(has(self.storage) && has(self.storage.annotations)) || self.storage.annotations.all(k,\
-                \ k.matches('^((?i)([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)$')\
-                \ || ((has(oldSelf.storage) && has(oldSelf.storage.annotations)) &&\
-                \ k in oldSelf.storage.annotations))"
+              rule: "!has(self.config) || self.config.all(k, !k.matches('^(corrupt-check-time)$') || (self.config[k].matches('^(|[0-9]{1,18}|([0-9]{1,6}([.][0-9]+)?(ns|us|ms|s|m|h))+)$')) || (has(oldSelf.config) && k in oldSelf.config && oldSelf.config[k] == self.config[k]))"
+            - message: "config.compact-hash-check-time must be a positive duration such as 1m"
+              rule: "!has(self.config) || self.config.all(k, !k.matches('^(compact-hash-check-time)$') || (self.config[k].matches('^(|[0-9]{1,18}|([0-9]{1,6}([.][0-9]+)?(ns|us|ms|s|m|h))+)$') && self.config[k].matches('^(|.*[1-9].*)$')) || (has(oldSelf.config) && k in oldSelf.config && oldSelf.config[k] == self.config[k]))"
+            - message: "autoCompaction.retention must be a number in mode Revision, and a duration such as 24h in mode Periodic"
+              rule: "!has(self.autoCompaction) || (has(oldSelf.autoCompaction) && self.autoCompaction == oldSelf.autoCompaction) || (self.autoCompaction.mode == 'Revision' ? self.autoCompaction.retention.matches('^([0-9]{0,18})$') : self.autoCompaction.retention.matches('^([0-9]{0,6}|([0-9]{1,6}([.][0-9]+)?(ns|us|ms|s|m|h))+)$'))"
+            - message: "podTemplate.labels has an invalid key; use a name such as team or example.com/team"
+              rule: "!(has(self.podTemplate) && has(self.podTemplate.labels)) || self.podTemplate.labels.all(k, k.matches('^(([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)$') || ((has(oldSelf.podTemplate) && has(oldSelf.podTemplate.labels)) && k in oldSelf.podTemplate.labels))"
+            - message: "podTemplate.annotations has an invalid key; use a name such as team or example.com/team"
+              rule: "!(has(self.podTemplate) && has(self.podTemplate.annotations)) || self.podTemplate.annotations.all(k, k.matches('^((?i)([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)$') || ((has(oldSelf.podTemplate) && has(oldSelf.podTemplate.annotations)) && k in oldSelf.podTemplate.annotations))"
+            - message: "jobTemplate.labels has an invalid key; use a name such as team or example.com/team"
+              rule: "!(has(self.jobTemplate) && has(self.jobTemplate.labels)) || self.jobTemplate.labels.all(k, k.matches('^(([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)$') || ((has(oldSelf.jobTemplate) && has(oldSelf.jobTemplate.labels)) && k in oldSelf.jobTemplate.labels))"
+            - message: "jobTemplate.annotations has an invalid key; use a name such as team or example.com/team"
+              rule: "!(has(self.jobTemplate) && has(self.jobTemplate.annotations)) || self.jobTemplate.annotations.all(k, k.matches('^((?i)([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)$') || ((has(oldSelf.jobTemplate) && has(oldSelf.jobTemplate.annotations)) && k in oldSelf.jobTemplate.annotations))"
+            - message: "storage.labels has an invalid key; use a name such as team or example.com/team"
+              rule: "!(has(self.storage) && has(self.storage.labels)) || self.storage.labels.all(k, k.matches('^(([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)$') || ((has(oldSelf.storage) && has(oldSelf.storage.labels)) && k in oldSelf.storage.labels))"
+            - message: "storage.annotations has an invalid key; use a name such as team or example.com/team"
+              rule: "!(has(self.storage) && has(self.storage.annotations)) || self.storage.annotations.all(k, k.matches('^((?i)([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)$') || ((has(oldSelf.storage) && has(oldSelf.storage.annotations)) && k in oldSelf.storage.annotations))"
             - message: "backup.bytesPerSecond must be a quantity such as 64Mi"
-              rule: "!(has(self.backup) && has(self.backup.bytesPerSecond)) || ((has(oldSelf.backup)\
-                \ && has(oldSelf.backup.bytesPerSecond)) && self.backup.bytesPerSecond\
-                \ == oldSelf.backup.bytesPerSecond) || isQuantity(string(self.backup.bytesPerSecond))"
+              rule: "!(has(self.backup) && has(self.backup.bytesPerSecond)) || ((has(oldSelf.backup) && has(oldSelf.backup.bytesPerSecond)) && self.backup.bytesPerSecond == oldSelf.backup.bytesPerSecond) || isQuantity(string(self.backup.bytesPerSecond))"
             - message: "backup.delta.maxBytes must be a quantity such as 64Mi"
-              rule: "!((has(self.backup) && has(self.backup.delta)) && has(self.backup.delta.maxBytes))\
-                \ || (((has(oldSelf.backup) && has(oldSelf.backup.delta)) && has(oldSelf.backup.delta.maxBytes))\
-                \ && self.backup.delta.maxBytes == oldSelf.backup.delta.maxBytes)\
-                \ || isQuantity(string(self.backup.delta.maxBytes))"
-            - message: "maintenance.defragmentation.minReclaim must be a quantity\
-                \ such as 64Mi"
-              rule: "!((has(self.maintenance) && has(self.maintenance.defragmentation))\
-                \ && has(self.maintenance.defragmentation.minReclaim)) || (((has(oldSelf.maintenance)\
-                \ && has(oldSelf.maintenance.defragmentation)) && has(oldSelf.maintenance.defragmentation.minReclaim))\
-                \ && self.maintenance.defragmentation.minReclaim == oldSelf.maintenance.defragmentation.minReclaim)\
-                \ || isQuantity(string(self.maintenance.defragmentation.minReclaim))"
-            - message: "the internalTrafficPolicy Local would cut off the clients\
-                \ on nodes without a member; set it on services.external"
-              rule: "!((has(self.services) && has(self.services.client)) && has(self.services.client.internalTrafficPolicy))\
-                \ || (((has(oldSelf.services) && has(oldSelf.services.client)) &&\
-                \ has(oldSelf.services.client.internalTrafficPolicy)) && self.services.client.internalTrafficPolicy\
-                \ == oldSelf.services.client.internalTrafficPolicy) || self.services.client.internalTrafficPolicy\
-                \ != 'Local'"
+              rule: "!((has(self.backup) && has(self.backup.delta)) && has(self.backup.delta.maxBytes)) || (((has(oldSelf.backup) && has(oldSelf.backup.delta)) && has(oldSelf.backup.delta.maxBytes)) && self.backup.delta.maxBytes == oldSelf.backup.delta.maxBytes) || isQuantity(string(self.backup.delta.maxBytes))"
+            - message: "maintenance.defragmentation.minReclaim must be a quantity such as 64Mi"
+              rule: "!((has(self.maintenance) && has(self.maintenance.defragmentation)) && has(self.maintenance.defragmentation.minReclaim)) || (((has(oldSelf.maintenance) && has(oldSelf.maintenance.defragmentation)) && has(oldSelf.maintenance.defragmentation.minReclaim)) && self.maintenance.defragmentation.minReclaim == oldSelf.maintenance.defragmentation.minReclaim) || isQuantity(string(self.maintenance.defragmentation.minReclaim))"
+            - message: "the internalTrafficPolicy Local would cut off the clients on nodes without a member; set it on services.external"
+              rule: "!((has(self.services) && has(self.services.client)) && has(self.services.client.internalTrafficPolicy)) || (((has(oldSelf.services) && has(oldSelf.services.client)) && has(oldSelf.services.client.internalTrafficPolicy)) && self.services.client.internalTrafficPolicy == oldSelf.services.client.internalTrafficPolicy) || self.services.client.internalTrafficPolicy != 'Local'"
           status:
             description: "The observed state. Only the operator writes it."
             properties:
@@ -2772,13 +2507,11 @@ spec:
                 maxItems: 32
                 type: "array"
               clusterID:
-                description: "The cluster ID, in hexadecimal. Only a quorum recovery\
-                  \ or an in-place restore changes it."
+                description: "The cluster ID, in hexadecimal. Only a quorum recovery or an in-place restore changes it."
                 maxLength: 16
                 type: "string"
               conditions:
-                description: "The conditions of the cluster. Ready shows whether it\
-                  \ serves as specified."
+                description: "The conditions of the cluster. Ready shows whether it serves as specified."
                 items:
                   properties:
                     lastTransitionTime:
@@ -2786,13 +2519,11 @@ spec:
                       maxLength: 64
                       type: "string"
                     message:
-                      description: "A human-readable explanation of the status, and\
-                        \ what to do about it."
+                      description: "A human-readable explanation of the status, and what to do about it."
                       maxLength: 2048
                       type: "string"
                     observedGeneration:
-                      description: "The generation of the resource that the condition\
-                        \ describes."
+                      description: "The generation of the resource that the condition describes."
                       type: "integer"
                     reason:
                       description: "A machine-readable reason for the status."
@@ -2820,8 +2551,7 @@ spec:
                 - "type"
                 x-kubernetes-list-type: "map"
               currentAction:
-                description: "The procedure that is in progress. After a restart,\
-                  \ the operator reads it to finish what it started."
+                description: "The procedure that is in progress. After a restart, the operator reads it to finish what it started."
                 properties:
                   attempt:
                     description: "How many times the current step has been attempted."
@@ -2842,8 +2572,7 @@ spec:
                     - "VolumeLost"
                     type: "string"
                   deadline:
-                    description: "When the procedure is abandoned if it has not finished.\
-                      \ Progress of its member postpones this."
+                    description: "When the procedure is abandoned if it has not finished. Progress of its member postpones this."
                     maxLength: 64
                     type: "string"
                   done:
@@ -2854,12 +2583,10 @@ spec:
                     maxItems: 32
                     type: "array"
                   keepVolume:
-                    description: "Whether the PVC of the removed member is kept, regardless\
-                      \ of the spec."
+                    description: "Whether the PVC of the removed member is kept, regardless of the spec."
                     type: "boolean"
                   member:
-                    description: "The member that the procedure affects. Empty if\
-                      \ it affects the whole cluster."
+                    description: "The member that the procedure affects. Empty if it affects the whole cluster."
                     maxLength: 253
                     type: "string"
                   memberID:
@@ -2867,13 +2594,11 @@ spec:
                     maxLength: 16
                     type: "string"
                   operation:
-                    description: "Name of the KvorumOperation that requested the procedure,\
-                      \ if any."
+                    description: "Name of the KvorumOperation that requested the procedure, if any."
                     maxLength: 253
                     type: "string"
                   outcome:
-                    description: "The result of the last action: empty while it is\
-                      \ unknown, running, done, or an error message."
+                    description: "The result of the last action: empty while it is unknown, running, done, or an error message."
                     maxLength: 1024
                     type: "string"
                   podUID:
@@ -2885,9 +2610,7 @@ spec:
                     maxLength: 256
                     type: "string"
                   revision:
-                    description: "For a compaction, the revision before which history\
-                      \ is removed. For an in-place restore, the highest revision\
-                      \ that a client may have seen before."
+                    description: "For a compaction, the revision before which history is removed. For an in-place restore, the highest revision that a client may have seen before."
                     type: "integer"
                   startedAt:
                     description: "When the procedure started."
@@ -2902,23 +2625,18 @@ spec:
                     maxLength: 64
                     type: "string"
                   successor:
-                    description: "The only member that may become the next leader.\
-                      \ Empty allows any member."
+                    description: "The only member that may become the next leader. Empty allows any member."
                     maxLength: 253
                     type: "string"
                   target:
-                    description: "During a leadership transfer, the member that should\
-                      \ become the leader."
+                    description: "During a leadership transfer, the member that should become the leader."
                     maxLength: 253
                     type: "string"
                   term:
-                    description: "The Raft term in which the transfer was requested.\
-                      \ Only a higher term confirms it. For an in-place restore, the\
-                      \ highest revision that a client may have seen before."
+                    description: "The Raft term in which the transfer was requested. Only a higher term confirms it. For an in-place restore, the highest revision that a client may have seen before."
                     type: "integer"
                   tried:
-                    description: "The members that were asked to take over the leadership,\
-                      \ with or without success."
+                    description: "The members that were asked to take over the leadership, with or without success."
                     items:
                       maxLength: 253
                       type: "string"
@@ -2958,8 +2676,7 @@ spec:
                     maxLength: 64
                     type: "string"
                   term:
-                    description: "The Raft term of the leader. Each election raises\
-                      \ it."
+                    description: "The Raft term of the leader. Each election raises it."
                     type: "integer"
                 type: "object"
               members:
@@ -2973,12 +2690,10 @@ spec:
                       description: "The bytes of the database that are in use, rounded."
                       type: "integer"
                     lagEntries:
-                      description: "How many Raft log entries the member lags behind\
-                        \ the leader."
+                      description: "How many Raft log entries the member lags behind the leader."
                       type: "integer"
                     memberID:
-                      description: "The member ID in hexadecimal, as etcdctl member\
-                        \ list shows it."
+                      description: "The member ID in hexadecimal, as etcdctl member list shows it."
                       maxLength: 16
                       type: "string"
                     name:
@@ -3007,8 +2722,7 @@ spec:
                       description: "Whether the member's pod is ready."
                       type: "boolean"
                     revisionHash:
-                      description: "Hash of the template that the member's pod was\
-                        \ created from. Compare it with targetHash."
+                      description: "Hash of the template that the member's pod was created from. Compare it with targetHash."
                       maxLength: 128
                       type: "string"
                     role:
@@ -3035,53 +2749,43 @@ spec:
                 - "name"
                 x-kubernetes-list-type: "map"
               memory:
-                description: "Internal state that the operator keeps across its own\
-                  \ restarts."
+                description: "Internal state that the operator keeps across its own restarts."
                 properties:
                   blocked:
-                    description: "The code of the guard that blocked the last change,\
-                      \ for example G6."
+                    description: "The code of the guard that blocked the last change, for example G6."
                     maxLength: 256
                     type: "string"
                   clusterToken:
-                    description: "The cluster token after a quorum recovery. Empty\
-                      \ before the first recovery."
+                    description: "The cluster token after a quorum recovery. Empty before the first recovery."
                     maxLength: 128
                     type: "string"
                   failures:
-                    description: "The number of procedures that have failed since\
-                      \ the last successful one."
+                    description: "The number of procedures that have failed since the last successful one."
                     type: "integer"
                   finalBackup:
-                    description: "Name of the backup that is taken before the cluster\
-                      \ is deleted or hibernated."
+                    description: "Name of the backup that is taken before the cluster is deleted or hibernated."
                     maxLength: 253
                     type: "string"
                   finalBackupVerified:
-                    description: "Whether the final backup is verified, so that the\
-                      \ members may stop."
+                    description: "Whether the final backup is verified, so that the members may stop."
                     type: "boolean"
                   hashMismatch:
-                    description: "The mismatch that the last comparison found, if\
-                      \ any."
+                    description: "The mismatch that the last comparison found, if any."
                     maxLength: 2048
                     type: "string"
                   hibernated:
-                    description: "Whether the members were hibernated and have not\
-                      \ elected a leader since."
+                    description: "Whether the members were hibernated and have not elected a leader since."
                     type: "boolean"
                   lastCompaction:
                     description: "The last scheduled compaction time that was handled."
                     maxLength: 64
                     type: "string"
                   lastComparison:
-                    description: "When the running operator first compared the members'\
-                      \ data, or when it last did so after a mismatch."
+                    description: "When the running operator first compared the members' data, or when it last did so after a mismatch."
                     maxLength: 64
                     type: "string"
                   lastDefragmentation:
-                    description: "The last scheduled defragmentation time that was\
-                      \ handled."
+                    description: "The last scheduled defragmentation time that was handled."
                     maxLength: 64
                     type: "string"
                   lastDisruption:
@@ -3089,47 +2793,37 @@ spec:
                     maxLength: 64
                     type: "string"
                   leaderMoveSince:
-                    description: "Since when the leader has been on a node or in a\
-                      \ zone that it should leave."
+                    description: "Since when the leader has been on a node or in a zone that it should leave."
                     maxLength: 64
                     type: "string"
                   paused:
-                    description: "Whether an Event has reported that the cluster is\
-                      \ paused."
+                    description: "Whether an Event has reported that the cluster is paused."
                     type: "boolean"
                   quorumLostSince:
                     description: "When the loss of quorum was first observed."
                     maxLength: 64
                     type: "string"
                   recovered:
-                    description: "Name of the KvorumOperation whose recovery formed\
-                      \ the current cluster."
+                    description: "Name of the KvorumOperation whose recovery formed the current cluster."
                     maxLength: 253
                     type: "string"
                   retryAfter:
-                    description: "After a failed procedure, only repairs start before\
-                      \ this time."
+                    description: "After a failed procedure, only repairs start before this time."
                     maxLength: 64
                     type: "string"
                   revisionFloor:
-                    description: "The revision at which the current data started after\
-                      \ a restore. It is 0 if the data was never restored."
+                    description: "The revision at which the current data started after a restore. It is 0 if the data was never restored."
                     type: "integer"
                   rootSecret:
-                    description: "The Secret with the root password while authentication\
-                      \ is enabled. The operator needs it to disable authentication."
+                    description: "The Secret with the root password while authentication is enabled. The operator needs it to disable authentication."
                     maxLength: 253
                     type: "string"
                 type: "object"
               nextMemberOrdinal:
-                description: "The number of the next new member. Numbers are not reused,\
-                  \ except that a cluster that has adopted existing PVCs can reuse\
-                  \ the number of a removed member whose PVC is gone."
+                description: "The number of the next new member. Numbers are not reused, except that a cluster that has adopted existing PVCs can reuse the number of a removed member whose PVC is gone."
                 type: "integer"
               observedGeneration:
-                description: "The generation of the spec that was last reconciled.\
-                  \ While metadata.generation is higher, the status describes an older\
-                  \ spec."
+                description: "The generation of the spec that was last reconciled. While metadata.generation is higher, the status describes an older spec."
                 type: "integer"
               phase:
                 description: "The lifecycle phase of the cluster."
@@ -3151,15 +2845,13 @@ spec:
                 description: "The member counts that determine the quorum."
                 properties:
                   faultTolerance:
-                    description: "How many more voters can fail without a loss of\
-                      \ quorum."
+                    description: "How many more voters can fail without a loss of quorum."
                     type: "integer"
                   healthyVoters:
                     description: "The number of healthy voters."
                     type: "integer"
                   learners:
-                    description: "The number of members that replicate the data but\
-                      \ do not vote yet."
+                    description: "The number of members that replicate the data but do not vote yet."
                     type: "integer"
                   required:
                     description: "The number of voters needed for a quorum."
@@ -3176,27 +2868,23 @@ spec:
                 maxLength: 512
                 type: "string"
               standby:
-                description: "The state and the lag of a standby. It is absent if\
-                  \ the cluster has no spec.standby and has never been a standby."
+                description: "The state and the lag of a standby. It is absent if the cluster has no spec.standby and has never been a standby."
                 properties:
                   authEnabled:
-                    description: "Whether authentication is enabled. On a standby,\
-                      \ the source decides this."
+                    description: "Whether authentication is enabled. On a standby, the source decides this."
                     type: "boolean"
                   lagRevisions:
                     description: "How many revisions the standby lags behind sourceRevision."
                     type: "integer"
                   lagSeconds:
-                    description: "How long ago the standby last had everything that\
-                      \ the source had. It grows while the source cannot be reached."
+                    description: "How long ago the standby last had everything that the source had. It grows while the source cannot be reached."
                     type: "integer"
                   problem:
                     description: "Why the standby does not follow at the moment."
                     maxLength: 2048
                     type: "string"
                   promotedRevision:
-                    description: "The revision at which the cluster was promoted,\
-                      \ or 0."
+                    description: "The revision at which the cluster was promoted, or 0."
                     type: "integer"
                   revision:
                     description: "The revision of the standby."
@@ -3209,13 +2897,10 @@ spec:
                     maxItems: 16
                     type: "array"
                   sourceRevision:
-                    description: "The newest revision that the standby has seen at\
-                      \ the source."
+                    description: "The newest revision that the standby has seen at the source."
                     type: "integer"
                   state:
-                    description: "Seeding (it loads a snapshot of the source), Following,\
-                      \ Diverged (the source has other data), Promoted, or None (it\
-                      \ has its own data and does not follow)."
+                    description: "Seeding (it loads a snapshot of the source), Following, Diverged (the source has other data), Promoted, or None (it has its own data and does not follow)."
                     enum:
                     - "Diverged"
                     - "Following"
@@ -3224,21 +2909,18 @@ spec:
                     - "Seeding"
                     type: "string"
                   updateTime:
-                    description: "When these values last changed. The numbers are\
-                      \ updated at most every 10 seconds."
+                    description: "When these values last changed. The numbers are updated at most every 10 seconds."
                     maxLength: 64
                     type: "string"
                   verifiedRevision:
-                    description: "The newest revision at which the data of both clusters\
-                      \ was compared and equal."
+                    description: "The newest revision at which the data of both clusters was compared and equal."
                     type: "integer"
                 type: "object"
               storage:
                 description: "How full the database is."
                 properties:
                   databaseSize:
-                    description: "Size of the largest member's database, for example\
-                      \ 312Mi."
+                    description: "Size of the largest member's database, for example 312Mi."
                     maxLength: 32
                     type: "string"
                   inUse:
@@ -3257,13 +2939,11 @@ spec:
                     type: "integer"
                 type: "object"
               summary:
-                description: "Healthy voters, desired voters and learners, for example\
-                  \ 3/3+1L."
+                description: "Healthy voters, desired voters and learners, for example 3/3+1L."
                 maxLength: 64
                 type: "string"
               survivors:
-                description: "The data that each surviving member has. It is set only\
-                  \ while the quorum is lost, and shows which member to recover from."
+                description: "The data that each surviving member has. It is set only while the quorum is lost, and shows which member to recover from."
                 items:
                   properties:
                     lastIndex:
@@ -3280,24 +2960,21 @@ spec:
                       description: "The Raft term of that entry."
                       type: "integer"
                     volume:
-                      description: "The state of the member's volume: Present, Missing,\
-                        \ Lost or Unreadable."
+                      description: "The state of the member's volume: Present, Missing, Lost or Unreadable."
                       maxLength: 64
                       type: "string"
                   type: "object"
                 maxItems: 32
                 type: "array"
               targetHash:
-                description: "Hash of the desired pod template. Members with a different\
-                  \ revisionHash will be restarted."
+                description: "Hash of the desired pod template. Members with a different revisionHash will be restarted."
                 maxLength: 128
                 type: "string"
               version:
                 description: "The current and the target version of the members."
                 properties:
                   cluster:
-                    description: "The version that all voters run. During a rolling\
-                      \ update, it is the old version."
+                    description: "The version that all voters run. During a rolling update, it is the old version."
                     maxLength: 64
                     type: "string"
                   target:
@@ -3308,29 +2985,17 @@ spec:
             type: "object"
         type: "object"
         x-kubernetes-validations:
-        - message: "the name must have at most 40 characters, so that member names\
-            \ and DNS labels fit"
+        - message: "the name must have at most 40 characters, so that member names and DNS labels fit"
           rule: "size(self.metadata.name) <= 40"
-        - message: "the name must start with a letter and have only lowercase letters,\
-            \ digits and hyphens, because Services and hosts are named after it"
+        - message: "the name must start with a letter and have only lowercase letters, digits and hyphens, because Services and hosts are named after it"
           optionalOldSelf: true
           rule: "oldSelf.hasValue() || self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')"
-        - message: "removing spec.standby does not promote a standby; run kubectl\
-            \ kvorum promote first"
-          rule: "!has(oldSelf.spec) || !has(oldSelf.spec.standby) || (has(self.spec)\
-            \ && has(self.spec.standby)) || !has(oldSelf.status) || !has(oldSelf.status.standby)\
-            \ || !has(oldSelf.status.standby.state) || oldSelf.status.standby.state\
-            \ in ['None', 'Promoted']"
+        - message: "removing spec.standby does not promote a standby; run kubectl kvorum promote first"
+          rule: "!has(oldSelf.spec) || !has(oldSelf.spec.standby) || (has(self.spec) && has(self.spec.standby)) || !has(oldSelf.status) || !has(oldSelf.status.standby) || !has(oldSelf.status.standby.state) || oldSelf.status.standby.state in ['None', 'Promoted']"
         - message: "spec cannot be removed"
           rule: "has(self.spec) || !has(oldSelf.spec)"
-        - message: "quotaBytes must stay a tenth above the size of the database, or\
-            \ writes would fail; delete keys, compact and defragment first"
-          rule: "((has(self.spec) && has(self.spec.quotaBytes)) ? self.spec.quotaBytes\
-            \ : 2147483648) >= ((has(oldSelf.spec) && has(oldSelf.spec.quotaBytes))\
-            \ ? oldSelf.spec.quotaBytes : 2147483648) || !(has(oldSelf.status) &&\
-            \ has(oldSelf.status.members)) || oldSelf.status.members.all(m, !has(m.databaseBytes)\
-            \ || m.databaseBytes + m.databaseBytes / 10 < ((has(self.spec) && has(self.spec.quotaBytes))\
-            \ ? self.spec.quotaBytes : 2147483648))"
+        - message: "quotaBytes must stay a tenth above the size of the database, or writes would fail; delete keys, compact and defragment first"
+          rule: "((has(self.spec) && has(self.spec.quotaBytes)) ? self.spec.quotaBytes : 2147483648) >= ((has(oldSelf.spec) && has(oldSelf.spec.quotaBytes)) ? oldSelf.spec.quotaBytes : 2147483648) || !(has(oldSelf.status) && has(oldSelf.status.members)) || oldSelf.status.members.all(m, !has(m.databaseBytes) || m.databaseBytes + m.databaseBytes / 10 < ((has(self.spec) && has(self.spec.quotaBytes)) ? self.spec.quotaBytes : 2147483648))"
     served: true
     storage: true
     subresources:

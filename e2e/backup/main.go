@@ -1,9 +1,10 @@
 // Command backup backs up a three-member cluster under load, into a folder and into object storage, and compares what is restored with what was there.
 //
-//	backup -server PROGRAM [-dir DIR] [-measure] [-short]
+//	backup -server PROGRAM [-dir DIR] [-measure] [-short] [-clouds]
 //
 // With S3_ENDPOINT, S3_BUCKET, S3_OBJECTS (the folder in which the server keeps the bucket's objects), credentials and S3_CA_FILE in the environment, as
-// s3.sh writes them, object storage takes part; run.sh does that. The last line is "backup: ok" or the first thing that differs.
+// s3.sh writes them, object storage takes part; so do the servers of emulators.sh. run.sh starts them all.
+// The last line is "backup: ok" or the first thing that differs.
 package main
 
 import (
@@ -44,7 +45,8 @@ type suite struct {
 type place struct {
 	name, location string
 	options        []string
-	objects        string // folder with the objects
+	objects        string   // folder with the objects
+	environment    []string // added to that of the commands
 }
 
 // result is what a command of the server tells.
@@ -67,6 +69,9 @@ type result struct {
 	RestoredAt     int64 `json:"restoredRevision"`
 	CheckedBytes   int64 `json:"bytes"`
 	PreviousSha256 string
+	LockedUntil    time.Time
+	LockWarning    string
+	Objects        int
 }
 
 func main() {
@@ -74,6 +79,7 @@ func main() {
 	dir := flag.String("dir", "", "work folder (default: a temporary one)")
 	measure := flag.Bool("measure", false, "also print what a running backup does to the latency of puts")
 	short := flag.Bool("short", false, "leave out what BackupIT proves, and what the other place does")
+	onlyClouds := flag.Bool("clouds", false, "test only the storage that is reached with a workload identity")
 	flag.Parse()
 	s := &suite{server: *server, dir: *dir, writerPause: 2 * time.Millisecond}
 	if *short {
@@ -87,7 +93,7 @@ func main() {
 		defer os.RemoveAll(made)
 		s.dir = made
 	}
-	if err := s.run(*measure, *short); err != nil {
+	if err := s.run(*measure, *short, *onlyClouds); err != nil {
 		fail(err)
 	}
 	fmt.Println("backup: ok")
@@ -112,7 +118,7 @@ func (s *suite) places() []place {
 	return places
 }
 
-func (s *suite) run(measure, short bool) error {
+func (s *suite) run(measure, short, onlyClouds bool) error {
 	source, err := local.New(s.server, filepath.Join(s.dir, "source"), 3)
 	if err != nil {
 		return err
@@ -121,6 +127,9 @@ func (s *suite) run(measure, short bool) error {
 	defer source.StopAll()
 	if err := s.fill(); err != nil {
 		return fmt.Errorf("filling: %w", err)
+	}
+	if onlyClouds {
+		return s.clouds()
 	}
 	for _, p := range s.places() {
 		for _, step := range s.steps() {
@@ -132,6 +141,11 @@ func (s *suite) run(measure, short bool) error {
 				return fmt.Errorf("%s, %s: %w", p.name, step.name, err)
 			}
 			fmt.Printf("ok   %s: %s (%.1f s)\n", p.name, step.name, time.Since(begin).Seconds())
+		}
+	}
+	if hasEmulators() {
+		if err := s.clouds(); err != nil {
+			return err
 		}
 	}
 	if !measure {
@@ -151,8 +165,8 @@ func (s *suite) steps() []step {
 	return []step{
 		{"backups under load", s.underLoad(s.backups), []string{inFolder, inObjectStorage}},
 		{"killed and run again", s.underLoad(s.killed), []string{inObjectStorage}},
-		{"restored as one member that another joins", func(p place) error { return s.restored(p, 1) }, []string{inObjectStorage}},
-		{"restored as three members", func(p place) error { return s.restored(p, 3) }, nil},
+		{"restored as one member that another joins", func(p place) error { return s.restored(p, 1, true) }, []string{inObjectStorage}},
+		{"restored as three members", func(p place) error { return s.restored(p, 3, false) }, nil},
 		{"a corrupted object is found", s.corrupted, []string{inFolder}},
 	}
 }
@@ -230,7 +244,9 @@ func (s *suite) command(p place, code int, args ...string) (result, error) {
 
 func (s *suite) prepare(p place, args ...string) *exec.Cmd {
 	args = append(args, "--destination="+p.location, "--json")
-	return exec.Command(s.server, append(args, p.options...)...)
+	cmd := exec.Command(s.server, append(args, p.options...)...)
+	cmd.Env = append(os.Environ(), p.environment...)
+	return cmd
 }
 
 func (s *suite) backup(p place, id, kind string, more ...string) (result, error) {

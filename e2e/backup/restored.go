@@ -14,16 +14,16 @@ import (
 )
 
 // restored: ranges and content hashes are those of the source.
-func (s *suite) restored(p place, members int) error {
+func (s *suite) restored(p place, members int, anotherJoins bool) error {
 	c, err := local.New(s.server, filepath.Join(s.dir, fmt.Sprintf("restored-%s-%d", strings.ReplaceAll(p.name, " ", "-"), members)), members)
 	if err != nil {
 		return err
 	}
 	defer c.StopAll()
-	return s.restoredAs(p, c)
+	return s.restoredAs(p, c, anotherJoins)
 }
 
-func (s *suite) restoredAs(p place, c *local.Cluster) error {
+func (s *suite) restoredAs(p place, c *local.Cluster, anotherJoins bool) error {
 	var told result
 	for _, m := range c.Members {
 		var err error
@@ -39,7 +39,7 @@ func (s *suite) restoredAs(p place, c *local.Cluster) error {
 	if err := c.StartAll(startLimit); err != nil {
 		return err
 	}
-	if len(c.Members) == 1 {
+	if anotherJoins {
 		if err := join(c); err != nil {
 			return fmt.Errorf("joining: %w", err)
 		}

@@ -5,6 +5,7 @@
 #                           S3_ENDPOINT, S3_BUCKET, AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION, and with TLS S3_CA_FILE
 #                           Objects are files below DIR/objects/BUCKET. With TLS=1 it takes TLS alone, with a certificate of an authority made for it.
 #   s3.sh stop DIR          ends what was started there
+#   s3.sh certificates DIR  only makes the authority and the certificate, for another server
 # S3_HOST (default: 127.0.0.1) is the address that it listens on.
 # Needs Go 1.26 and module access to build, python3 and curl, and openssl for TLS.
 set -euo pipefail
@@ -29,7 +30,7 @@ build)
 	;;
 start)
 	dir=$2 tls=() see=() scheme=http
-	mkdir -p "$dir/objects/backups" "$dir/sidecar"
+	mkdir -p "$dir/objects/backups" "$dir/sidecar" "$dir/versions"
 	dir=$(cd "$dir" && pwd)
 	if [ "${TLS:-}" = 1 ]; then
 		certificates "$dir"
@@ -38,10 +39,10 @@ start)
 	port=$(python3 -c 'import socket, sys; s = socket.socket(); s.bind((sys.argv[1], 0)); print(s.getsockname()[1])' "$host")
 	id=e2e$RANDOM$RANDOM secret=e2e$RANDOM$RANDOM$RANDOM$RANDOM
 	ROOT_ACCESS_KEY_ID=$id ROOT_SECRET_ACCESS_KEY=$secret "$bin/versitygw" --quiet --port "$host:$port" --keep-alive ${tls[@]+"${tls[@]}"} \
-		posix --sidecar "$dir/sidecar" "$dir/objects" >"$dir/log" 2>&1 &
+		posix --versioning-dir "$dir/versions" --sidecar "$dir/sidecar" "$dir/objects" >"$dir/log" 2>&1 &
 	echo $! >"$dir/pid"
 	{
-		echo "export S3_ENDPOINT=$scheme://$host:$port S3_BUCKET=backups AWS_REGION=us-east-1"
+		echo "export S3_ENDPOINT=$scheme://$host:$port S3_BUCKET=backups AWS_REGION=us-east-1 AWS_EC2_METADATA_DISABLED=true"
 		echo "export AWS_ACCESS_KEY_ID=$id AWS_SECRET_ACCESS_KEY=$secret"
 		[ "${TLS:-}" != 1 ] || echo "export S3_CA_FILE=$dir/ca.crt"
 	} >"$dir/env"
@@ -53,6 +54,9 @@ start)
 	done
 	echo "the object storage does not answer, see $dir/log" >&2
 	exit 1
+	;;
+certificates)
+	certificates "$2"
 	;;
 stop)
 	pid=$(cat "$2/pid")

@@ -97,11 +97,11 @@ func newPlan(s settings) plan {
 		{"agent", tools, "reads through the agent never go back while members fail", onlyLong(s, []step{
 			{name: "agent", run: `go run ./agent -server "$SERVER"`, needs: builtWithGo, cores: 1, jvm: jvmOptions{quick: true, record: s.long}, retry: timeoutsOfChecks},
 		}, step{name: "etcd-tests-through-agent", run: "peers/conformance/suite.sh agent", needs: []string{"package", "older-etcd"}, cores: 2, retry: timeoutsOfEtcdTests})},
-		{"backup", extended, "backups into a folder and an S3 server restore and verify", onlyLong(s, []step{
-			{name: "backups", run: `backup/run.sh "$SERVER" ` + pick(s, "-short", "-measure"), needs: []string{"package", "go-programs", "s3-server"},
+		{"backup", extended, "backups into a folder, S3, Azure and Google storage restore and verify", onlyLong(s, []step{
+			{name: "backups", run: `backup/run.sh "$SERVER" ` + pick(s, "-short", "-measure"), needs: []string{"package", "go-programs", "s3-server", "storage-emulators"},
 				requires: []requirement{curl, openssl, python}, cores: 1, jvm: recorded, retry: timeoutsOfChecks},
-			{name: "object-storage", run: "backup/check.sh " + prebuilt, needs: []string{"package", "s3-server"}, requires: []requirement{curl, python}, cores: 0.5},
-		}, step{name: "object-storage-tls", run: "TLS=1 backup/check.sh " + prebuilt, needs: []string{"package", "s3-server"}, cores: 0.5})},
+			{name: "object-storage", run: "backup/check.sh " + prebuilt, needs: []string{"package", "s3-server", "storage-emulators"}, requires: []requirement{curl, python}, cores: 0.5},
+		}, step{name: "object-storage-tls", run: "TLS=1 backup/check.sh " + prebuilt, needs: []string{"package", "s3-server", "storage-emulators"}, cores: 0.5})},
 		{"upgrade", reliability, "data of earlier releases opens; members roll forward and back under load", []step{
 			upgrade(lastRelease), upgrade(secondRelease), upgrade(firstRelease),
 		}},
@@ -187,6 +187,7 @@ func preparations(s settings) []step {
 		{name: "go-programs", run: "GOGC=400 go list -export ./... >/dev/null && ./cluster build", after: []string{"etcd"}},
 		{name: "kubernetes-programs", run: `[ -z "${K8S_PACKAGED:-}" ] || k8s/packaged.sh || echo "The programs are compiled instead."; k8s/build.sh`,
 			needs: []string{"etcd"}, requires: []requirement{gcc}},
+		{name: "storage-emulators", run: "backup/emulators.sh build", after: []string{"s3-server"}, requires: []requirement{curl, npm, openssl, python}},
 		{name: "s3-server", run: "backup/s3.sh build", after: []string{"go-programs"}},
 		{name: "older-etcd", run: `[ -x "$PEERS_BIN/3.6/common.test" ] && [ -x "$PEERS_BIN/etcdctl34" ] || peers/build.sh "$PEERS_BIN" older`},
 		{name: "etcd-3.5", run: `[ -x "$PEERS_BIN/3.5/etcdutl" ] || peers/build.sh "$PEERS_BIN" 3.5`},

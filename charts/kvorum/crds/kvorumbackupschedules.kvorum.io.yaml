@@ -54,15 +54,13 @@ spec:
     name: "v1alpha1"
     schema:
       openAPIV3Schema:
-        description: "A KvorumBackupSchedule takes backups of a cluster on a cron\
-          \ schedule, and sets how long they are kept and how often they are verified."
+        description: "A KvorumBackupSchedule takes backups of a cluster on a cron schedule, and sets how long they are kept and how often they are verified."
         properties:
           spec:
             description: "The desired state."
             properties:
               clusterRef:
-                description: "Name of the KvorumCluster in the same namespace. It\
-                  \ cannot be changed."
+                description: "Name of the KvorumCluster in the same namespace. It cannot be changed."
                 maxLength: 40
                 minLength: 1
                 type: "string"
@@ -70,15 +68,12 @@ spec:
                 description: "Which backups are kept."
                 properties:
                   keepFor:
-                    description: "How long to keep backups after they have completed,\
-                      \ for example 720h."
+                    description: "How long to keep backups after they have completed, for example 720h."
                     maxLength: 32
                     pattern: "^([0-9]{1,6}(ms|s|m|h))+$"
                     type: "string"
                   keepLast:
-                    description: "How many successful backups to keep, for example\
-                      \ 14. A backup is kept if this or keepFor covers it. The newest\
-                      \ backup and the newest verified one are always kept."
+                    description: "How many successful backups to keep, for example 14. A backup is kept if this or keepFor covers it. The newest backup and the newest verified one are always kept."
                     maximum: 1000
                     minimum: 1
                     type: "integer"
@@ -87,40 +82,68 @@ spec:
                 - message: "retention requires keepLast or keepFor"
                   rule: "has(self.keepLast) || has(self.keepFor)"
               schedule:
-                description: "A cron expression with five fields (minute, hour, day\
-                  \ of month, month, day of week), for example 0 3 * * * for every\
-                  \ night at 03:00."
+                description: "A cron expression with five fields (minute, hour, day of month, month, day of week), for example 0 3 * * * for every night at 03:00."
                 maxLength: 128
                 minLength: 1
                 type: "string"
               startingDeadlineSeconds:
-                description: "A backup is skipped if it cannot start within this many\
-                  \ seconds of its scheduled time. Default: it starts however late\
-                  \ it is."
+                description: "A backup is skipped if it cannot start within this many seconds of its scheduled time. Default: it starts however late it is."
                 maximum: 31536000
                 minimum: 10
                 type: "integer"
               suspend:
                 default: false
-                description: "Whether new backups are suspended. Retention still deletes\
-                  \ old backups. Default: false."
+                description: "Whether new backups are suspended. Retention still deletes old backups. Default: false."
                 type: "boolean"
               template:
                 description: "The settings of each backup."
                 properties:
                   deletionPolicy:
                     default: "Delete"
-                    description: "Whether the stored data is deleted (Delete) or kept\
-                      \ (Retain) when a KvorumBackup is deleted, whether by you or\
-                      \ by retention. Default: Delete."
+                    description: "Whether the stored data is deleted (Delete) or kept (Retain) when a KvorumBackup is deleted, whether by you or by retention. Default: Delete."
                     enum:
                     - "Delete"
                     - "Retain"
                     type: "string"
                   destination:
-                    description: "Where the backups are stored. Default: the cluster's\
-                      \ spec.backup.destination."
+                    description: "Where the backups are stored. Default: the cluster's spec.backup.destination."
                     properties:
+                      azure:
+                        description: "A container in Azure Blob Storage. It needs version 0.4.0 or later."
+                        properties:
+                          account:
+                            description: "Name of the storage account."
+                            maxLength: 24
+                            pattern: "^[a-z0-9]{3,24}$"
+                            type: "string"
+                          caSecretRef:
+                            description: "Name of a Secret with the CA certificate of the endpoint, under the key ca.crt. Default: the system's trusted CAs."
+                            maxLength: 253
+                            type: "string"
+                          container:
+                            description: "Name of the container, which must exist."
+                            maxLength: 63
+                            minLength: 3
+                            pattern: "^[a-z0-9]+(-[a-z0-9]+)*$"
+                            type: "string"
+                          credentialsSecretRef:
+                            description: "Name of a Secret with AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN. Default: the workload identity of backup.serviceAccountName."
+                            maxLength: 253
+                            type: "string"
+                          endpoint:
+                            description: "URL of the account's Blob service. Default: https://ACCOUNT.blob.core.windows.net."
+                            maxLength: 512
+                            pattern: "^(https?://[!-~]+)?$"
+                            type: "string"
+                          prefix:
+                            description: "Path within the container, for example shop/demo. Each cluster needs its own."
+                            maxLength: 512
+                            pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
+                            type: "string"
+                        required:
+                        - "account"
+                        - "container"
+                        type: "object"
                       gcs:
                         description: "A bucket in Google Cloud Storage."
                         properties:
@@ -131,13 +154,16 @@ spec:
                             pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                             type: "string"
                           credentialsSecretRef:
-                            description: "Name of a Secret with an HMAC key, stored\
-                              \ as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
+                            description: "Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: the workload identity of backup.serviceAccountName, which needs version 0.4.0 or later."
                             maxLength: 253
                             type: "string"
+                          endpoint:
+                            description: "URL of a private or regional endpoint. Default: https://storage.googleapis.com."
+                            maxLength: 512
+                            pattern: "^(https?://[!-~]+)?$"
+                            type: "string"
                           prefix:
-                            description: "Path within the bucket, for example shop/demo.\
-                              \ Each cluster needs its own."
+                            description: "Path within the bucket, for example shop/demo. Each cluster needs its own."
                             maxLength: 512
                             pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
                             type: "string"
@@ -148,14 +174,12 @@ spec:
                         description: "A directory on a PVC."
                         properties:
                           claimName:
-                            description: "Name of a PVC in this namespace. Every node\
-                              \ that runs backup Jobs must be able to mount it."
+                            description: "Name of a PVC in this namespace. Every node that runs backup Jobs must be able to mount it."
                             maxLength: 253
                             minLength: 1
                             type: "string"
                           path:
-                            description: "Directory within the volume, for example\
-                              \ shop/demo. Each cluster needs its own."
+                            description: "Directory within the volume, for example shop/demo. Each cluster needs its own."
                             maxLength: 512
                             pattern: "^[^\\x00-\\x1f\\x7f]*$"
                             type: "string"
@@ -172,31 +196,29 @@ spec:
                             pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                             type: "string"
                           caSecretRef:
-                            description: "Name of a Secret with the CA certificate\
-                              \ of the endpoint, under the key ca.crt. Default: the\
-                              \ system's trusted CAs."
+                            description: "Name of a Secret with the CA certificate of the endpoint, under the key ca.crt. Default: the system's trusted CAs."
                             maxLength: 253
                             type: "string"
                           credentialsSecretRef:
-                            description: "Name of a Secret with AWS_ACCESS_KEY_ID,\
-                              \ AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN."
+                            description: "Name of a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN. Default: the IAM role of backup.serviceAccountName."
                             maxLength: 253
                             type: "string"
                           endpoint:
-                            description: "URL of the S3 endpoint, for example https://s3.example:9000.\
-                              \ Default: Amazon S3."
+                            description: "URL of the S3 endpoint, for example https://s3.example:9000. Default: Amazon S3."
                             maxLength: 512
                             pattern: "^(https?://[!-~]+)?$"
                             type: "string"
+                          kmsKeyID:
+                            description: "ID or ARN of the KMS key for server-side encryption. It needs version 0.4.0 or later."
+                            maxLength: 2048
+                            pattern: "^[^\\x00-\\x1f\\x7f]*$"
+                            type: "string"
                           pathStyle:
                             default: false
-                            description: "Whether the bucket name is part of the URL's\
-                              \ path instead of its host name. Most self-hosted storage\
-                              \ needs this. Default: false."
+                            description: "Whether the bucket name is part of the URL's path instead of its host name. Most self-hosted storage needs this. Default: false."
                             type: "boolean"
                           prefix:
-                            description: "Path within the bucket, for example shop/demo.\
-                              \ Each cluster needs its own."
+                            description: "Path within the bucket, for example shop/demo. Each cluster needs its own."
                             maxLength: 512
                             pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
                             type: "string"
@@ -204,25 +226,28 @@ spec:
                             description: "Region of the bucket, for example eu-central-1."
                             maxLength: 64
                             type: "string"
+                          serverSideEncryption:
+                            description: "The encryption that uploads ask for: AES256, aws:kms or aws:kms:dsse. It needs version 0.4.0 or later. Default: aws:kms if kmsKeyID is set, or else the bucket's default."
+                            maxLength: 16
+                            pattern: "^(AES256|aws:kms|aws:kms:dsse)?$"
+                            type: "string"
                         required:
                         - "bucket"
                         type: "object"
+                        x-kubernetes-validations:
+                        - message: "serverSideEncryption AES256 uses no kmsKeyID"
+                          rule: "!has(self.kmsKeyID) || !has(self.serverSideEncryption) || self.serverSideEncryption != 'AES256'"
                     type: "object"
                     x-kubernetes-validations:
-                    - message: "a destination must have exactly one of s3, gcs and\
-                        \ pvc"
-                      rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.pvc)\
-                        \ ? 1 : 0) == 1"
+                    - message: "a destination must have exactly one of s3, gcs, azure and pvc"
+                      rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.pvc) ? 1 : 0) == 1"
                   encryptionKeySecretRef:
-                    description: "Name of a Secret with the encryption key. It requires\
-                      \ destination. If destination is not set, the cluster's key\
-                      \ is used."
+                    description: "Name of a Secret with the encryption key. It requires destination. If destination is not set, the cluster's key is used."
                     maxLength: 253
                     type: "string"
                   type:
                     default: "Full"
-                    description: "The type of the backups: Full, or Delta for incremental\
-                      \ backups. Default: Full."
+                    description: "The type of the backups: Full, or Delta for incremental backups. Default: Full."
                     enum:
                     - "Delta"
                     - "Full"
@@ -233,17 +258,14 @@ spec:
                   rule: "!has(self.encryptionKeySecretRef) || has(self.destination)"
               timeZone:
                 default: "UTC"
-                description: "Time zone of the schedule, for example Europe/Berlin.\
-                  \ Default: UTC."
+                description: "Time zone of the schedule, for example Europe/Berlin. Default: UTC."
                 maxLength: 64
                 type: "string"
               verify:
-                description: "How often a backup is verified by restoring it. Default:\
-                  \ never."
+                description: "How often a backup is verified by restoring it. Default: never."
                 properties:
                   every:
-                    description: "Verifies every Nth backup. With 1, all backups are\
-                      \ verified."
+                    description: "Verifies every Nth backup. With 1, all backups are verified."
                     maximum: 1000
                     minimum: 1
                     type: "integer"
@@ -266,8 +288,7 @@ spec:
                 maxLength: 253
                 type: "string"
               lastScheduleTime:
-                description: "The last scheduled time for which a backup was started\
-                  \ or recorded as missed."
+                description: "The last scheduled time for which a backup was started or recorded as missed."
                 maxLength: 64
                 type: "string"
               lastSuccessfulBackup:
@@ -283,8 +304,7 @@ spec:
                 maxLength: 2048
                 type: "string"
               missedRuns:
-                description: "The number of scheduled times for which no backup was\
-                  \ taken."
+                description: "The number of scheduled times for which no backup was taken."
                 type: "integer"
               nextScheduleTime:
                 description: "The next scheduled time."
@@ -294,14 +314,12 @@ spec:
                 description: "The generation of the spec that was last reconciled."
                 type: "integer"
               runs:
-                description: "The number of backups started since the schedule was\
-                  \ created."
+                description: "The number of backups started since the schedule was created."
                 type: "integer"
             type: "object"
         type: "object"
         x-kubernetes-validations:
-        - message: "the name must have at most 52 characters, so that the names of\
-            \ its backups fit"
+        - message: "the name must have at most 52 characters, so that the names of its backups fit"
           rule: "size(self.metadata.name) <= 52"
         - message: "spec cannot be removed"
           rule: "has(self.spec) || !has(oldSelf.spec)"

@@ -46,8 +46,7 @@ spec:
     name: "v1alpha1"
     schema:
       openAPIV3Schema:
-        description: "A KvorumMember represents one member of a cluster. The operator\
-          \ manages it. Delete it to have the member replaced."
+        description: "A KvorumMember represents one member of a cluster. The operator manages it. Delete it to have the member replaced."
         properties:
           spec:
             description: "The desired state."
@@ -57,30 +56,25 @@ spec:
                 maxLength: 40
                 type: "string"
               clusterToken:
-                description: "A token that distinguishes the volumes of clusters that\
-                  \ have the same name."
+                description: "A token that distinguishes the volumes of clusters that have the same name."
                 maxLength: 128
                 type: "string"
               initialPeers:
-                description: "The initial cluster members, as NAME=URL. It is written\
-                  \ once, when the member is added to the cluster."
+                description: "The initial cluster members, as NAME=URL. It is written once, when the member is added to the cluster."
                 items:
                   maxLength: 512
                   type: "string"
                 maxItems: 32
                 type: "array"
               joinMode:
-                description: "How the member first starts: Seed (alone and empty),\
-                  \ Join (joins a cluster that has added it) or RestoreSeed (alone,\
-                  \ from a backup)."
+                description: "How the member first starts: Seed (alone and empty), Join (joins a cluster that has added it) or RestoreSeed (alone, from a backup)."
                 enum:
                 - "Join"
                 - "RestoreSeed"
                 - "Seed"
                 type: "string"
               memberName:
-                description: "The member's name, CLUSTER-ORDINAL. A replacement gets\
-                  \ a new name, as the cluster's status.nextMemberOrdinal describes."
+                description: "The member's name, CLUSTER-ORDINAL. A replacement gets a new name, as the cluster's status.nextMemberOrdinal describes."
                 maxLength: 63
                 type: "string"
               ordinal:
@@ -107,22 +101,15 @@ spec:
             type: "object"
             x-kubernetes-validations:
             - message: "a member's identity cannot be changed"
-              rule: "self.clusterName == oldSelf.clusterName && self.memberName ==\
-                \ oldSelf.memberName && self.ordinal == oldSelf.ordinal && self.clusterToken\
-                \ == oldSelf.clusterToken && self.joinMode == oldSelf.joinMode &&\
-                \ self.peerURL == oldSelf.peerURL && self.volumeClaimName == oldSelf.volumeClaimName\
-                \ && (!has(oldSelf.initialPeers) || size(oldSelf.initialPeers) ==\
-                \ 0 || (has(self.initialPeers) && self.initialPeers == oldSelf.initialPeers))"
+              rule: "self.clusterName == oldSelf.clusterName && self.memberName == oldSelf.memberName && self.ordinal == oldSelf.ordinal && self.clusterToken == oldSelf.clusterToken && self.joinMode == oldSelf.joinMode && self.peerURL == oldSelf.peerURL && self.volumeClaimName == oldSelf.volumeClaimName && (!has(oldSelf.initialPeers) || size(oldSelf.initialPeers) == 0 || (has(self.initialPeers) && self.initialPeers == oldSelf.initialPeers))"
           status:
             description: "The observed state. Only the operator writes it."
             properties:
               attempts:
-                description: "How many times the pod has been re-created since the\
-                  \ member was last healthy."
+                description: "How many times the pod has been re-created since the member was last healthy."
                 type: "integer"
               caughtUp:
-                description: "The number of consecutive checks in which the member\
-                  \ had little lag. A learner is promoted after several."
+                description: "The number of consecutive checks in which the member had little lag. A learner is promoted after several."
                 type: "integer"
               conditions:
                 description: "The conditions of the member."
@@ -133,13 +120,11 @@ spec:
                       maxLength: 64
                       type: "string"
                     message:
-                      description: "A human-readable explanation of the status, and\
-                        \ what to do about it."
+                      description: "A human-readable explanation of the status, and what to do about it."
                       maxLength: 2048
                       type: "string"
                     observedGeneration:
-                      description: "The generation of the resource that the condition\
-                        \ describes."
+                      description: "The generation of the resource that the condition describes."
                       type: "integer"
                     reason:
                       description: "A machine-readable reason for the status."
@@ -167,13 +152,10 @@ spec:
                 - "type"
                 x-kubernetes-list-type: "map"
               failsAlone:
-                description: "True if the member is unhealthy although another member\
-                  \ is healthy with the same pod template. A rolling update is then\
-                  \ not the cause."
+                description: "True if the member is unhealthy although another member is healthy with the same pod template. A rolling update is then not the cause."
                 type: "boolean"
               lagEntries:
-                description: "How many Raft log entries the member lags behind the\
-                  \ leader."
+                description: "How many Raft log entries the member lags behind the leader."
                 type: "integer"
               lastOutOfMemory:
                 description: "When the member's container last ran out of memory."
@@ -184,8 +166,7 @@ spec:
                 maxLength: 64
                 type: "string"
               memberID:
-                description: "The member ID, in hexadecimal. Empty until the member\
-                  \ has been added to the cluster."
+                description: "The member ID, in hexadecimal. Empty until the member has been added to the cluster."
                 maxLength: 16
                 type: "string"
               nodeName:
@@ -229,13 +210,11 @@ spec:
                 - "Voter"
                 type: "string"
               templateHash:
-                description: "Hash of the template that the member's pod was created\
-                  \ from."
+                description: "Hash of the template that the member's pod was created from."
                 maxLength: 128
                 type: "string"
               unhealthySince:
-                description: "When the member was first observed as unhealthy. Empty\
-                  \ while it is healthy."
+                description: "When the member was first observed as unhealthy. Empty while it is healthy."
                 maxLength: 64
                 type: "string"
               version:

@@ -37,8 +37,7 @@ spec:
     name: "v1alpha1"
     schema:
       openAPIV3Schema:
-        description: "A KvorumOperation requests a one-time task on a cluster. Set\
-          \ spec.clusterRef and exactly one task. It is immutable, but can be deleted."
+        description: "A KvorumOperation requests a one-time task on a cluster. Set spec.clusterRef and exactly one task. It is immutable, but can be deleted."
         properties:
           spec:
             description: "The desired state."
@@ -51,15 +50,13 @@ spec:
                 description: "Removes old revisions of keys."
                 properties:
                   revision:
-                    description: "Revisions before this one are removed. Default:\
-                      \ the newest revision."
+                    description: "Revisions before this one are removed. Default: the newest revision."
                     minimum: 1
                     type: "integer"
                 type: "object"
               deadlineSeconds:
                 default: 3600
-                description: "How many seconds the operation may take without progress\
-                  \ of a member before it fails. Default: 3600."
+                description: "How many seconds the operation may take without progress of a member before it fails. Default: 3600."
                 maximum: 2147483647
                 minimum: 1
                 type: "integer"
@@ -75,61 +72,47 @@ spec:
                     type: "array"
                 type: "object"
               follow:
-                description: "Turns a cluster that has data into a standby of spec.standby.\
-                  \ It fails and changes nothing unless the source has the same data."
+                description: "Turns a cluster that has data into a standby of spec.standby. It fails and changes nothing unless the source has the same data."
                 properties:
                   promotedRevision:
-                    description: "For a promoted cluster, its status.standby.promotedRevision.\
-                      \ With another value the operation is rejected, so that an old\
-                      \ manifest cannot undo a promotion."
+                    description: "For a promoted cluster, its status.standby.promotedRevision. With another value the operation is rejected, so that an old manifest cannot undo a promotion."
                     minimum: 0
                     type: "integer"
                 type: "object"
               promote:
-                description: "Promotes a standby, so that it accepts writes. It fails\
-                  \ and changes nothing while the source still changes."
+                description: "Promotes a standby, so that it accepts writes. It fails and changes nothing while the source still changes."
                 properties:
                   force:
                     default: false
-                    description: "Promotes without asking the source, after a disaster.\
-                      \ Writes that the standby has not received are lost. Default:\
-                      \ false."
+                    description: "Promotes without asking the source, after a disaster. Writes that the standby has not received are lost. Default: false."
                     type: "boolean"
                 type: "object"
               recoverQuorum:
-                description: "Recovers from a permanent loss of quorum, starting from\
-                  \ one surviving member. Writes that this member does not have are\
-                  \ lost."
+                description: "Recovers from a permanent loss of quorum, starting from one surviving member. Writes that this member does not have are lost."
                 properties:
                   acknowledgeDataLoss:
                     description: "Must be true, to confirm that writes may be lost."
                     type: "boolean"
                   minRevision:
-                    description: "The recovery is rejected if the survivor's revision\
-                      \ is lower than this."
+                    description: "The recovery is rejected if the survivor's revision is lower than this."
                     minimum: 1
                     type: "integer"
                   survivor:
-                    description: "Name of the member to recover from. The cluster's\
-                      \ status.survivors compares the candidates. Default: the member\
-                      \ with the most data."
+                    description: "Name of the member to recover from. The cluster's status.survivors compares the candidates. Default: the member with the most data."
                     maxLength: 63
                     type: "string"
                 required:
                 - "acknowledgeDataLoss"
                 type: "object"
                 x-kubernetes-validations:
-                - message: "set acknowledgeDataLoss: writes that the survivor does\
-                    \ not have are lost"
+                - message: "set acknowledgeDataLoss: writes that the survivor does not have are lost"
                   rule: "self.acknowledgeDataLoss"
               replaceMember:
                 description: "Replaces a member with a new one that has a new PVC."
                 properties:
                   keepVolume:
                     default: false
-                    description: "Whether the member's PVC is kept, with the label\
-                      \ kvorum.io/former-member-id. The cluster never uses it again.\
-                      \ Default: false."
+                    description: "Whether the member's PVC is kept, with the label kvorum.io/former-member-id. The cluster never uses it again. Default: false."
                     type: "boolean"
                   member:
                     description: "Name of the member to replace."
@@ -149,26 +132,22 @@ spec:
                     maxItems: 16
                     type: "array"
                   reason:
-                    description: "The reason for the restart, which appears in the\
-                      \ Events."
+                    description: "The reason for the restart, which appears in the Events."
                     maxLength: 256
                     type: "string"
                 type: "object"
               restoreInPlace:
-                description: "Replaces the cluster's data with a backup. Writes after\
-                  \ the backup are lost."
+                description: "Replaces the cluster's data with a backup. Writes after the backup are lost."
                 properties:
                   acknowledgeDataLoss:
-                    description: "Must be true, to confirm that writes after the backup\
-                      \ are lost."
+                    description: "Must be true, to confirm that writes after the backup are lost."
                     type: "boolean"
                   backupRef:
                     description: "Name of the KvorumBackup."
                     maxLength: 253
                     type: "string"
                   revision:
-                    description: "The last revision to restore. Default: the whole\
-                      \ backup."
+                    description: "The last revision to restore. Default: the whole backup."
                     minimum: 1
                     type: "integer"
                 required:
@@ -182,9 +161,7 @@ spec:
                 description: "Issues new certificates."
                 properties:
                   kind:
-                    description: "What to rotate: Leaf (the members' certificates)\
-                      \ or CertificateAuthority (the CA, and then all certificates\
-                      \ that it has issued)."
+                    description: "What to rotate: Leaf (the members' certificates) or CertificateAuthority (the CA, and then all certificates that it has issued)."
                     enum:
                     - "CertificateAuthority"
                     - "Leaf"
@@ -196,21 +173,18 @@ spec:
                 description: "Transfers the leadership to another member."
                 properties:
                   to:
-                    description: "Name of the member that should become the leader.\
-                      \ Default: the operator chooses."
+                    description: "Name of the member that should become the leader. Default: the operator chooses."
                     maxLength: 63
                     type: "string"
                 type: "object"
               ttlSecondsAfterFinished:
                 default: 86400
-                description: "How many seconds after it has finished the operation\
-                  \ is deleted. Default: 86400."
+                description: "How many seconds after it has finished the operation is deleted. Default: 86400."
                 maximum: 2147483647
                 minimum: 0
                 type: "integer"
               verifyBackup:
-                description: "Restores a backup into a temporary directory and compares\
-                  \ it with the data that was backed up."
+                description: "Restores a backup into a temporary directory and compares it with the data that was backed up."
                 properties:
                   backupRef:
                     description: "Name of the KvorumBackup."
@@ -225,12 +199,8 @@ spec:
             x-kubernetes-validations:
             - message: "an operation cannot be changed"
               rule: "self == oldSelf"
-            - message: "an operation must have exactly one task, such as restart or\
-                \ compact"
-              rule: "[has(self.transferLeader), has(self.restart), has(self.replaceMember),\
-                \ has(self.defragment), has(self.compact), has(self.rotateCertificates),\
-                \ has(self.recoverQuorum), has(self.restoreInPlace), has(self.verifyBackup),\
-                \ has(self.promote), has(self.follow)].filter(x, x).size() == 1"
+            - message: "an operation must have exactly one task, such as restart or compact"
+              rule: "[has(self.transferLeader), has(self.restart), has(self.replaceMember), has(self.defragment), has(self.compact), has(self.rotateCertificates), has(self.recoverQuorum), has(self.restoreInPlace), has(self.verifyBackup), has(self.promote), has(self.follow)].filter(x, x).size() == 1"
           status:
             description: "The observed state. Only the operator writes it."
             properties:
@@ -246,8 +216,7 @@ spec:
                 description: "The generation of the spec that was last reconciled."
                 type: "integer"
               phase:
-                description: "The phase of the operation. Succeeded, Failed and Rejected\
-                  \ are final. Rejected means that nothing was changed."
+                description: "The phase of the operation. Succeeded, Failed and Rejected are final. Rejected means that nothing was changed."
                 enum:
                 - "Failed"
                 - "Pending"
@@ -256,8 +225,7 @@ spec:
                 - "Succeeded"
                 type: "string"
               reached:
-                description: "The result of a recovery or a restore, while the cluster\
-                  \ scales up again."
+                description: "The result of a recovery or a restore, while the cluster scales up again."
                 maxLength: 2048
                 type: "string"
               startedAt:

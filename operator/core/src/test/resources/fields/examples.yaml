@@ -3,11 +3,14 @@
 # An example with the word DESTINATION is repeated for each pair of destinations.
 destinations:
   s3:
-  - s3: {bucket: one, prefix: a, endpoint: "https://a.example", region: a, pathStyle: true, caSecretRef: a, credentialsSecretRef: a}
-  - s3: {bucket: two, prefix: b, endpoint: "https://b.example:9000", region: b, pathStyle: false, caSecretRef: b, credentialsSecretRef: b}
+  - s3: {bucket: one, prefix: a, endpoint: "https://a.example", region: a, pathStyle: true, serverSideEncryption: "aws:kms", kmsKeyID: a, caSecretRef: a, credentialsSecretRef: a}
+  - s3: {bucket: two, prefix: b, endpoint: "https://b.example:9000", region: b, pathStyle: false, serverSideEncryption: "aws:kms:dsse", kmsKeyID: b, caSecretRef: b, credentialsSecretRef: b}
   gcs:
-  - gcs: {bucket: one, prefix: a, credentialsSecretRef: a}
-  - gcs: {bucket: two, prefix: b, credentialsSecretRef: b}
+  - gcs: {bucket: one, prefix: a, endpoint: "https://a.example", credentialsSecretRef: a}
+  - gcs: {bucket: two, prefix: b, endpoint: "https://b.example", credentialsSecretRef: b}
+  azure:
+  - azure: {account: one, container: one, prefix: a, endpoint: "https://a.example", caSecretRef: a, credentialsSecretRef: a}
+  - azure: {account: two, container: two, prefix: b, endpoint: "https://b.example", caSecretRef: b, credentialsSecretRef: b}
   pvc:
   - pvc: {claimName: a, path: a}
   - pvc: {claimName: b, path: b}
@@ -127,8 +130,8 @@ KvorumCluster:
   empty: [{bootstrap: {empty: true}}, {bootstrap: {empty: false}}]
   claim: [{bootstrap: {volumeClaim: data-c-0-aa}}, {bootstrap: {volumeClaim: data-c-1-bb}}]
   recovery:
-  - bootstrap: {recovery: {backupRef: a, encryptionKeySecretRef: a, target: {revision: 1}, revisionBump: 1, markCompacted: false}}
-  - bootstrap: {recovery: {backupRef: b, encryptionKeySecretRef: b, target: {revision: 2}, revisionBump: 2, markCompacted: true}}
+  - bootstrap: {recovery: {backupRef: a, encryptionKeySecretRef: a, target: {revision: 1}, asOf: "2026-01-01T00:00:00Z", revisionBump: 1, markCompacted: false}}
+  - bootstrap: {recovery: {backupRef: b, encryptionKeySecretRef: b, target: {revision: 2}, asOf: "2026-01-02T00:00:00Z", revisionBump: 2, markCompacted: true}}
   location:
   - bootstrap: {recovery: {location: "s3://one", source: DESTINATION, target: {time: "2026-01-01T00:00:00Z"}}}
   - bootstrap: {recovery: {location: "s3://two", source: DESTINATION, target: {time: "2026-01-02T00:00:00Z"}}}

@@ -36,6 +36,33 @@
         protocol: "TCP"
       - port: 443
         protocol: "TCP"
+    - ports:
+      - port: 443
+        protocol: "TCP"
+    - ports:
+      - port: 80
+        protocol: "TCP"
+      to:
+      - ipBlock:
+          cidr: "169.254.170.23/32"
+      - ipBlock:
+          cidr: "fd00:ec2::23/128"
+    - ports:
+      - port: 80
+        protocol: "TCP"
+      - port: 8080
+        protocol: "TCP"
+      to:
+      - ipBlock:
+          cidr: "169.254.169.254/32"
+    - ports:
+      - port: 987
+        protocol: "TCP"
+      - port: 988
+        protocol: "TCP"
+      to:
+      - ipBlock:
+          cidr: "169.254.169.252/32"
     ingress:
     - from:
       - podSelector:
@@ -135,6 +162,33 @@
         protocol: "TCP"
       - port: 443
         protocol: "TCP"
+    - ports:
+      - port: 443
+        protocol: "TCP"
+    - ports:
+      - port: 80
+        protocol: "TCP"
+      to:
+      - ipBlock:
+          cidr: "169.254.170.23/32"
+      - ipBlock:
+          cidr: "fd00:ec2::23/128"
+    - ports:
+      - port: 80
+        protocol: "TCP"
+      - port: 8080
+        protocol: "TCP"
+      to:
+      - ipBlock:
+          cidr: "169.254.169.254/32"
+    - ports:
+      - port: 987
+        protocol: "TCP"
+      - port: 988
+        protocol: "TCP"
+      to:
+      - ipBlock:
+          cidr: "169.254.169.252/32"
     podSelector:
       matchExpressions:
       - key: "kvorum.io/backup-job"

@@ -115,11 +115,12 @@ final class CrdGeneration {
     return definition;
   }
 
-  /** Returns the YAML, with numbers formatted as the API server does. */
+  /** Returns the YAML, with numbers formatted as the API server does, and strings on one line. */
   @SuppressWarnings("deprecation")
   static String yaml(CustomResourceDefinition definition) {
     return Serialization.asYaml(
-        whole(Serialization.jsonMapper().convertValue(definition, Object.class)));
+            whole(Serialization.jsonMapper().convertValue(definition, Object.class)))
+        .replaceAll("\\\\\n *(\\\\(?= ))?", "");
   }
 
   /** Returns the upstream documentation of a field, or null for one of Kvorum's own. */

@@ -66,6 +66,8 @@ final class BackupRun {
 
   /** The object has come back without its status, and the pass has started from the copy in its annotation. */
   void restored(StoredStatus stored) {
+    // An edited annotation must not choose the identity of a Job.
+    status.serviceAccountName("");
     pass.requeue = Pass.PROMPT;
     if (status.artefact() == null) {
       return;
@@ -109,6 +111,7 @@ final class BackupRun {
     KvorumCluster cluster = seen.cluster().orElseThrow();
     status.destination(destination.orElseThrow());
     status.encryptionKeySecretRef(key);
+    status.serviceAccountName(own.map(BackupSpec::serviceAccountName).orElse(""));
     RunType.Choice choice = RunType.choose(spec.type(), own, status.destination(), status.encryptionKeySecretRef(), cluster.getStatus().clusterID(), seen.backups());
     status.type(choice.type());
     status.startedAt(Api.time(at));
@@ -224,6 +227,9 @@ final class BackupRun {
     record(result);
     pass.condition(KvorumBackupStatus.COMPLETED, Condition.Status.TRUE, "Published", "");
     pass.event(EventReason.BACKUP_COMPLETED, "revision " + result.toRevision() + ", " + status.size() + ", of which " + Sizes.text(result.newBytes()) + " were new");
+    if (!result.lockWarning().isEmpty()) {
+      pass.event(EventReason.BACKUP_NOT_LOCKED, result.lockWarning());
+    }
   }
 
   /** Puts a stored backup into the status, and goes on to its verification or to its end. */

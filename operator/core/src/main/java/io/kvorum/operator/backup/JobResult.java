@@ -17,12 +17,15 @@ import java.util.Optional;
  * @param sha256 of the manifest
  * @param clusterID as statuses show it: without leading zeros
  * @param previous id of the backup that a delta builds on
+ * @param lockWarning why files of the backup may not be locked in a bucket that locks objects
+ * @param deferred the backup is to be deleted, but the storage still locks it
  */
 @JsonIgnoreProperties(ignoreUnknown = true)
 public record JobResult(
     boolean ok, String command, String reason, String message, String id, String type, String uri, String sha256, long sizeBytes, long newBytes,
     long fromRevision, long toRevision, String clusterID, String version, long contentHash, long contentHashRevision, long contentHashCompactRevision,
-    String previous, String previousSha256, String member, double seconds, long restoredRevision, boolean hashMatched, String toTime) {
+    String previous, String previousSha256, String member, double seconds, long restoredRevision, boolean hashMatched, String toTime, String lockWarning,
+    boolean deferred) {
   /** Reason: the chain cannot take a delta any more. */
   public static final String DELTA_GAP = "DeltaGap";
 
@@ -61,6 +64,7 @@ public record JobResult(
     previousSha256 = text(previousSha256);
     member = text(member);
     toTime = text(toTime);
+    lockWarning = text(lockWarning);
   }
 
   private static String text(String given) {

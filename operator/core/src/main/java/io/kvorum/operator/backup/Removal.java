@@ -79,7 +79,8 @@ final class Removal {
   private void afterwards(JobState job) {
     boolean gone = job.result().map(result -> result.ok() || result.reason().equals(JobResult.NOT_FOUND)).orElse(false);
     if (gone) {
-      pass.event(EventReason.BACKUP_DELETED, "the stored data of this backup was deleted");
+      boolean locked = job.result().orElseThrow().deferred();
+      pass.event(EventReason.BACKUP_DELETED, locked ? "the storage still locks this backup; a later deletion in its repository removes the data" : "the stored data of this backup was deleted");
       pass.act(new BackupAction.Release());
     } else if (pass.status.attempts() >= ATTEMPTS) {
       // The credentials may be gone as well.

@@ -3,6 +3,7 @@ package io.kvorum.operator.desired;
 import io.fabric8.kubernetes.api.model.IntOrString;
 import io.fabric8.kubernetes.api.model.LabelSelector;
 import io.fabric8.kubernetes.api.model.LabelSelectorBuilder;
+import io.fabric8.kubernetes.api.model.networking.v1.IPBlockBuilder;
 import io.fabric8.kubernetes.api.model.networking.v1.NetworkPolicy;
 import io.fabric8.kubernetes.api.model.networking.v1.NetworkPolicyBuilder;
 import io.fabric8.kubernetes.api.model.networking.v1.NetworkPolicyEgressRule;
@@ -107,13 +108,49 @@ public final class NetworkPolicies {
     List<NetworkPolicyPort> anywhere = new ArrayList<>(DNS);
     anywhere.addAll(bucketPorts(cluster));
     anywhere.addAll(otherPorts);
-    return List.of(
-        new NetworkPolicyEgressRule(memberPorts, List.of(local(memberPods(cluster)))),
-        new NetworkPolicyEgressRule(anywhere, List.of()));
+    return Stream.concat(
+            Stream.of(
+                new NetworkPolicyEgressRule(memberPorts, List.of(local(memberPods(cluster)))),
+                new NetworkPolicyEgressRule(anywhere, List.of())),
+            buckets(cluster).flatMap(NetworkPolicies::identityEndpoints).distinct())
+        .toList();
+  }
+
+  /** Where a pod without static credentials gets a token. */
+  private static Stream<NetworkPolicyEgressRule> identityEndpoints(BackupSpec.Destination bucket) {
+    if (!bucket.credentialsSecretRef().isEmpty()) {
+      return Stream.empty();
+    }
+    if (bucket.gcs() != null) {
+      // GKE's metadata server, with and without Dataplane V2.
+      return Stream.of(
+          to(tcp(HTTP, 8080), "169.254.169.254/32"), to(tcp(987, 988), "169.254.169.252/32"));
+    }
+    // AWS STS and Microsoft Entra ID have no fixed addresses, but the EKS Pod Identity agent has.
+    return bucket.s3() == null
+        ? Stream.of(to(tcp(HTTPS)))
+        : Stream.of(to(tcp(HTTPS)), to(tcp(HTTP), "169.254.170.23/32", "fd00:ec2::23/128"));
+  }
+
+  private static NetworkPolicyEgressRule to(List<NetworkPolicyPort> ports, String... networks) {
+    return new NetworkPolicyEgressRule(
+        ports,
+        Stream.of(networks)
+            .map(
+                cidr ->
+                    new NetworkPolicyPeer(new IPBlockBuilder().withCidr(cidr).build(), null, null))
+            .toList());
   }
 
   /** A policy cannot name a host, so it opens a bucket's port to every address. */
   private static List<NetworkPolicyPort> bucketPorts(KvorumCluster cluster) {
+    return buckets(cluster)
+        .map(bucket -> port("TCP", portOf(bucket.endpoint())))
+        .distinct()
+        .toList();
+  }
+
+  private static Stream<BackupSpec.Destination> buckets(KvorumCluster cluster) {
     return Stream.of(
             Optional.ofNullable(cluster.getSpec().backup()).map(BackupSpec::destination),
             Optional.ofNullable(cluster.getSpec().bootstrap())
@@ -123,11 +160,7 @@ public final class NetworkPolicies {
                 .map(BootstrapSpec::etcdSnapshot)
                 .map(BootstrapSpec.EtcdSnapshot::source))
         .flatMap(Optional::stream)
-        .filter(destination -> destination.pvc() == null)
-        .map(destination -> destination.s3() == null ? HTTPS : portOf(destination.s3().endpoint()))
-        .distinct()
-        .map(port -> port("TCP", port))
-        .toList();
+        .filter(destination -> destination.pvc() == null);
   }
 
   /** The ports of a standby's source. They stay open after the promotion, for a failback. */

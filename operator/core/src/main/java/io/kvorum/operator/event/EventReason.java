@@ -82,6 +82,7 @@ public enum EventReason {
   BACKUP_VERIFICATION_FAILED(true),
   BACKUP_DELETED(false),
   BACKUP_ARTEFACT_KEPT(true),
+  BACKUP_NOT_LOCKED(true),
   BACKUP_RUN_MISSED(true),
   BACKUP_WANTED(false),
   RESTORING(true),

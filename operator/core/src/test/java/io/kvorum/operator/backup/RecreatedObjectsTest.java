@@ -359,6 +359,22 @@ class RecreatedObjectsTest {
   }
 
   @Test
+  void aBackupWhoseDeletionIsDeferredIsNotAdopted() {
+    repositoryHolds("monday-0000000a c1");
+    world.listing = world.listing.replace("\"type\"", "\"deferred\":true,\"type\"");
+    assertThat(begin("monday").phase()).isEqualTo(Phase.RUNNING);
+  }
+
+  @Test
+  void theServiceAccountIsRecordedButNotTakenFromTheAnnotation() {
+    setBackupSpec("serviceAccountName", "cloud");
+    take("x", NIGHTLY, "");
+    assertThat(world.status("x").serviceAccountName()).isEqualTo("cloud");
+    restore("x");
+    assertThat(world.pass("x").status().serviceAccountName()).isEmpty();
+  }
+
+  @Test
   void aBackupThatIsAppliedAgainFindsItsDataInTheRepository() {
     repositoryHolds("monday-0000000a c1", "monday-0000000b c1", "monday-late-0000000c c1");
 

@@ -49,6 +49,24 @@ class RemovalTest {
   }
 
   @Test
+  void eventsTellOfAMissingLockAndOfADeferredDeletion() {
+    world.backup("x", Map.of("deletionPolicy", "Delete"));
+    world.complete("x", "full", 42, "");
+    world.delete("x");
+    world.pass("x");
+    world.succeed("x", "\"deferred\":true");
+    world.pass("x");
+    assertThat(world.removed).containsExactly("x");
+    assertThat(world.events.getLast().message()).contains("still locks");
+
+    world.backup("y", Map.of());
+    world.later(Duration.ofSeconds(3)).pass("y");
+    world.succeed("y", world.taken("y", "full", 43, "") + ",\"lockWarning\":\"403\"");
+    world.pass("y");
+    assertThat(world.events).filteredOn(event -> event.reason() == EventReason.BACKUP_NOT_LOCKED).extracting(event -> event.message()).containsExactly("y: 403");
+  }
+
+  @Test
   void whatNoJobCanDeleteStaysAndTheUserIsTold() {
     world.backup("x", Map.of("deletionPolicy", "Delete"));
     world.complete("x", "full", 42, "");

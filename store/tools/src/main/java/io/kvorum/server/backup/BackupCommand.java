@@ -4,6 +4,7 @@ import com.google.gson.JsonObject;
 import io.kvorum.client.ConnectionFlag;
 import io.kvorum.client.ConnectionSettings;
 import io.kvorum.mvcc.FailPoint;
+import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupManifest;
 import io.kvorum.server.backup.repository.ObjectStore;
 import io.kvorum.server.backup.repository.PublishedBackup;
@@ -89,14 +90,31 @@ public final class BackupCommand extends RepositoryCommand {
     if (id == null) {
       err.println("backup: taking backup " + name + "; if it is interrupted, run it again with --id " + name);
     }
-    ObjectStore objects = destination.open(environment, failPoint);
+    ObjectStore objects = destination.openForWriting(environment, failPoint);
     try (Repository repository = Repository.openOrCreate(objects, destination.key(), destination.settings(failPoint));
         ScratchDirectory temporary = ScratchDirectory.create(scratch, "backup", err)) {
       boolean allowed = shared || Boolean.parseBoolean(environment.get(SHARED));
       BackupRun.Settings settings = new BackupRun.Settings(wanted, name, allowed, temporary.directory(), err, failPoint);
       PublishedBackup backup = new BackupRun(settings, repository, objects, sources).run();
       tell(backup);
-      return json(backup);
+      JsonObject json = json(backup);
+      extendLocks(repository, name, json);
+      return json;
+    }
+  }
+
+  /** A failure is only a warning, because the backup is published and can be restored. */
+  private void extendLocks(Repository repository, String name, JsonObject json) throws IOException {
+    try {
+      repository.extendLocks(name).ifPresent(
+          until -> {
+            tell("locked until %s", until);
+            json.addProperty("lockedUntil", until.toString());
+          });
+    } catch (BackupException failed) {
+      String warning = "the backup is complete, but files that it needs may not be locked: " + failed.getMessage();
+      err.println("backup: warning: " + warning);
+      json.addProperty("lockWarning", warning);
     }
   }
 

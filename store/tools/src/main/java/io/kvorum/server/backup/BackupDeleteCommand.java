@@ -7,6 +7,7 @@ import io.kvorum.server.backup.repository.Repository;
 import io.kvorum.server.config.GoSyntax;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
@@ -34,15 +35,22 @@ public final class BackupDeleteCommand extends RepositoryCommand {
 
   @Override
   protected JsonObject run() throws IOException {
-    try (Repository repository = Repository.manage(destination.open(environment, failPoint), destination.settings(failPoint))) {
-      List<String> deleted = repository.delete(id, cascade);
+    try (Repository repository = Repository.manage(destination.openForWriting(environment, failPoint), destination.settings(failPoint))) {
+      List<String> deleted = new ArrayList<>(repository.delete(id, cascade));
       Repository.Collected collected = repository.collect(GoSyntax.duration(grace));
-      tell("deleted %s, and %d files of %d bytes that no backup needs", String.join(", ", deleted), collected.objects(), collected.bytes());
+      boolean deferred = !deleted.contains(id) && repository.hasBackup(id);
+      if (deferred) {
+        tell("the storage still locks backup %s; a later backup delete in this destination removes it once the lock has ended", id);
+      } else if (!deleted.contains(id)) {
+        deleted.add(id);
+      }
+      tell("deleted %s, and %d files of %d bytes that no backup needs", deleted.isEmpty() ? "no backup" : String.join(", ", deleted), collected.objects(), collected.bytes());
       JsonObject json = new JsonObject();
       json.addProperty("id", id);
       JsonArray ids = new JsonArray();
       deleted.forEach(ids::add);
       json.add("deleted", ids);
+      json.addProperty("deferred", deferred);
       json.addProperty("objects", collected.objects());
       json.addProperty("bytes", collected.bytes());
       return json;

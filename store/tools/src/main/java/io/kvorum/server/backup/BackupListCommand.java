@@ -10,6 +10,7 @@ import io.kvorum.server.backup.repository.PublishedBackup;
 import io.kvorum.server.backup.repository.Repository;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Command;
@@ -30,10 +31,16 @@ public final class BackupListCommand extends RepositoryCommand {
         key.isPresent() ? Repository.open(objects, key, destination.settings(FailPoint.NONE)) : Repository.manage(objects, destination.settings(FailPoint.NONE))) {
       Repository.Listing listing = repository.backups();
       listing.damaged().forEach((id, why) -> err.println("backup list: backup " + id + ": " + why));
+      List<String> deferred = repository.deferredDeletions();
       JsonArray backups = new JsonArray();
       for (PublishedBackup backup : listing.backups()) {
-        backups.add(BackupCommand.json(backup));
+        JsonObject entry = BackupCommand.json(backup);
+        backups.add(entry);
         tell(backup.manifest());
+        if (deferred.contains(backup.id())) {
+          entry.addProperty("deferred", true);
+          tell("  is deleted after its lock has ended");
+        }
       }
       JsonObject json = new JsonObject();
       json.add("backups", backups);

@@ -88,7 +88,8 @@ final class BackupRun {
   }
 
   PublishedBackup run() throws IOException {
-    Repository.Listing listing = repository.backups();
+    boolean newDelta = settings.type == BackupManifest.Type.DELTA && !repository.hasBackup(settings.id);
+    Repository.Listing listing = newDelta ? repository.recentBackups() : repository.backups();
     known = listing.backups();
     listing.damaged().forEach((id, why) -> settings.err.println("backup: warning: backup " + id + ": " + why));
     Optional<PublishedBackup> there = known.stream().filter(backup -> backup.id().equals(settings.id)).findFirst();
@@ -110,6 +111,9 @@ final class BackupRun {
         failed(source);
         pause();
       } catch (BackupException gap) {
+        if (gap.reason() == Reason.DELTA_GAP && attempt < ATTEMPTS_MAX && readOlderBackups()) {
+          continue;
+        }
         failed(source);
         if (gap.reason() != Reason.DELTA_GAP || source == null || !sources.others()) {
           throw gap;
@@ -121,6 +125,13 @@ final class BackupRun {
         }
       }
     }
+  }
+
+  /** In a shared or copied repository, the chain to continue may not be the one that was written last. Returns whether there were more backups. */
+  private boolean readOlderBackups() throws IOException {
+    int before = known.size();
+    known = repository.backups().backups();
+    return known.size() > before;
   }
 
   /** The member of the newest full backup; empty for none. */

@@ -1,8 +1,10 @@
 package io.kvorum.server.backup;
 
 import io.kvorum.server.backup.repository.S3Options;
+import io.kvorum.server.backup.repository.ServerSideEncryption;
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Option;
@@ -10,9 +12,9 @@ import picocli.CommandLine.Option;
 /** The options that say how a bucket is reached. Credentials never come from an option. */
 public final class BucketOptions {
   @Option(
-      names = "--s3-endpoint",
+      names = {"--s3-endpoint", "--gcs-endpoint", "--azure-endpoint"},
       paramLabel = "URL",
-      description = "URL of an S3-compatible server (default: the provider's own)")
+      description = "URL of the object storage (default: the provider's own)")
   private URI endpoint;
 
   @Option(
@@ -27,10 +29,10 @@ public final class BucketOptions {
   private boolean pathStyle;
 
   @Option(
-      names = "--s3-ca-file",
+      names = {"--s3-ca-file", "--gcs-ca-file", "--azure-ca-file"},
       paramLabel = "FILE",
       description =
-          "CA bundle that verifies the S3 server's certificate (default: the CAs of the Java"
+          "CA bundle that verifies the storage's certificate (default: the CAs of the Java"
               + " runtime)")
   private Path caFile;
 
@@ -43,14 +45,41 @@ public final class BucketOptions {
               + " workload's IAM role)")
   private Path credentialsFile;
 
+  @Option(
+      names = "--s3-sse",
+      paramLabel = "ALGORITHM",
+      description =
+          "server-side encryption of uploads: AES256, aws:kms or aws:kms:dsse (default: aws:kms if"
+              + " a key is given, or else the bucket's default)")
+  private String sse;
+
+  @Option(
+      names = "--s3-sse-kms-key-id",
+      paramLabel = "KEY",
+      description = "id or ARN of the KMS key for server-side encryption")
+  private String kmsKeyId;
+
+  @Option(
+      names = "--azure-account",
+      paramLabel = "NAME",
+      description = "name of the Azure storage account (default: AZURE_STORAGE_ACCOUNT)")
+  private String azureAccount;
+
   /** Returns the options, with the environment that credentials come from. */
   public S3Options with(Map<String, String> environment) {
+    Map<String, String> variables = new HashMap<>(environment);
+    if (azureAccount != null) {
+      variables.put("AZURE_STORAGE_ACCOUNT", azureAccount);
+    }
+    Optional<String> key = Optional.ofNullable(kmsKeyId);
+    Optional<String> algorithm = Optional.ofNullable(sse).or(() -> key.map(_ -> "aws:kms"));
     return new S3Options(
         Optional.ofNullable(endpoint),
         Optional.ofNullable(region),
         pathStyle,
         Optional.ofNullable(caFile),
         Optional.ofNullable(credentialsFile),
-        environment);
+        variables,
+        algorithm.map(name -> new ServerSideEncryption(name, key)));
   }
 }

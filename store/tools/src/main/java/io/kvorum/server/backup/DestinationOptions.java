@@ -2,6 +2,7 @@ package io.kvorum.server.backup;
 
 import io.kvorum.mvcc.FailPoint;
 import io.kvorum.server.backup.repository.Destination;
+import io.kvorum.server.backup.repository.EarlierVersions;
 import io.kvorum.server.backup.repository.EncryptionKey;
 import io.kvorum.server.backup.repository.ObjectStore;
 import io.kvorum.server.backup.repository.RateLimit;
@@ -9,6 +10,7 @@ import io.kvorum.server.backup.repository.Settings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Map;
 import java.util.Optional;
@@ -17,7 +19,7 @@ import picocli.CommandLine.Option;
 
 /** The options that say where backups are. Credentials never come from an option. */
 public final class DestinationOptions {
-  @Option(names = "--destination", required = true, paramLabel = "LOCATION", description = "the backup repository: a directory, file:///directory, s3://bucket/prefix or gs://bucket/prefix")
+  @Option(names = "--destination", required = true, paramLabel = "LOCATION", description = "the backup repository: a directory, file:///directory, s3://bucket/prefix, gs://bucket/prefix or azblob://container/prefix")
   private String destination;
 
   @Option(names = "--encryption-key-file", paramLabel = "FILE", description = "file with the encryption key: 32 bytes, 64 hex digits or base64; the first backup decides whether the destination is encrypted, and with which key")
@@ -25,6 +27,9 @@ public final class DestinationOptions {
 
   @Option(names = "--throttle", defaultValue = "0", paramLabel = "BYTES", description = "maximum bytes per second to and from the destination (default: no limit)")
   private long throttle;
+
+  @Option(names = "--as-of", paramLabel = "TIME", description = "for restore, verify and list: read the versions that a bucket had at this RFC 3339 time, even if they were deleted or replaced")
+  private String asOf;
 
   @Mixin private BucketOptions bucket;
 
@@ -34,7 +39,17 @@ public final class DestinationOptions {
    * @throws IllegalArgumentException when the location is none
    */
   public ObjectStore open(Map<String, String> environment, FailPoint failPoint) throws IOException {
-    return Destination.parse(destination, bucket.with(environment), failPoint);
+    Optional<Instant> time = Optional.ofNullable(asOf).map(text -> Selection.instant("--as-of", text));
+    ObjectStore store = Destination.parse(destination, bucket.with(environment), failPoint);
+    return time.isPresent() ? EarlierVersions.of(store, time.get()) : store;
+  }
+
+  /** As {@link #open}, for a command that changes the repository. */
+  ObjectStore openForWriting(Map<String, String> environment, FailPoint failPoint) throws IOException {
+    if (asOf != null) {
+      throw new IllegalArgumentException("--as-of applies only to restore, verify and backup list");
+    }
+    return open(environment, failPoint);
   }
 
   public Optional<EncryptionKey> key() throws IOException {

@@ -40,7 +40,7 @@ public record Selection(Chain chain, Target target, HistoryBackups history) {
     if (revision != 0 && time != null || revision < 0) {
       throw new IllegalArgumentException("give at most one of --revision, which must be positive, and --time");
     }
-    Target target = revision != 0 ? new Target.AtRevision(revision) : time != null ? new Target.AtTime(instant(time)) : new Target.Latest();
+    Target target = revision != 0 ? new Target.AtRevision(revision) : time != null ? new Target.AtTime(instant("--time", time)) : new Target.Latest();
     Repository.Listing listing = repository.backups();
     listing.damaged().forEach((backup, why) -> err.println("warning: backup " + backup + " cannot be used: " + why));
     if (id != null && listing.damaged().containsKey(id)) {
@@ -68,11 +68,11 @@ public record Selection(Chain chain, Target target, HistoryBackups history) {
     return "revisions " + from.fromRevision() + " to " + to.toRevision() + ", " + from.fromTime() + " to " + to.toTime();
   }
 
-  private static Instant instant(String time) {
+  static Instant instant(String option, String time) {
     try {
       return OffsetDateTime.parse(time).toInstant();
     } catch (DateTimeException e) {
-      throw new IllegalArgumentException("--time must be an RFC 3339 time such as 2026-01-31T12:00:00Z, not " + time);
+      throw new IllegalArgumentException(option + " must be an RFC 3339 time such as 2026-01-31T12:00:00Z, not " + time);
     }
   }
 }

@@ -48,7 +48,7 @@ import picocli.CommandLine.Parameters;
     sortOptions = false,
     description = "Creates a new member's data directory from an etcd snapshot, with its history, leases, users and roles. Run it for each member, with the same file.")
 public final class ImportCommand implements Callable<Integer> {
-  @Parameters(paramLabel = "FILE", description = "a snapshot from \"etcdctl snapshot save\": a path, s3://bucket/key or gs://bucket/key")
+  @Parameters(paramLabel = "FILE", description = "a snapshot from \"etcdctl snapshot save\": a path, s3://bucket/key, gs://bucket/key or azblob://container/key")
   private String file;
 
   @Mixin private NewMemberOptions member;
@@ -121,7 +121,7 @@ public final class ImportCommand implements Callable<Integer> {
         StagedDirectory staged = StagedDirectory.create(config.dataDir())) {
       EtcdImport work = new EtcdImport(err, System::nanoTime, new EtcdImport.Options(skipHashCheck, bumpRevision), authChange, ports.progress());
       Path copy = staged.received().resolve("snapshot.db");
-      boolean remote = file.startsWith("s3://") || file.startsWith("gs://");
+      boolean remote = file.startsWith("s3://") || file.startsWith("gs://") || file.startsWith("azblob://");
       if (remote) {
         download(copy, config.dataDir(), ports.progress());
       }

@@ -68,6 +68,20 @@ class BackupCommandsTest {
   }
 
   @Test
+  void a_delta_finds_its_chain_behind_many_backups_of_another_cluster() throws Exception {
+    BackupWorld world = new BackupWorld(temp.resolve("repository"));
+    try (LoneMember own = new LoneMember(temp.resolve("own")); LoneMember other = new LoneMember(temp.resolve("other"))) {
+      BackupWorld.put(own.channel, "a", 10);
+      BackupWorld.put(other.channel, "a", 10);
+      backup(world, own, "own", "full");
+      for (int i = 0; i < 32; i++) {
+        backup(world, other, "other-" + i, "full", "--allow-shared-repository");
+      }
+      assertThat(backup(world, own, "delta", "delta").get("previous").getAsString()).isEqualTo("own");
+    }
+  }
+
+  @Test
   void a_full_backup_and_its_deltas_restore_to_every_revision_and_to_a_time() throws Exception {
     BackupWorld world = new BackupWorld(temp.resolve("repository"));
     Map<Long, List<?>> ranges = new TreeMap<>();

@@ -41,7 +41,7 @@ final class Damage {
   /** The object was sent again. */
   void mended(String object) throws IOException {
     if (isNoted(object)) {
-      store.delete(note(object));
+      store.deleteUnlessLocked(note(object));
       noted.remove(note(object));
     }
   }
@@ -51,7 +51,7 @@ final class Damage {
     Set<String> there = objects.stream().map(object -> note(object.name())).collect(Collectors.toSet());
     for (StoredObject note : store.list(PREFIX)) {
       if (!there.contains(note.name()) && isNote(note.name())) {
-        store.delete(note.name());
+        store.deleteUnlessLocked(note.name());
       }
     }
   }

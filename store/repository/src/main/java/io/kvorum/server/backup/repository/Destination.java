@@ -10,7 +10,7 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 import software.amazon.awssdk.services.s3.S3Client;
 
-/** Where backups are: a folder, {@code file:///folder}, {@code s3://bucket/prefix} or {@code gs://bucket/prefix}. */
+/** Where backups are: a folder, {@code file:///folder}, {@code s3://bucket/prefix}, {@code gs://bucket/prefix} or {@code azblob://container/prefix}. */
 public final class Destination {
   private static final Pattern BUCKET = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]");
   private static final Pattern PREFIX = Pattern.compile("[A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*");
@@ -29,6 +29,9 @@ public final class Destination {
    * @throws IllegalArgumentException if the location is none of the forms; the message says why
    */
   public static ObjectStore parse(String location, S3Options options, FailPoint failPoint) throws IOException {
+    if (options.encryption().isPresent() && !location.toLowerCase(Locale.ROOT).startsWith("s3://")) {
+      throw new IllegalArgumentException("--s3-sse and --s3-sse-kms-key-id apply only to s3:// destinations");
+    }
     // With a colon it may be a mistyped URL, which must not become a local folder.
     if (location.startsWith("/") || location.startsWith("./") || !location.isBlank() && !location.contains(":")) {
       return new FolderStore(Path.of(location).toAbsolutePath().normalize(), failPoint);
@@ -36,8 +39,8 @@ public final class Destination {
     URI uri = uri(location);
     return switch (uri.getScheme() == null ? "" : uri.getScheme().toLowerCase(Locale.ROOT)) {
       case "file" -> new FolderStore(folder(uri, location), failPoint);
-      case "s3", "gs" -> bucket(uri, location, options);
-      default -> throw wrong(location, "must be /directory, file:///directory, s3://bucket/prefix or gs://bucket/prefix");
+      case "s3", "gs", "azblob" -> bucket(uri, location, options);
+      default -> throw wrong(location, "must be /directory, file:///directory, s3://bucket/prefix, gs://bucket/prefix or azblob://container/prefix");
     };
   }
 
@@ -72,8 +75,15 @@ public final class Destination {
       throw wrong(location, "the prefix may contain only A-Z a-z 0-9 . _ - and single slashes");
     }
     String scheme = uri.getScheme().toLowerCase(Locale.ROOT);
+    String prefix = path.isEmpty() ? "" : path + "/";
+    if (scheme.equals("azblob")) {
+      return new AzureStore(bucket, prefix, options, RateLimit.Sleeper.SYSTEM, InstantSource.system());
+    }
+    if (scheme.equals("gs") && !options.hasAccessKey()) {
+      return new GcsStore(bucket, prefix, options, RateLimit.Sleeper.SYSTEM, InstantSource.system());
+    }
     S3Client client = S3Clients.create(options, scheme.equals("gs"), S3Clients.BACKOFF_MIN);
-    return new S3Store(client, scheme, bucket, path.isEmpty() ? "" : path + "/", S3Store.PART_BYTES, RateLimit.Sleeper.SYSTEM, InstantSource.system());
+    return new S3Store(client, scheme, bucket, prefix, S3Store.PART_BYTES, RateLimit.Sleeper.SYSTEM, InstantSource.system());
   }
 
   private static IllegalArgumentException wrong(String location, String why) {

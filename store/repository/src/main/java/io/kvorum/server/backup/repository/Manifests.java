@@ -8,7 +8,6 @@ import io.kvorum.server.backup.repository.Repository.Listing;
 import java.io.IOException;
 import java.io.InputStream;
 import java.security.MessageDigest;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -16,9 +15,12 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Function;
 
 /** The manifests of a repository. With a key, what they say is proven to come from somebody who has it. */
 final class Manifests {
@@ -32,6 +34,9 @@ final class Manifests {
   /** A million log chunks. */
   private static final int BYTES_MAX = 256 << 20;
 
+  /** So many manifests are read before the search for a chain looks at them. */
+  private static final int BATCH = 32;
+
   private static final Comparator<PublishedBackup> BY_COMPLETION =
       Comparator.comparing((PublishedBackup backup) -> backup.manifest().completedAt()).thenComparing(PublishedBackup::id);
 
@@ -39,7 +44,7 @@ final class Manifests {
   private final Optional<EncryptionKey> key;
 
   /** What was read: a manifest is written once, so an object that looks the same is the same. */
-  private final Map<StoredObject, PublishedBackup> read = new HashMap<>();
+  private final Map<StoredObject, PublishedBackup> read = new ConcurrentHashMap<>();
 
   Manifests(ObjectStore store, Optional<EncryptionKey> key) {
     this.store = store;
@@ -111,28 +116,56 @@ final class Manifests {
 
   /** What is published; what goes meanwhile is not there. */
   Listing list() throws IOException {
-    List<PublishedBackup> backups = new ArrayList<>();
-    Map<String, String> damaged = new TreeMap<>();
-    for (StoredObject object : store.list(PREFIX)) {
-      if (read.containsKey(object)) {
-        backups.add(read.get(object));
-        continue;
+    return load(store.list(PREFIX));
+  }
+
+  /** The manifests that were written last, back to the full backup of the newest one. */
+  Listing recent() throws IOException {
+    return backTo(backups -> backups.getLast().id());
+  }
+
+  Chain chain(String id) throws IOException {
+    return Chain.endingAt(backTo(_ -> id).backups(), id);
+  }
+
+  /** Reads from new to old, until the chain of the chosen backup is complete. */
+  private Listing backTo(Function<List<PublishedBackup>, String> chosen) throws IOException {
+    List<StoredObject> objects = store.list(PREFIX).stream().sorted(Comparator.comparing(StoredObject::modified).reversed()).toList();
+    for (int count = BATCH; count < objects.size(); count += BATCH) {
+      Listing listing = load(objects.subList(0, count));
+      // Equal times do not tell which manifest is the newest.
+      boolean restIsOlder = objects.get(count).modified().isBefore(objects.getFirst().modified());
+      if (restIsOlder && !listing.backups().isEmpty() && reachesFull(listing.backups(), chosen.apply(listing.backups()))) {
+        return listing;
       }
+    }
+    return load(objects);
+  }
+
+  private static boolean reachesFull(List<PublishedBackup> backups, String id) {
+    Map<String, BackupManifest> unvisited = new HashMap<>();
+    backups.forEach(backup -> unvisited.put(backup.id(), backup.manifest()));
+    BackupManifest at = unvisited.remove(id);
+    while (at != null && at.previous().isPresent()) {
+      at = unvisited.remove(at.previous().get().id());
+    }
+    return at != null;
+  }
+
+  private Listing load(List<StoredObject> objects) throws IOException {
+    Map<String, String> damaged = new ConcurrentSkipListMap<>();
+    ParallelRequests.forEach(store, objects.stream().filter(object -> !read.containsKey(object)).toList(), object -> {
       String name = object.name();
       Optional<byte[]> document = document(name);
-      if (document.isEmpty()) {
-        continue;
-      }
       try {
-        PublishedBackup backup = decode(name, document.get());
-        backups.add(backup);
-        read.put(object, backup);
+        if (document.isPresent()) {
+          read.put(object, decode(name, document.get()));
+        }
       } catch (ContentCorruptException e) {
         damaged.put(name.substring(PREFIX.length(), name.endsWith(SUFFIX) ? name.length() - SUFFIX.length() : name.length()), e.why());
       }
-    }
-    backups.sort(BY_COMPLETION);
-    return new Listing(List.copyOf(backups), damaged);
+    });
+    return new Listing(objects.stream().map(read::get).filter(Objects::nonNull).sorted(BY_COMPLETION).toList(), damaged);
   }
 
   /** The objects that a manifest names, with the sizes of their content. */

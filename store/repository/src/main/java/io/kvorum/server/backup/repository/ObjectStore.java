@@ -10,7 +10,7 @@ import java.util.Optional;
  * A place that keeps whole objects by name: a folder, or a bucket. Names are relative to the place, made of letters, digits, {@code . _ -} and single slashes.
  *
  * <p>What every implementation promises: an object is there whole or not at all; once {@link #put} has returned it is durable, and {@link #find}, {@link #open} and {@link #list} of any
- * process see it. Failures of the place are {@link BackupException} with {@code DESTINATION_UNAVAILABLE}, after bounded retries. One thread at a time.
+ * process see it. Failures of the place are {@link BackupException} with {@code DESTINATION_UNAVAILABLE}, after bounded retries.
  */
 public interface ObjectStore extends AutoCloseable {
   Optional<StoredObject> find(String name) throws IOException;
@@ -30,6 +30,31 @@ public interface ObjectStore extends AutoCloseable {
 
   /** Removes the object, if it is there. */
   void delete(String name) throws IOException;
+
+  /** Removes the object, and returns false if the storage protects it. */
+  default boolean deleteUnlessLocked(String name) throws IOException {
+    try {
+      delete(name);
+      return true;
+    } catch (ObjectLockedException locked) {
+      return false;
+    }
+  }
+
+  /** Writes the object, and returns false if the storage protects an existing one of that name. */
+  default boolean putUnlessLocked(String name, Content content) throws IOException {
+    try {
+      put(name, content);
+      return true;
+    } catch (ObjectLockedException locked) {
+      return false;
+    }
+  }
+
+  /** Returns how many threads may use the store at once. */
+  default int parallelRequests() {
+    return 1;
+  }
 
   /**
    * Removes what writes that were interrupted before that time left behind and that no name shows.

@@ -3,11 +3,11 @@ package io.kvorum.server.backup.repository;
 import io.kvorum.server.backup.repository.Repository.Listing;
 import java.io.IOException;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
  * Which objects are named by manifests.
@@ -20,12 +20,12 @@ record References(Set<String> published, Map<String, Instant> released, Map<Stri
   /** Looks at the backups first: one that is being deleted is in one of the two lists then. */
   static References read(ObjectStore store, Manifests manifests) throws IOException {
     Listing there = manifests.list();
-    Map<String, Instant> released = new HashMap<>();
-    Map<String, String> damaged = new TreeMap<>();
+    Map<String, Instant> released = new ConcurrentHashMap<>();
+    Map<String, String> damaged = new ConcurrentSkipListMap<>();
     for (Map.Entry<String, String> each : there.damaged().entrySet()) {
       damaged.put(Manifests.object(each.getKey()), each.getValue());
     }
-    for (StoredObject copy : store.list(Manifests.DELETED)) {
+    ParallelRequests.forEach(store, store.list(Manifests.DELETED), copy -> {
       try {
         Optional<byte[]> document = manifests.document(copy.name());
         if (document.isPresent()) {
@@ -35,7 +35,7 @@ record References(Set<String> published, Map<String, Instant> released, Map<Stri
       } catch (ContentCorruptException e) {
         damaged.put(copy.name(), e.why());
       }
-    }
+    });
     return new References(Manifests.named(there.backups()), released, damaged);
   }
 

@@ -4,7 +4,10 @@ import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.BackupManifest.Previous;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +22,7 @@ import java.util.Optional;
  *   backups/ID.json        manifests
  *   deleted/ID.json        manifests of deleted backups, for a grace period
  *   damaged/KIND-HEX       objects that were found to be damaged
+ *   deferred/ reused/      markers in buckets that lock objects ({@link DeferredDeletions}, {@link ReuseMarkers})
  * </pre>
  *
  * <p>HEX is the SHA-256 of the content; in encrypted repositories HMAC-SHA-256 of that digest under a key of its own, so that names tell nothing about content.
@@ -55,6 +59,9 @@ public final class Repository implements AutoCloseable {
   private final Settings settings;
   private final Manifests manifests;
   private final Damage damage;
+
+  /** Locked objects that this run reuses, and since when. */
+  private final Map<String, Instant> reused = new HashMap<>();
 
   /** As of the first time that they were asked for; asked for again before publishing. */
   private References references;
@@ -95,7 +102,7 @@ public final class Repository implements AutoCloseable {
               throw new ContentCorruptException(RepositoryFile.NAME, "the file is missing, but there are backups; put the file back, or choose an empty destination");
             }
             RepositoryFile created = RepositoryFile.create(key, settings.random(), settings.clock().instant());
-            store.put(RepositoryFile.NAME, Content.of(created.encode()));
+            store.putUnlessLocked(RepositoryFile.NAME, Content.of(created.encode()));
           }
           // Read in any case: another process may have made it at the same time, and the last one stays.
           RepositoryFile file = require(store);
@@ -183,9 +190,26 @@ public final class Repository implements AutoCloseable {
     if (there.isPresent() && there.get().bytes() == bytes && isSafe(there.get(), RELY_ON) && !damage.isNoted(name)) {
       return new Kept(hex, content.bytes(), 0);
     }
-    store.put(name, sealed(new Outgoing(content, sha256, name, settings.limit()), name));
+    Content outgoing = sealed(new Outgoing(content, sha256, name, settings.limit()), name);
+    if (!store.putUnlessLocked(name, outgoing) && !reuse(kind, hex)) {
+      // After a container's retention has ended, Azure deletes a blob but still does not replace it.
+      store.delete(name);
+      store.put(name, outgoing);
+    }
     damage.mended(name);
     return new Kept(hex, content.bytes(), bytes);
+  }
+
+  /** Relies on an object that cannot be replaced, unless it is damaged. */
+  private boolean reuse(Kind kind, String hex) throws IOException {
+    new ReuseMarkers(store, settings.clock()).add(kind.object(hex));
+    reused.put(kind.object(hex), settings.clock().instant());
+    try (InputStream in = read(kind, hex)) {
+      in.transferTo(OutputStream.nullOutputStream());
+      return true;
+    } catch (ContentCorruptException damaged) {
+      return false;
+    }
   }
 
   private Content sealed(Content content, String name) {
@@ -199,10 +223,14 @@ public final class Repository implements AutoCloseable {
 
   /** No collection removes it: a published manifest names it, or it is younger than that, or was named until then. */
   private boolean isSafe(StoredObject object, Duration age) throws IOException {
+    Instant since = settings.clock().instant().minus(age);
+    if (reused.getOrDefault(object.name(), object.modified()).isAfter(since)) {
+      return true;
+    }
     if (references == null) {
       references = References.read(store, manifests);
     }
-    return references.hold(object, settings.clock().instant().minus(age));
+    return references.hold(object, since);
   }
 
   /**
@@ -266,14 +294,15 @@ public final class Repository implements AutoCloseable {
       }
     }
     settings.failPoint().reached(BackupFailPoints.BEFORE_PUBLISH);
-    store.put(Manifests.object(manifest.id()), Content.of(document));
+    // A repeated request is refused if the first one arrived. The comparison below decides.
+    store.putUnlessLocked(Manifests.object(manifest.id()), Content.of(document));
     settings.failPoint().reached(BackupFailPoints.AFTER_PUBLISH);
     try {
       requireObjects(manifest);
       checkPrevious(manifest);
     } catch (BackupException e) {
-      if (e.reason() != Reason.DESTINATION_UNAVAILABLE) {
-        store.delete(Manifests.object(manifest.id()));
+      if (e.reason() != Reason.DESTINATION_UNAVAILABLE && !store.deleteUnlessLocked(Manifests.object(manifest.id()))) {
+        new DeferredDeletions(store).add(same(manifests.require(manifest.id()), document));
       }
       throw e;
     }
@@ -291,8 +320,7 @@ public final class Repository implements AutoCloseable {
   private void checkPrevious(BackupManifest manifest) throws IOException {
     if (manifest.previous().isPresent()) {
       Previous previous = manifest.previous().get();
-      Listing listing = manifests.list();
-      Chain.endingAt(listing.backups(), previous.id()).checkNext(manifest);
+      manifests.chain(previous.id()).checkNext(manifest);
     }
   }
 
@@ -320,6 +348,29 @@ public final class Repository implements AutoCloseable {
     return manifests.require(id);
   }
 
+  /**
+   * Extends the locks of all that a backup needs, if the bucket locks its manifest.
+   *
+   * @return until when the backup is locked
+   */
+  public Optional<Instant> extendLocks(String id) throws IOException {
+    return store instanceof Bucket bucket ? new ChainLocks(bucket, manifests, settings.clock().instant()).extend(id) : Optional.empty();
+  }
+
+  /** The ids of the backups whose deletion waits for the end of a lock. */
+  public List<String> deferredDeletions() throws IOException {
+    return new DeferredDeletions(store).among(manifests.list().backups());
+  }
+
+  public boolean hasBackup(String id) throws IOException {
+    return store.find(Manifests.object(id)).isPresent();
+  }
+
+  /** The newest chain and perhaps some more backups, the oldest first. */
+  public Listing recentBackups() throws IOException {
+    return manifests.recent();
+  }
+
   /** All backups, the oldest first. */
   public Listing backups() throws IOException {
     return manifests.list();
@@ -336,7 +387,7 @@ public final class Repository implements AutoCloseable {
    * Deletes a backup. Its objects go with a {@link #collect} when the grace period is over and no other backup names them.
    *
    * @param cascade with all that depend on it, the last ones first
-   * @return the ids that were deleted, in that order
+   * @return the ids that were deleted, in that order; see also {@link #deferredDeletions}
    * @throws BackupException {@code IN_USE} while another backup goes on from it and {@code cascade} is not set; {@code NOT_FOUND}
    */
   public List<String> delete(String id, boolean cascade) throws IOException {

@@ -18,18 +18,22 @@ import java.util.Set;
  *
  * <p>Deleting one backup: 1. refuse if another one goes on from it; 2. copy its manifest to {@code deleted/}; 3. remove it from {@code backups/}; 4. look again for one that goes on from it and was
  * published meanwhile: if there is one, put the manifest back and refuse. A crash after 2 leaves the backup there and a copy that a later collection removes; deleting it again goes on.
+ *
+ * <p>If the storage refuses step 3, the backup and those that it depends on stay whole, and their deletion is deferred to a later collection.
  */
 final class Retention {
   private final ObjectStore store;
   private final Manifests manifests;
   private final Damage damage;
   private final Settings settings;
+  private final DeferredDeletions deferred;
 
   Retention(ObjectStore store, Manifests manifests, Damage damage, Settings settings) {
     this.store = store;
     this.manifests = manifests;
     this.damage = damage;
     this.settings = settings;
+    this.deferred = new DeferredDeletions(store);
   }
 
   List<String> delete(String id, boolean cascade) throws IOException {
@@ -38,7 +42,8 @@ final class Retention {
       throw new BackupException(Reason.NOT_FOUND, store.uri(Manifests.object(id)) + ": there is no such backup");
     }
     List<String> order = new ArrayList<>(dependents(listing, id));
-    if (!order.isEmpty() && !cascade) {
+    List<String> waiting = deferred.among(listing.backups());
+    if (!cascade && !waiting.containsAll(order)) {
       throw inUse(id, order);
     }
     for (Map.Entry<String, String> damaged : listing.damaged().entrySet()) {
@@ -47,10 +52,61 @@ final class Retention {
       }
     }
     order.add(id);
+    List<String> deleted = new ArrayList<>();
+    boolean locked = false;
     for (String each : order) {
-      remove(each);
+      locked = locked || waiting.contains(each) || !remove(each);
+      if (!locked) {
+        deleted.add(each);
+      } else if (!waiting.contains(each)) {
+        deferred.add(manifests.require(each));
+      }
     }
-    return order;
+    return deleted;
+  }
+
+  /** Deletes the deferred backups that are no longer locked, and that no other backup depends on. */
+  private void finishDeferred() throws IOException {
+    Set<String> marked = new HashSet<>(deferred.read());
+    if (marked.isEmpty()) {
+      return;
+    }
+    Listing listing = manifests.list();
+    if (!listing.damaged().isEmpty()) {
+      return;
+    }
+    List<String> needed = new ArrayList<>();
+    listing.backups().forEach(backup -> backup.manifest().previous().ifPresent(previous -> needed.add(previous.id())));
+    for (PublishedBackup backup : listing.backups().reversed()) {
+      if (marked.contains(backup.sha256()) && !needed.contains(backup.id()) && removeDeferred(backup.id())) {
+        backup.manifest().previous().ifPresent(previous -> needed.remove(previous.id()));
+      } else {
+        marked.remove(backup.sha256());
+      }
+    }
+    ParallelRequests.forEach(store, marked, deferred::remove);
+  }
+
+  /** The copy comes second here, or each refused attempt would leave a locked one. */
+  private boolean removeDeferred(String id) throws IOException {
+    String name = Manifests.object(id);
+    Optional<byte[]> document = manifests.document(name);
+    if (document.isEmpty() || !store.deleteUnlessLocked(name)) {
+      return false;
+    }
+    keepCopy(id, document.get());
+    if (!dependents(manifests.list(), id).isEmpty()) {
+      store.put(name, Content.of(document.get()));
+      return false;
+    }
+    return true;
+  }
+
+  /** The grace period counts from the time of the copy, so an older, locked one does not do. */
+  private void keepCopy(String id, byte[] document) throws IOException {
+    if (!store.putUnlessLocked(Manifests.DELETED + Manifests.file(id), Content.of(document))) {
+      store.putUnlessLocked(Manifests.DELETED + settings.clock().millis() + "/" + Manifests.file(id), Content.of(document));
+    }
   }
 
   /** Those that go on from it, and from these: the last ones first. */
@@ -75,25 +131,30 @@ final class Retention {
     return new BackupException(Reason.IN_USE, "backup " + id + " cannot be deleted, other backups depend on it: " + String.join(", ", dependents.reversed()));
   }
 
-  private void remove(String id) throws IOException {
+  /** Returns false if the manifest is locked. */
+  private boolean remove(String id) throws IOException {
     String name = Manifests.object(id);
     Optional<byte[]> document = manifests.document(name);
     if (document.isEmpty()) {
-      return;
+      return true;
     }
     boolean readable = readable(name, document.get());
-    String copy = Manifests.DELETED + Manifests.file(id);
     if (readable) {
-      store.put(copy, Content.of(document.get()));
+      keepCopy(id, document.get());
     }
     settings.failPoint().reached(BackupFailPoints.BEFORE_REMOVE);
-    store.delete(name);
+    if (!readable) {
+      store.delete(name);
+    } else if (!store.deleteUnlessLocked(name)) {
+      return false;
+    }
     settings.failPoint().reached(BackupFailPoints.AFTER_REMOVE);
     List<String> dependents = dependents(manifests.list(), id);
     if (readable && !dependents.isEmpty()) {
       store.put(name, Content.of(document.get()));
       throw inUse(id, dependents);
     }
+    return true;
   }
 
   private boolean readable(String name, byte[] document) {
@@ -107,6 +168,8 @@ final class Retention {
   }
 
   Collected collect(Duration grace) throws IOException {
+    finishDeferred();
+    ReuseMarkers reused = new ReuseMarkers(store, settings.clock());
     Instant before = settings.clock().instant().minus(grace);
     List<StoredObject> objects = new ArrayList<>();
     for (Kind kind : Kind.values()) {
@@ -123,22 +186,19 @@ final class Retention {
     int count = 0;
     long bytes = 0;
     for (StoredObject object : objects) {
-      if (!references.hold(object, before)) {
+      if (!references.hold(object, before) && !reused.protects(object.name())) {
         settings.failPoint().reached(BackupFailPoints.BEFORE_COLLECT);
         // A run may have sent it again since it was listed.
         Optional<StoredObject> still = store.find(object.name());
-        if (still.isPresent() && !references.hold(still.get(), before)) {
-          store.delete(object.name());
+        if (still.isPresent() && !references.hold(still.get(), before) && store.deleteUnlessLocked(object.name())) {
           count++;
           bytes += object.bytes();
         }
       }
     }
-    for (StoredObject copy : copies) {
-      if (!copy.modified().isAfter(before) && !unreadable.contains(copy.name())) {
-        store.delete(copy.name());
-      }
-    }
+    List<String> expired = copies.stream().filter(copy -> !copy.modified().isAfter(before)).map(StoredObject::name).filter(name -> !unreadable.contains(name)).toList();
+    ParallelRequests.forEach(store, expired, store::deleteUnlessLocked);
+    reused.removeExpired();
     damage.retain(objects);
     return new Collected(count, bytes, store.removePartial(before));
   }

@@ -1,27 +1,20 @@
 package io.kvorum.server.backup.repository;
 
-import io.kvorum.client.x509.ServerTrust;
-import io.kvorum.server.backup.repository.BackupException.Reason;
-import io.kvorum.server.base.TextFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
+import java.net.HttpURLConnection;
 import java.net.URI;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.Certificate;
-import java.security.cert.CertificateFactory;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.regions.Region;
@@ -66,11 +59,6 @@ final class S3Clients {
    */
   static S3Client create(S3Options options, boolean gcs, Duration backoff, Duration attempt, Duration call) throws IOException {
     String region = region(options, gcs);
-    UrlConnectionHttpClient.Builder http = http(options.endpoint());
-    if (options.caFile().isPresent()) {
-      TrustManager[] trusted = trusted(options.caFile().get());
-      http.tlsTrustManagersProvider(() -> trusted);
-    }
     StandardRetryStrategy retries =
         AwsRetryStrategy.standardRetryStrategy().toBuilder()
             .maxAttempts(ATTEMPTS_MAX)
@@ -80,7 +68,7 @@ final class S3Clients {
             .build();
     S3ClientBuilder builder =
         S3Client.builder()
-            .httpClient(http.build())
+            .httpClient(http(options.endpoint(), StorageTrust.of(options), options.environment()))
             .credentialsProvider(S3Credentials.of(options, gcs))
             .region(Region.of(region))
             .forcePathStyle(options.pathStyle() || gcs || options.endpoint().filter(S3Endpoint::isRejectedByJava).isPresent())
@@ -90,22 +78,32 @@ final class S3Clients {
             .overrideConfiguration(
                 configuration ->
                     configuration.retryStrategy(retries).apiCallAttemptTimeout(attempt).apiCallTimeout(call).defaultProfileFile(noProfiles()).defaultProfileName("default"));
+    options.encryption().map(S3EncryptionHeaders::new)
+        .ifPresent(headers -> builder.overrideConfiguration(builder.overrideConfiguration().toBuilder().addExecutionInterceptor(headers).build()));
     options.endpoint().or(() -> gcs ? Optional.of(GCS) : Optional.empty()).ifPresent(endpoint -> S3Endpoint.override(builder, endpoint));
     return builder.build();
   }
 
-  /** Returns an HTTP client that trusts the runtime's CAs. */
-  static UrlConnectionHttpClient.Builder http(Optional<URI> endpoint) {
-    UrlConnectionHttpClient.Builder http = UrlConnectionHttpClient.builder().connectionTimeout(CONNECT_TIMEOUT).socketTimeout(READ_TIMEOUT);
-    return endpoint.filter(S3Endpoint::isRejectedByJava).isEmpty() ? http : http.tlsTrustManagersProvider(S3Clients::trustOfRuntime);
-  }
-
-  private static TrustManager[] trustOfRuntime() {
-    try {
-      return ServerTrust.of(null);
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("cannot read the JDK's CAs: " + e.getMessage(), e);
+  /** Returns an HTTP client that trusts the given CAs, or else the runtime's. */
+  static SdkHttpClient http(Optional<URI> endpoint, Optional<TrustManager[]> given, Map<String, String> environment) {
+    Optional<TrustManager[]> trust = given.or(() -> endpoint.filter(S3Endpoint::isRejectedByJava).map(_ -> StorageTrust.ofRuntime()));
+    Proxies proxies = new Proxies(environment);
+    if (proxies.isEmpty()) {
+      // This client follows the JVM's proxy properties.
+      UrlConnectionHttpClient.Builder http = UrlConnectionHttpClient.builder().connectionTimeout(CONNECT_TIMEOUT).socketTimeout(READ_TIMEOUT);
+      trust.ifPresent(managers -> http.tlsTrustManagersProvider(() -> managers));
+      return http.build();
     }
+    Optional<SSLSocketFactory> sockets = trust.map(managers -> StorageTrust.context(managers).getSocketFactory());
+    return UrlConnectionHttpClient.create(uri -> {
+      HttpURLConnection connection = proxies.open(uri);
+      connection.setConnectTimeout((int) CONNECT_TIMEOUT.toMillis());
+      connection.setReadTimeout((int) READ_TIMEOUT.toMillis());
+      if (connection instanceof HttpsURLConnection tls) {
+        sockets.ifPresent(tls::setSSLSocketFactory);
+      }
+      return connection;
+    });
   }
 
   /** Nobody's ~/.aws/config decides where backups go. */
@@ -120,26 +118,5 @@ final class S3Clients {
         .or(() -> gcs ? Optional.of("auto") : Optional.empty())
         .or(() -> Stream.of("AWS_REGION", "AWS_DEFAULT_REGION").map(environment::get).filter(value -> value != null && !value.isEmpty()).findFirst())
         .orElse("us-east-1");
-  }
-
-  private static TrustManager[] trusted(Path file) throws BackupException {
-    try {
-      InputStream in = new ByteArrayInputStream(TextFile.unmarked(Files.readAllBytes(file)));
-      Collection<? extends Certificate> certificates = CertificateFactory.getInstance("X.509").generateCertificates(in);
-      if (certificates.isEmpty()) {
-        throw new BackupException(Reason.DESTINATION_UNAVAILABLE, "CA file " + file + ": the file contains no certificates");
-      }
-      KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
-      store.load(null, null);
-      int number = 0;
-      for (Certificate certificate : certificates) {
-        store.setCertificateEntry("ca" + number++, certificate);
-      }
-      return ServerTrust.of(store);
-    } catch (BackupException e) {
-      throw e;
-    } catch (IOException | GeneralSecurityException e) {
-      throw new BackupException(Reason.DESTINATION_UNAVAILABLE, "CA file " + file + ": " + e.getClass().getSimpleName() + ": " + e.getMessage());
-    }
   }
 }

@@ -3,6 +3,7 @@ package io.kvorum.server.backup.repository;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import software.amazon.awssdk.core.ResponseInputStream;
@@ -20,6 +21,7 @@ final class S3Download extends InputStream {
   private final S3Client client;
   private final String bucket;
   private final String key;
+  private final Optional<String> version;
   private final RateLimit.Sleeper sleeper;
   private final Function<SdkException, BackupException> failure;
   private final long length;
@@ -31,14 +33,15 @@ final class S3Download extends InputStream {
   /**
    * @param failure what the caller is told
    */
-  S3Download(S3Client client, String bucket, String key, RateLimit.Sleeper sleeper, Function<SdkException, BackupException> failure) throws BackupException {
+  S3Download(S3Client client, String bucket, String key, Optional<String> version, RateLimit.Sleeper sleeper, Function<SdkException, BackupException> failure) throws BackupException {
     this.client = client;
     this.bucket = bucket;
     this.key = key;
+    this.version = version;
     this.sleeper = sleeper;
     this.failure = failure;
     try {
-      in = client.getObject(request -> request.bucket(bucket).key(key));
+      in = client.getObject(request -> request.bucket(bucket).key(key).versionId(version.orElse(null)));
     } catch (SdkException e) {
       throw failure.apply(e);
     }
@@ -82,7 +85,7 @@ final class S3Download extends InputStream {
     in.abort();
     try {
       sleeper.sleep(BACKOFF_NANOS << breaks);
-      in = client.getObject(request -> request.bucket(bucket).key(key).ifMatch(tag).range("bytes=" + position + "-"));
+      in = client.getObject(request -> request.bucket(bucket).key(key).versionId(version.orElse(null)).ifMatch(tag).range("bytes=" + position + "-"));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw broken;

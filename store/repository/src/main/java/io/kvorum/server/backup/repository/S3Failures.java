@@ -2,6 +2,7 @@ package io.kvorum.server.backup.repository;
 
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.exception.ApiCallAttemptTimeoutException;
@@ -16,6 +17,10 @@ final class S3Failures {
   private static final int NOT_FOUND = 404;
   private static final Pattern REGION = Pattern.compile("[a-z0-9-]{1,40}");
 
+  /** Google and Cloudflare refuse to change a locked object, where S3 adds a version. */
+  private static final Set<String> LOCKED =
+      Set.of("RetentionPolicyNotMet", "ObjectUnderActiveHold", "ObjectLockedByBucketPolicy");
+
   private S3Failures() {}
 
   /**
@@ -23,6 +28,9 @@ final class S3Failures {
    * @param region the region that the request was sent to
    */
   static BackupException of(String where, SdkException failure, String region) {
+    if (failure instanceof AwsServiceException answer && LOCKED.contains(code(answer).strip())) {
+      return new ObjectLockedException(where + why(failure));
+    }
     // S3 also returns 404 for a missing bucket or user.
     boolean missing =
         failure instanceof AwsServiceException answer

@@ -84,7 +84,7 @@ record S3RoleCredentials(String source, AwsCredentialsProvider provider)
             .map(URI::create);
     StsClientBuilder client =
         StsClient.builder()
-            .httpClient(S3Clients.http(endpoint).build())
+            .httpClient(S3Clients.http(endpoint, Optional.empty(), environment))
             // The web identity token authenticates the request.
             .credentialsProvider(AnonymousCredentialsProvider.create())
             .region(Region.of(region))

@@ -4,15 +4,14 @@ import io.kvorum.server.backup.repository.BackupException.Reason;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import software.amazon.awssdk.core.exception.SdkException;
@@ -20,8 +19,11 @@ import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.CompleteMultipartUploadRequest;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
+import software.amazon.awssdk.services.s3.model.DefaultRetention;
 import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
 import software.amazon.awssdk.services.s3.model.MultipartUpload;
+import software.amazon.awssdk.services.s3.model.ObjectLockConfiguration;
+import software.amazon.awssdk.services.s3.model.ObjectLockRule;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
@@ -29,7 +31,7 @@ import software.amazon.awssdk.services.s3.model.S3Object;
  * Objects of a bucket of S3 or what speaks like it. What is larger than a part goes up in parts, of which one is in memory at a time; the object appears when the last one is there. Calls that
  * fail are repeated a bounded number of times.
  */
-final class S3Store implements ObjectStore {
+final class S3Store implements Bucket {
   /** S3 takes no parts below 5 MiB, and at most 10,000 of them. */
   static final int PART_BYTES = 8 << 20;
 
@@ -85,7 +87,67 @@ final class S3Store implements ObjectStore {
 
   @Override
   public InputStream open(String name) throws IOException {
-    return new S3Download(client, bucket, key(name), sleeper, e -> failed("read", name, e));
+    return new S3Download(client, bucket, key(name), Optional.empty(), sleeper, e -> failed("read", name, e));
+  }
+
+  @Override
+  public InputStream openVersion(ObjectVersion version) throws IOException {
+    String name = version.object().name();
+    return new S3Download(client, bucket, key(name), Optional.of(version.id()), sleeper, e -> failed("read", name, e));
+  }
+
+  @Override
+  public List<ObjectVersion> versions() throws IOException {
+    try {
+      return client.listObjectVersionsPaginator(request -> request.bucket(bucket).prefix(prefix)).versions().stream()
+          .map(version -> new ObjectVersion(new StoredObject(version.key().substring(prefix.length()), version.size(), version.lastModified()), version.versionId()))
+          .toList()
+          .reversed();
+    } catch (SdkException e) {
+      throw failed("list versions", "", e);
+    }
+  }
+
+  @Override
+  public Optional<ObjectLock> lock(String name) throws IOException {
+    try {
+      HeadObjectResponse head = client.headObject(request -> request.bucket(bucket).key(key(name)));
+      if (head.objectLockRetainUntilDate() != null) {
+        return Optional.of(new ObjectLock(head.objectLockRetainUntilDate(), head.objectLockModeAsString()));
+      }
+      // Some servers apply the bucket's default without showing it on the object.
+      return head.versionId() == null ? Optional.empty() : defaultRetention().map(rule -> lockFrom(head.lastModified(), rule));
+    } catch (SdkException e) {
+      throw failed("read the lock", name, e);
+    }
+  }
+
+  private static ObjectLock lockFrom(Instant written, DefaultRetention rule) {
+    Instant until = written.atOffset(ZoneOffset.UTC).plusYears(Objects.requireNonNullElse(rule.years(), 0)).plusDays(Objects.requireNonNullElse(rule.days(), 0)).toInstant();
+    return new ObjectLock(until, rule.modeAsString());
+  }
+
+  /** Empty also if the server does not know the request, or the identity may not make it. */
+  private Optional<DefaultRetention> defaultRetention() {
+    try {
+      return Optional.ofNullable(client.getObjectLockConfiguration(request -> request.bucket(bucket)).objectLockConfiguration())
+          .map(ObjectLockConfiguration::rule)
+          .map(ObjectLockRule::defaultRetention);
+    } catch (S3Exception e) {
+      if (e.statusCode() / 100 == 4 || e.statusCode() == NOT_IMPLEMENTED) {
+        return Optional.empty();
+      }
+      throw e;
+    }
+  }
+
+  @Override
+  public void extendLock(String name, ObjectLock lock) throws IOException {
+    try {
+      client.putObjectRetention(request -> request.bucket(bucket).key(key(name)).retention(retention -> retention.mode(lock.mode()).retainUntilDate(lock.until())));
+    } catch (SdkException e) {
+      throw failed("extend the lock, which needs s3:GetObjectRetention and s3:PutObjectRetention", name, e);
+    }
   }
 
   @Override
@@ -95,35 +157,31 @@ final class S3Store implements ObjectStore {
     if (size > Integer.MAX_VALUE - 8) {
       throw new BackupException(Reason.FAILED, uri(name) + ": " + content.bytes() + " bytes are more than one object can hold");
     }
-    try (InputStream in = content.open()) {
+    try (UploadParts in = new UploadParts(content, (int) size, uri(name))) {
       if (content.bytes() <= size) {
-        byte[] whole = read(in, (int) content.bytes(), name);
-        requireEnd(in, name);
+        byte[] whole = in.next();
         client.putObject(
-            request -> request.bucket(bucket).key(key).contentType(TYPE).contentMD5(md5(whole)), RequestBody.fromContentProvider(() -> new ByteArrayInputStream(whole), whole.length, TYPE));
+            request -> request.bucket(bucket).key(key).contentType(TYPE).contentMD5(UploadParts.contentMd5(whole)), RequestBody.fromContentProvider(() -> new ByteArrayInputStream(whole), whole.length, TYPE));
       } else {
-        putParts(name, key, in, content.bytes(), (int) size);
+        putParts(name, key, in, content.bytes());
       }
     } catch (SdkException e) {
       throw failed("write", name, e);
     }
   }
 
-  private void putParts(String name, String key, InputStream in, long bytes, int size) throws IOException {
+  private void putParts(String name, String key, UploadParts in, long bytes) throws IOException {
     Instant begun = clock.instant();
     String upload = client.createMultipartUpload(request -> request.bucket(bucket).key(key).contentType(TYPE)).uploadId();
     try {
       List<CompletedPart> parts = new ArrayList<>();
-      for (long done = 0; done < bytes; done += size) {
-        byte[] part = read(in, (int) Math.min(size, bytes - done), name);
+      while (in.hasNext()) {
+        byte[] part = in.next();
         int number = parts.size() + 1;
-        if (done + part.length == bytes) {
-          requireEnd(in, name);
-        }
         String tag =
             client
                 .uploadPart(
-                    request -> request.bucket(bucket).key(key).uploadId(upload).partNumber(number).contentMD5(md5(part)),
+                    request -> request.bucket(bucket).key(key).uploadId(upload).partNumber(number).contentMD5(UploadParts.contentMd5(part)),
                     RequestBody.fromContentProvider(() -> new ByteArrayInputStream(part), part.length, TYPE))
                 .eTag();
         parts.add(CompletedPart.builder().partNumber(number).eTag(tag).build());
@@ -154,29 +212,6 @@ final class S3Store implements ObjectStore {
       client.abortMultipartUpload(request -> request.bucket(bucket).key(key).uploadId(upload));
     } catch (SdkException e) {
       why.addSuppressed(e);
-    }
-  }
-
-  private byte[] read(InputStream in, int length, String name) throws IOException {
-    byte[] bytes = in.readNBytes(length);
-    if (bytes.length < length) {
-      throw new BackupException(Reason.FAILED, uri(name) + ": the content is shorter than announced");
-    }
-    return bytes;
-  }
-
-  /** Reading the end makes a stream check what it has given. */
-  private void requireEnd(InputStream in, String name) throws IOException {
-    if (in.read() >= 0) {
-      throw new BackupException(Reason.FAILED, uri(name) + ": the content is longer than announced");
-    }
-  }
-
-  private static String md5(byte[] bytes) {
-    try {
-      return Base64.getEncoder().encodeToString(MessageDigest.getInstance("MD5").digest(bytes));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("MD5 is part of every runtime", e);
     }
   }
 

@@ -16,18 +16,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /**
  * The same on a real server, which {@code e2e/backup/s3.sh} starts; {@code e2e/ci backup} runs it. It takes {@code S3_ENDPOINT}, {@code S3_BUCKET}, the credentials and perhaps {@code
  * S3_CA_FILE} from the environment. Its name keeps it out of the ordinary build.
  */
-class S3StoreCheck extends ObjectStoreContract {
-  private final String prefix = "check/" + UUID.randomUUID();
-
-  private static String environment(String name) {
-    return Optional.ofNullable(System.getenv(name)).orElseThrow(() -> new IllegalStateException(name + " is not set; see e2e/backup/s3.sh"));
-  }
-
+class S3StoreCheck extends BucketContract {
   private static S3Options options(Map<String, String> changes) {
     Map<String, String> environment = new HashMap<>(System.getenv());
     environment.putAll(changes);
@@ -59,12 +55,34 @@ class S3StoreCheck extends ObjectStoreContract {
   }
 
   @Test
-  void lists_have_more_than_a_page() throws IOException {
-    try (ObjectStore store = store()) {
-      for (int i = 0; i < 1010; i++) {
-        store.put("log/" + i, Content.of(new byte[] {1}));
+  void a_locked_backup_survives_the_deletion_of_every_version_that_can_be_deleted() throws IOException {
+    String bucket = "locked-" + UUID.randomUUID();
+    try (S3Client admin = S3Clients.create(options(Map.of()), false, S3Clients.BACKOFF_MIN);
+        Bucket store = (Bucket) store(bucket, Map.of())) {
+      admin.createBucket(request -> request.bucket(bucket).objectLockEnabledForBucket(true));
+      Repository repository = Repository.openOrCreate(store, Optional.empty(), Settings.of(RateLimit.NONE));
+      repository.publish(Backups.full(repository, "old", 1, 1, 2));
+      assertThat(repository.extendLocks("old")).isEmpty();
+      PublishedBackup full = repository.publish(Backups.full(repository, "f", 2, 2, 3));
+      repository.publish(Backups.delta(repository, "d", new Chain(List.of(full))));
+      // This is what S3's default retention does to a new object. The server's own would cover the old objects too.
+      store.extendLock("backups/d.json", new ObjectLock(Instant.now().plus(Duration.ofDays(1)), "COMPLIANCE"));
+      assertThat(repository.extendLocks("d")).isPresent();
+
+      for (ObjectVersion version : store.versions()) {
+        try {
+          admin.deleteObject(request -> request.bucket(bucket).key(prefix + "/" + version.object().name()).versionId(version.id()));
+        } catch (S3Exception locked) {
+          store.delete(version.object().name());
+        }
       }
-      assertThat(store.list("log/")).hasSize(1010);
+      assertThat(store.list("")).isEmpty();
+
+      ObjectStore earlier = EarlierVersions.of(store, Instant.now());
+      Repository found = Repository.open(earlier, Optional.empty(), Settings.of(RateLimit.NONE));
+      assertThat(found.backups().backups()).extracting(PublishedBackup::id).containsExactly("f", "d");
+      assertThat(earlier.list("")).extracting(StoredObject::name).containsAll(Manifests.named(found.backups().backups()));
+      assertThat(Backups.content(found, Kind.SEGMENT, full.manifest().segments().getFirst().hex())).isEqualTo(Backups.bytes(2, 1000));
     }
   }
 

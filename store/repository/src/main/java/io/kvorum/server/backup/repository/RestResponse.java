@@ -1,0 +1,63 @@
+package io.kvorum.server.backup.repository;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import io.kvorum.server.backup.repository.BackupException.Reason;
+import java.net.http.HttpResponse;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A complete response. Its failures omit the server's message, which may repeat secrets.
+ *
+ * @param action what the request was for, as the beginning of a message
+ */
+record RestResponse(String action, HttpResponse<byte[]> http) {
+  int status() {
+    return http.statusCode();
+  }
+
+  boolean isSuccess() {
+    return status() / 100 == 2;
+  }
+
+  /** Returns a header, or the empty string. */
+  String header(String name) {
+    return http.headers().firstValue(name).orElse("");
+  }
+
+  String text() {
+    return new String(http.body(), UTF_8);
+  }
+
+  /** Returns the first group of the pattern in the body, or the empty string. */
+  String find(Pattern pattern) {
+    Matcher matcher = pattern.matcher(text());
+    return matcher.find() ? matcher.group(1) : "";
+  }
+
+  <T> T json(Function<JsonObject, T> reader) throws BackupException {
+    return parse(() -> reader.apply(JsonParser.parseString(text()).getAsJsonObject()));
+  }
+
+  /** Runs a parser that throws an unchecked exception if something is missing or malformed. */
+  <T> T parse(Supplier<T> parser) throws BackupException {
+    try {
+      return parser.get();
+    } catch (RuntimeException malformed) {
+      throw failure("with an unexpected response; check the endpoint and any proxy");
+    }
+  }
+
+  String describe(String detail) {
+    return (action + ": " + status() + " " + detail).strip();
+  }
+
+  BackupException failure(String detail) {
+    return new BackupException(Reason.DESTINATION_UNAVAILABLE, describe(detail));
+  }
+}

@@ -1,0 +1,74 @@
+package io.kvorum.server.backup.repository;
+
+import io.kvorum.client.x509.ServerTrust;
+import io.kvorum.server.backup.repository.BackupException.Reason;
+import io.kvorum.server.base.TextFile;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateFactory;
+import java.util.Collection;
+import java.util.Optional;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
+
+/** The CAs that verify object storage. */
+final class StorageTrust {
+  private StorageTrust() {}
+
+  static SSLContext context(TrustManager[] trust) {
+    try {
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(null, trust, null);
+      return context;
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("cannot set up TLS: " + e.getMessage(), e);
+    }
+  }
+
+  static TrustManager[] ofRuntime() {
+    try {
+      return ServerTrust.of(null);
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("cannot read the JDK's CAs: " + e.getMessage(), e);
+    }
+  }
+
+  /** Returns the CAs of the options' file, if they name one. */
+  static Optional<TrustManager[]> of(S3Options options) throws BackupException {
+    return options.caFile().isPresent()
+        ? Optional.of(trusted(options.caFile().get()))
+        : Optional.empty();
+  }
+
+  private static TrustManager[] trusted(Path file) throws BackupException {
+    try {
+      InputStream in = new ByteArrayInputStream(TextFile.unmarked(Files.readAllBytes(file)));
+      Collection<? extends Certificate> certificates =
+          CertificateFactory.getInstance("X.509").generateCertificates(in);
+      if (certificates.isEmpty()) {
+        throw new BackupException(
+            Reason.DESTINATION_UNAVAILABLE,
+            "CA file " + file + ": the file contains no certificates");
+      }
+      KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
+      store.load(null, null);
+      int number = 0;
+      for (Certificate certificate : certificates) {
+        store.setCertificateEntry("ca" + number++, certificate);
+      }
+      return ServerTrust.of(store);
+    } catch (BackupException e) {
+      throw e;
+    } catch (IOException | GeneralSecurityException e) {
+      throw new BackupException(
+          Reason.DESTINATION_UNAVAILABLE,
+          "CA file " + file + ": " + e.getClass().getSimpleName() + ": " + e.getMessage());
+    }
+  }
+}
