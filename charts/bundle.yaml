@@ -167,6 +167,9 @@ rules:
 - apiGroups: [cert-manager.io]
   resources: [certificates]
   verbs: [get, create, patch, delete]
+- apiGroups: [cert-manager.io]
+  resources: [issuers]
+  verbs: [get]
 ---
 # Source: kvorum/templates/webhook.yaml
 # Lets the operator write the caBundle of this webhook configuration only.

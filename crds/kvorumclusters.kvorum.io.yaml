@@ -2214,7 +2214,7 @@ spec:
                     default:
                       mode: "Managed"
                       clientAuth: "Optional"
-                    description: "TLS between clients and members."
+                    description: "TLS between clients and members. It cannot be enabled or disabled after the cluster is created."
                     properties:
                       clientAuth:
                         default: "Optional"
@@ -2419,6 +2419,8 @@ spec:
               rule: "!(has(self.auth) && self.auth.enabled) || (has(self.tls) && self.tls.client.mode != 'Disabled')"
             - message: "TLS between peers cannot be enabled or disabled after the cluster is created"
               rule: "has(self.tls) == has(oldSelf.tls) && (!has(self.tls) || (self.tls.peer.mode == 'Disabled') == (oldSelf.tls.peer.mode == 'Disabled'))"
+            - message: "TLS for clients cannot be enabled or disabled after the cluster is created, because every client would be locked out; move the data to a standby instead"
+              rule: "!has(self.tls) || !has(oldSelf.tls) || (self.tls.client.mode == 'Disabled') == (oldSelf.tls.client.mode == 'Disabled')"
             - message: "delta backups and a final backup require backup.destination"
               rule: "!((has(self.backup) && has(self.backup.delta) && self.backup.delta.enabled) || (has(self.deletion) && self.deletion.finalBackup)) || (has(self.backup) && has(self.backup.destination))"
             - message: "each prefix may have only one quota"

@@ -16,7 +16,8 @@ spec:
   commonName: orders
   duration: 87600h
   secretName: orders-authority
-  privateKey: {algorithm: ECDSA, size: 256}
+  # The CA keeps its key when it is renewed, so clients with an older ca.crt keep working.
+  privateKey: {algorithm: ECDSA, size: 256, rotationPolicy: Never}
   issuerRef: {name: self-signed}
 ---
 apiVersion: cert-manager.io/v1

@@ -316,6 +316,9 @@ rules:
 - apiGroups: [cert-manager.io]
   resources: [certificates]
   verbs: [get, create, patch, delete]
+- apiGroups: [cert-manager.io]
+  resources: [issuers]
+  verbs: [get]
 ---
 # Source: kvorum/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -401,6 +404,9 @@ rules:
 - apiGroups: [cert-manager.io]
   resources: [certificates]
   verbs: [get, create, patch, delete]
+- apiGroups: [cert-manager.io]
+  resources: [issuers]
+  verbs: [get]
 ---
 # Source: kvorum/templates/rbac.yaml
 # The Lease for leader election.

@@ -47,7 +47,7 @@ spec:
     encoding: "PKCS8"
     rotationPolicy: "Always"
     size: 256
-  secretName: "kv-4-client-tls"
+  secretName: "kv-4-client-tls-issued"
   secretTemplate:
     labels:
       app.kubernetes.io/instance: "kv"

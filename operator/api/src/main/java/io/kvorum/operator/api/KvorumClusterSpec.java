@@ -25,6 +25,9 @@ import java.util.Map;
     value = "has(self.tls) == has(oldSelf.tls) && (!has(self.tls) || (self.tls.peer.mode == 'Disabled') == (oldSelf.tls.peer.mode == 'Disabled'))",
     message = "TLS between peers cannot be enabled or disabled after the cluster is created")
 @ValidationRule(
+    value = "!has(self.tls) || !has(oldSelf.tls) || (self.tls.client.mode == 'Disabled') == (oldSelf.tls.client.mode == 'Disabled')",
+    message = "TLS for clients cannot be enabled or disabled after the cluster is created, because every client would be locked out; move the data to a standby instead")
+@ValidationRule(
     value = "!((has(self.backup) && has(self.backup.delta) && self.backup.delta.enabled) || (has(self.deletion) && self.deletion.finalBackup))"
         + " || (has(self.backup) && has(self.backup.destination))",
     message = "delta backups and a final backup require backup.destination")

@@ -14,7 +14,7 @@ import java.util.List;
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 @ValidationRule(value = "!has(self.peer) || !has(self.peer.extraNames)", message = "extraNames is for tls.client only")
 public record TlsSpec(
-    @JsonPropertyDescription("TLS between clients and members.")
+    @JsonPropertyDescription("TLS between clients and members. It cannot be enabled or disabled after the cluster is created.")
         @Default("{\"mode\":\"Managed\"}") Plane client,
     @JsonPropertyDescription("TLS between members. It cannot be enabled or disabled after the cluster is created.")
         @Default("{\"mode\":\"Managed\"}") Plane peer) {

@@ -78,9 +78,9 @@ public record Authority(Phase phase, KeyPairPem signer, Optional<KeyPairPem> oth
     return signer.certificate() + other.map(KeyPairPem::certificate).orElse("");
   }
 
-  /** When the present phase began, if it is one in which two CAs are trusted. */
-  public Optional<Instant> overlapPhaseStart() {
-    return other.map(one -> phase == Phase.TRUST_BOTH ? one.parsed().getNotBefore().toInstant().plus(Issuer.EARLY) : leavesAfter);
+  /** Returns the CAs that sign now or will sign next. */
+  public Bundle wanted() {
+    return Bundle.parse(phase == Phase.TRUST_BOTH ? bundle() : signer.certificate());
   }
 
   /** Fingerprints of all that is trusted now. */

@@ -144,7 +144,7 @@ public final class BackupJob {
   private static void access(KvorumCluster cluster, List<String> arguments, List<Volume> volumes, List<VolumeMount> mounts) {
     TlsSpec.Plane client = cluster.getSpec().tls().client();
     if (client.on()) {
-      String secret = client.mode() == TlsSpec.Mode.SECRET ? client.secretRef() : Names.operatorCertificate(cluster.getMetadata().getName());
+      String secret = Names.operatorCertificate(cluster.getMetadata().getName());
       volumes.add(
           new VolumeBuilder().withName("client").withNewSecret().withSecretName(secret).withDefaultMode(MemberPod.SECRET_MODE).endSecret().build());
       mounts.add(BackupStorage.mount("client", CLIENT_MOUNT));

@@ -68,9 +68,19 @@ public final class MemberPod {
     return Images.of(cluster.getSpec().image(), cluster.acceptedVersion(), defaults);
   }
 
-  /** The secret that holds a member's certificate on one plane. */
-  public static String certificateSecret(TlsSpec.Plane tls, String member, Plane plane) {
-    return tls.mode() == TlsSpec.Mode.SECRET ? tls.secretRef() : Names.certificate(member, plane);
+  /** Returns the user's Secrets that pods mount, as those of an operator before 0.4.0 do in the mode Secret. */
+  public static Map<Plane, String> directMounts(List<Pod> pods) {
+    Map<Plane, String> direct = new LinkedHashMap<>();
+    for (Pod pod : pods) {
+      for (Plane plane : Plane.values()) {
+        pod.getSpec().getVolumes().stream()
+            .filter(volume -> volume.getName().equals("tls-" + plane.text()) && volume.getSecret() != null)
+            .map(volume -> volume.getSecret().getSecretName())
+            .filter(secret -> !secret.equals(Names.certificate(pod.getMetadata().getName(), plane)))
+            .forEach(secret -> direct.put(plane, secret));
+      }
+    }
+    return direct;
   }
 
   public static Pod pod(KvorumCluster cluster, KvorumMember member, OwnerReference owner, Defaults defaults, Start start) {
@@ -264,7 +274,7 @@ public final class MemberPod {
     volumes.add(new VolumeBuilder().withName("config").withNewConfigMap().withName(Names.config(member)).endConfigMap().build());
     volumes.add(new VolumeBuilder().withName("tmp").withNewEmptyDir().withSizeLimit(new Quantity(TMP_LIMIT)).endEmptyDir().build());
     for (Plane plane : planes(tls)) {
-      String secret = certificateSecret(of(tls, plane), member, plane);
+      String secret = Names.certificate(member, plane);
       volumes.add(new VolumeBuilder().withName("tls-" + plane.text()).withNewSecret().withSecretName(secret).withDefaultMode(SECRET_MODE).endSecret().build());
     }
     return volumes;

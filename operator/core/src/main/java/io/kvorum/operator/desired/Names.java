@@ -72,6 +72,9 @@ public final class Names {
   /** Annotation of pods: hash of their certificate files, for the same reason. */
   public static final String CERTIFICATES_HASH = Api.GROUP + "/certificates-hash";
 
+  /** Annotation of clusters: how long clients get for each step of a change of the CA. */
+  public static final String CA_OVERLAP = Api.GROUP + "/ca-overlap";
+
   /** Annotation of an authority's secret: phase of its rotation. */
   public static final String ROTATION_PHASE = Api.GROUP + "/rotation-phase";
 
@@ -201,6 +204,16 @@ public final class Names {
       return name;
     }
     return name.substring(0, limit - HASH - 1).replaceAll("[^a-z0-9]+$", "") + "-" + ServerOptions.sha256(name).substring(0, HASH);
+  }
+
+  /** Secret that cert-manager writes, and that the operator copies to the mounted one. */
+  public static String issued(String mounted) {
+    return mounted + "-issued";
+  }
+
+  /** Secret with the CAs that are trusted on one plane, and the state of their change. */
+  public static String trustState(String cluster, Plane plane) {
+    return cluster + "-" + plane.text() + "-trust";
   }
 
   /** Secret with a member's certificate for one plane. */

@@ -164,30 +164,41 @@ public final class Secrets {
     return new Leaf("root", List.of(), List.of());
   }
 
-  /** Whether cert-manager has issued it, for the order of its name. */
-  public static boolean ordered(Secret secret) {
-    Map<String, String> annotations = secret.getMetadata().getAnnotations();
-    return annotations != null && secret.getMetadata().getName().equals(annotations.get(ORDERED));
+  /** The state of one plane's trust. */
+  public static Secret trustState(KvorumCluster cluster, Plane plane, Map<String, String> data) {
+    String name = cluster.getMetadata().getName();
+    return secret(cluster, Names.trustState(name, plane), Names.labels(name), "Opaque", data).build();
   }
 
-  /** The order that a Secret was issued for, as far as it takes to find it. */
-  public static GenericKubernetesResource order(Secret issued) {
+  /** Whether cert-manager has issued it for one of the operator's orders. Before 0.4.0, both had the same name. */
+  public static boolean ordered(Secret secret) {
+    return List.of(orderName(secret), Names.issued(orderName(secret))).contains(secret.getMetadata().getName());
+  }
+
+  /** Returns the name of the order that a Secret was issued for; empty for none. */
+  public static String orderName(Secret secret) {
+    Map<String, String> annotations = secret.getMetadata().getAnnotations();
+    return annotations == null ? "" : annotations.getOrDefault(ORDERED, "");
+  }
+
+  /** An order, as far as it takes to find it. */
+  public static GenericKubernetesResource order(KvorumCluster cluster, String name, Map<String, String> labels) {
     return new GenericKubernetesResourceBuilder()
         .withApiVersion(ORDER_API)
         .withKind(ORDER)
         .withNewMetadata()
-        .withName(issued.getMetadata().getName())
-        .withNamespace(issued.getMetadata().getNamespace())
-        .withLabels(issued.getMetadata().getLabels())
+        .withName(name)
+        .withNamespace(cluster.getMetadata().getNamespace())
+        .withLabels(labels)
         .endMetadata()
         .build();
   }
 
-  /** An order at cert-manager, which answers by a secret of the same name and form as the operator's own. */
+  /** An order at cert-manager, which answers by the secret {@link Names#issued}. */
   public static GenericKubernetesResource order(
       KvorumCluster cluster, TlsSpec.Plane tls, String name, Map<String, String> labels, Leaf leaf) {
     Map<String, Object> spec = new LinkedHashMap<>();
-    spec.put("secretName", name);
+    spec.put("secretName", Names.issued(name));
     spec.put("commonName", leaf.commonName());
     if (!leaf.dnsNames().isEmpty()) {
       spec.put("dnsNames", leaf.dnsNames());

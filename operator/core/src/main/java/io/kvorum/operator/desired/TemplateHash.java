@@ -26,6 +26,18 @@ public final class TemplateHash {
 
   /** The hash that an up-to-date member's pod carries. */
   public static String of(KvorumCluster cluster, Defaults defaults) {
+    return hash(cluster, defaults, false);
+  }
+
+  /**
+   * Returns the hash that a pod's recorded one stands for. A pod of an operator before 0.4.0 mounts the user's TLS Secret itself, and is up to date for as
+   * long as the spec names that Secret.
+   */
+  public static String normalized(String recorded, KvorumCluster cluster, Defaults defaults) {
+    return recorded.equals(hash(cluster, defaults, true)) ? of(cluster, defaults) : recorded;
+  }
+
+  private static String hash(KvorumCluster cluster, Defaults defaults, boolean directMounts) {
     KvorumClusterSpec spec = cluster.getSpec();
     PodTemplate pod = spec.podTemplate();
     TreeMap<String, Object> wishes = new TreeMap<>();
@@ -33,7 +45,7 @@ public final class TemplateHash {
     wishes.put("image", MemberPod.image(cluster, defaults));
     wishes.put("options", MemberConfig.restartHash(spec));
     wishes.put("jvmOptions", spec.jvmOptions());
-    wishes.put("tls", plane(spec.tls().client()) + "/" + plane(spec.tls().peer()));
+    wishes.put("tls", plane(spec.tls().client(), directMounts) + "/" + plane(spec.tls().peer(), directMounts));
     putPresent(wishes, "resources", spec.resources());
     putPresent(wishes, "affinity", pod.affinity());
     putPresent(wishes, "securityContext", pod.securityContext());
@@ -64,8 +76,8 @@ public final class TemplateHash {
     }
   }
 
-  private static String plane(TlsSpec.Plane plane) {
-    return (plane.on() ? plane.mode() == TlsSpec.Mode.SECRET ? "secret:" + plane.secretRef() : "own" : "off")
+  private static String plane(TlsSpec.Plane plane, boolean directMounts) {
+    return (plane.on() ? directMounts && plane.mode() == TlsSpec.Mode.SECRET ? "secret:" + plane.secretRef() : "own" : "off")
         + (plane.clientAuth() == TlsSpec.ClientAuth.REQUIRED ? "+required" : "");
   }
 }

@@ -103,7 +103,7 @@ public final class Injection {
       problems.add(Verdict.none(declaration));
     } else if (Verdict.of(declaration, cluster.get().getSpec().injection()) instanceof Verdict.Refused(String why)) {
       problems.add(why);
-    } else if (unissued(cluster.get().getSpec().tls().client())) {
+    } else if (unissued(cluster.get())) {
       problems.add("the cluster requires client certificates, which the operator issues only with tls.client.mode Managed");
     }
     if (pod.getMetadata().getAnnotations() != null && pod.getMetadata().getAnnotations().containsKey(MIRROR_POD)) {
@@ -172,8 +172,17 @@ public final class Injection {
     }
   }
 
-  private static boolean unissued(TlsSpec.Plane tls) {
-    return tls.on() && tls.clientAuth() == TlsSpec.ClientAuth.REQUIRED && tls.mode() != TlsSpec.Mode.MANAGED;
+  private static boolean unissued(KvorumCluster cluster) {
+    TlsSpec.Plane tls = cluster.getSpec().tls().client();
+    String authority = Names.authority(cluster.getMetadata().getName(), Names.Plane.CLIENT);
+    return tls.on() && tls.clientAuth() == TlsSpec.ClientAuth.REQUIRED && tls.mode() != TlsSpec.Mode.MANAGED
+        && cluster.known().certificates().stream().noneMatch(certificate -> certificate.name().equals(authority));
+  }
+
+  /** Whether the pod has an agent that presents no client certificate. */
+  public static boolean hasAgentWithoutCertificate(Pod pod) {
+    return pod.getSpec().getInitContainers().stream()
+        .anyMatch(container -> container.getName().equals(Sidecar.CONTAINER) && container.getArgs().stream().noneMatch(argument -> argument.startsWith("--cert=")));
   }
 
   private Outcome patch(KvorumCluster cluster, Defaults defaults, Optional<Service> service, ResourceRequirements resources) {

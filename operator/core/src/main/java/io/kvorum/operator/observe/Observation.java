@@ -57,6 +57,13 @@ public record Observation(
     this(at, cluster, members, pods, claims, nodes, operations, data, backups, store, facts, Inventory.NONE);
   }
 
+  public Observation withCertificates(Certificates certificates) {
+    Facts changed = new Facts(
+        facts.templateHash, facts.templateByUser, facts.configHash, facts.configPublished, facts.missingSecrets, certificates, facts.holdsLease,
+        facts.fleetRollouts, facts.namespaceEnds, facts.workloadProblems, facts.turn, facts.storageClassMissing, facts.credentials, facts.podRejection);
+    return new Observation(at, cluster, members, pods, claims, nodes, operations, data, backups, store, changed, inventory);
+  }
+
   /**
    * A member's pod, or its process in the local runtime.
    *
@@ -220,26 +227,14 @@ public record Observation(
   /**
    * The certificates that members should now use.
    *
-   * @param phase of the certificate authority's rotation
-   * @param expected fingerprints that every member must report before the next phase
-   * @param clientsUpdatedAt the phase lasts at least until then, so that kubelets can update the mounted Secrets of clients
+   * @param phase of a change of the CAs
    */
-  public record Certificates(Phase phase, List<Certificate> certificates, List<String> expected, Instant clientsUpdatedAt) {
+  public record Certificates(Phase phase, List<Certificate> certificates, TrustProgress progress) {
     /** Nothing is managed. */
-    public static final Certificates NONE = new Certificates(Phase.STABLE, List.of(), List.of());
+    public static final Certificates NONE = new Certificates(Phase.STABLE, List.of(), TrustProgress.NONE);
 
     public Certificates {
       certificates = List.copyOf(certificates);
-      expected = List.copyOf(expected);
-    }
-
-    /** With no clients to wait for. */
-    public Certificates(Phase phase, List<Certificate> certificates, List<String> expected) {
-      this(phase, certificates, expected, Instant.EPOCH);
-    }
-
-    public Certificates waitingForClients(Instant until) {
-      return new Certificates(phase, certificates, expected, until);
     }
 
     /** Phases of a rotation of the certificate authority, each confirmed by every member's fingerprints before the next. */

@@ -76,7 +76,7 @@ public record StoreState(
    * @param lastLogTerm term of the last entry of its log, for the choice of a survivor
    * @param kvorumVersion version of the process, e.g. 0.1.0
    * @param configHash hash of the configuration that the process runs with
-   * @param certificateFingerprints SHA-256 fingerprints, lower-case hex, of all certificates that it uses or trusts
+   * @param certificateFingerprints all certificates that it uses or trusts, as ROLE:SHA-256, such as PEER_CA:0a1b
    * @param clock how its wall clock stands to the operator's; empty when it does not tell
    * @param capacity how much room it has; empty when its file system reports no size
    */
@@ -105,13 +105,6 @@ public record StoreState(
       return new MemberAnswer(
           member, at, clusterId, memberId, leaderId, term, lastLogTerm, raftIndex, appliedIndex, revision, databaseBytes, inUseBytes, learner, ready,
           kvorumVersion, clusterVersion, hash, certificateFingerprints, errors, clock, capacity);
-    }
-
-    /** The same answer with other fingerprints. */
-    public MemberAnswer withFingerprints(Set<String> fingerprints) {
-      return new MemberAnswer(
-          member, at, clusterId, memberId, leaderId, term, lastLogTerm, raftIndex, appliedIndex, revision, databaseBytes, inUseBytes, learner, ready,
-          kvorumVersion, clusterVersion, configHash, fingerprints, errors, clock, capacity);
     }
   }
 

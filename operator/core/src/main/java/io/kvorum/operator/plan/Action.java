@@ -116,10 +116,7 @@ public sealed interface Action {
     }
   }
 
-  /**
-   * Moves the rotation of certificates to this phase; TRUST_BOTH begins one, STABLE ends it. Leaves alone are renewed by REISSUE_LEAVES out of
-   * STABLE.
-   */
+  /** Starts a rotation: of the CA with TRUST_BOTH, and of the leaves alone with REISSUE_LEAVES. */
   record RotateCertificates(Certificates.Phase phase) implements Action {}
 
   /**

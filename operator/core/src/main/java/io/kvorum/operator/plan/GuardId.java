@@ -15,6 +15,8 @@ public enum GuardId {
   MIN_READY_SECONDS("G9"),
   /** The delay after a failed change has not passed yet. */
   BACKOFF("Backoff"),
+  /** A change of clientAuth would lock out an agent, a KvorumUser or the operator. */
+  CLIENTS("Clients"),
   /** Other clusters are updated first. */
   FLEET("Fleet");
 

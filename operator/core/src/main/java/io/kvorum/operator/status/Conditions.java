@@ -8,6 +8,7 @@ import io.kvorum.operator.api.KvorumMemberStatusBuilder;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.observe.Observation.Certificates;
+import io.kvorum.operator.observe.TrustProgress;
 import io.kvorum.operator.plan.BackupFacts;
 import io.kvorum.operator.plan.ExistingData;
 import io.kvorum.operator.plan.MemberDiagnosis;
@@ -21,6 +22,7 @@ import io.kvorum.operator.plan.StandbyFacts;
 import io.kvorum.operator.plan.StorageHealth;
 import io.kvorum.operator.plan.WriteRefusal;
 import io.kvorum.operator.plan.rung.Authentication;
+import io.kvorum.operator.plan.rung.CertificatePhases;
 import io.kvorum.operator.plan.rung.ClusterQuotas;
 import io.kvorum.operator.plan.rung.Identity;
 import io.kvorum.operator.plan.rung.QuorumLoss;
@@ -102,6 +104,8 @@ final class Conditions {
       set("Ready", Status.FALSE, "UnusedVolumes", ExistingData.describeUnused(ExistingData.unused(situation)));
     } else if (split.isPresent()) {
       set("Ready", Status.FALSE, "SplitBrain", split.get().message());
+    } else if (!situation.quorumAvailable() && QuorumLoss.kind(situation) == QuorumLoss.Kind.UNOBSERVABLE) {
+      set("Ready", Status.UNKNOWN, "Unobservable", withoutQuorum());
     } else if (!situation.quorumAvailable()) {
       set("Ready", Status.FALSE, "QuorumLost", withoutQuorum());
     } else if (refusal.isPresent()) {
@@ -271,14 +275,20 @@ final class Conditions {
     Optional<String> expired = certificates.certificates().stream().filter(one -> one.notAfter().isBefore(now)).map(one -> one.name()).findFirst();
     Optional<String> soon =
         certificates.certificates().stream().filter(one -> one.notAfter().isBefore(now.plus(EXPIRES_SOON))).map(one -> one.name()).findFirst();
+    TrustProgress progress = certificates.progress();
+    String obstacles = joined(progress.problem(), progress.waitingFor());
     if (expired.isPresent()) {
-      set("CertificatesValid", Status.FALSE, "Expired", expired.get());
+      set("CertificatesValid", Status.FALSE, "Expired", joined(expired.get(), obstacles));
+    } else if (!progress.problem().isEmpty()) {
+      set("CertificatesValid", Status.FALSE, "SourceUnusable", obstacles);
     } else if (soon.isPresent()) {
-      set("CertificatesValid", Status.FALSE, "ExpiringSoon", soon.get());
+      set("CertificatesValid", Status.FALSE, "ExpiringSoon", joined(soon.get(), obstacles));
     } else if (certificates.phase() != Certificates.Phase.STABLE) {
-      set("CertificatesValid", Status.TRUE, "RotationInProgress", Api.word(certificates.phase()));
+      set("CertificatesValid", Status.TRUE, CertificatePhases.IN_PROGRESS, joined(Api.word(certificates.phase()), obstacles));
+    } else if (!obstacles.isEmpty()) {
+      set("CertificatesValid", Status.TRUE, "WaitingForIssuer", obstacles);
     } else {
-      set("CertificatesValid", Status.TRUE, "Valid", "");
+      set("CertificatesValid", Status.TRUE, "Valid", progress.retained());
     }
   }
 

@@ -27,6 +27,7 @@ import io.kvorum.operator.plan.SpecCheck;
 import io.kvorum.operator.plan.StandbyFacts;
 import io.kvorum.operator.plan.Steps;
 import io.kvorum.operator.plan.WriteRefusal;
+import io.kvorum.operator.plan.rung.QuorumLoss;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -124,7 +125,7 @@ public final class StatusWriter {
       return Phase.RESTORING;
     }
     if (!situation.quorumAvailable()) {
-      return Phase.QUORUM_LOST;
+      return QuorumLoss.kind(situation) == QuorumLoss.Kind.UNOBSERVABLE ? Phase.DEGRADED : Phase.QUORUM_LOST;
     }
     if (WriteRefusal.of(situation).isPresent()) {
       return Phase.DEGRADED;

@@ -415,10 +415,13 @@ public final class UserPlanner {
   private Optional<KeyPairPem> certificate(Login login) {
     String name = byCertificate() ? login.username() : Account.KVORUM_USER_ROLE + id.name();
     KeyPairPem present = seen.secret().map(Secrets::pair).orElse(new KeyPairPem("", ""));
+    // A certificate is never taken away, because members demand it until they have restarted.
+    Optional<KeyPairPem> kept = Optional.of(present).filter(pair -> !pair.certificate().isEmpty());
     return cluster
         .issuer()
-        .filter(issuer -> cluster.demandsCertificates() || byCertificate())
-        .map(issuer -> issuer.apply(present, new Leaf(name, List.of(), List.of())));
+        .filter(issuer -> cluster.demandsCertificates() || byCertificate() || kept.isPresent())
+        .map(issuer -> issuer.apply(present, new Leaf(name, List.of(), List.of())))
+        .or(() -> kept);
   }
 
   private Finding ready() {

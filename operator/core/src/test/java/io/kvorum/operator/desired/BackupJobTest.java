@@ -69,13 +69,13 @@ class BackupJobTest {
   }
 
   @Test
-  void theCertificateAndThePasswordThatWereGivenAreUsed() {
+  void theOperatorsCopyOfAGivenCertificateAndTheGivenPasswordAreUsed() {
     KvorumCluster cluster =
         Examples.cluster("  auth: {enabled: true, rootCredentialsSecretRef: mine}\n  tls: {client: {mode: Secret, secretRef: given}, peer: {mode: Managed}}\n");
     Job job = backup(cluster, storage(PVC), KvorumBackupSpec.Type.FULL, 0);
 
     assertThat(job.getSpec().getTemplate().getSpec().getVolumes().stream().filter(volume -> volume.getSecret() != null).map(volume -> volume.getSecret().getSecretName()))
-        .containsExactlyInAnyOrder("given", "mine");
+        .containsExactlyInAnyOrder("kv-operator-tls", "mine");
   }
 
   @Test

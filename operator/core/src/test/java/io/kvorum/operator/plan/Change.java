@@ -10,7 +10,6 @@ import io.kvorum.operator.observe.StoreState.ClockReading;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import java.time.Instant;
 import java.util.Optional;
-import java.util.Set;
 
 /** One thing changed in an observed record. */
 final class Change {
@@ -108,11 +107,5 @@ final class Change {
     return new MemberAnswer(answer.member(), answer.at(), answer.clusterId(), answer.memberId(), answer.leaderId(), answer.term(), answer.term(),
         answer.raftIndex(), answer.appliedIndex(), answer.revision(), database, used, answer.learner(), answer.ready(), answer.kvorumVersion(),
         answer.clusterVersion(), answer.configHash(), answer.certificateFingerprints(), answer.errors());
-  }
-
-  static MemberAnswer fingerprints(MemberAnswer answer, String... prints) {
-    return new MemberAnswer(answer.member(), answer.at(), answer.clusterId(), answer.memberId(), answer.leaderId(), answer.term(), answer.term(),
-        answer.raftIndex(), answer.appliedIndex(), answer.revision(), answer.databaseBytes(), answer.inUseBytes(), answer.learner(), answer.ready(),
-        answer.kvorumVersion(), answer.clusterVersion(), answer.configHash(), Set.of(prints), answer.errors());
   }
 }

@@ -19,6 +19,7 @@ import io.kvorum.operator.observe.Observation.ClaimState;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.StoreState.ActiveAlarm;
 import io.kvorum.operator.observe.StoreState.ListedMember;
+import io.kvorum.operator.observe.TrustProgress;
 import io.kvorum.operator.plan.Plan.Reason;
 import java.time.Duration;
 import java.util.List;
@@ -316,17 +317,14 @@ class LadderTest {
   }
 
   @Test
-  void aRotationMovesOnWhenEveryMemberReportsTheNewCertificates() {
+  void aCaThatExpiresSoonIsRotatedOnce() {
     Scene scene = Scene.of(3);
-    scene.certificates = new Certificates(Certificates.Phase.TRUST_BOTH, List.of(new Certificate("ca", Scene.NOW.plus(Duration.ofDays(300)))), List.of("ab"));
-    assertThat(action(scene)).isInstanceOf(Action.Reload.class);
-    for (int i = 0; i < 3; i++) {
-      scene.answer(i, answer -> Change.fingerprints(answer, "ab"));
-    }
-    assertThat(action(scene)).isEqualTo(new Action.RotateCertificates(Certificates.Phase.REISSUE_LEAVES));
+    List<Certificate> expiring = List.of(new Certificate("ca", Scene.NOW.plus(Duration.ofDays(29))));
+    scene.certificates = new Certificates(Certificates.Phase.STABLE, expiring, TrustProgress.NONE);
+    assertThat(action(scene)).isEqualTo(new Action.RotateCertificates(Certificates.Phase.TRUST_BOTH));
 
-    scene.certificates = scene.certificates.waitingForClients(Scene.NOW.plusSeconds(1));
-    assertThat(scene.plan().action()).as("clients may not have the new CA yet").isEmpty();
+    scene.certificates = new Certificates(Certificates.Phase.TRUST_BOTH, expiring, TrustProgress.NONE);
+    assertThat(scene.plan().action()).isEmpty();
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.kvorum.operator.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.operator.api.Condition;
+import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.api.KvorumMemberStatusBuilder;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
@@ -72,6 +73,23 @@ class MemberDiagnosisTest {
     assertThat(condition(scene, "QuorumAvailable").reason()).isEqualTo("Unobservable");
     assertThat(condition(scene, "QuorumAvailable").message()).contains(TIMEOUT);
     assertThat(condition(scene, "Ready").message()).contains(TIMEOUT);
+  }
+
+  @Test
+  void aQuorumThatCannotBeObservedIsNotReportedAsLost() {
+    Scene leaderSilent = Scene.of(3);
+    leaderSilent.member(0).answer = null;
+    leaderSilent.listKnown = false;
+    Scene listRefused = Scene.of(3);
+    listRefused.listKnown = false;
+    for (Scene scene : List.of(silent(), leaderSilent, listRefused)) {
+      assertThat(condition(scene, "Ready").reason()).isEqualTo("Unobservable");
+      assertThat(condition(scene, "QuorumAvailable").status()).isEqualTo(Condition.Status.UNKNOWN);
+      assertThat(StatusWriter.status(scene.situation().observation(), scene.plan()).phase())
+          .isEqualTo(KvorumClusterStatus.Phase.DEGRADED);
+    }
+    leaderSilent.dead(0, "");
+    assertThat(condition(leaderSilent, "Ready").reason()).isEqualTo("QuorumLost");
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.kvorum.operator.api.KvorumMemberSpec;
 import io.kvorum.operator.api.StartMode;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.MemberConfig;
+import io.kvorum.operator.desired.MemberPod;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.PodConfig;
 import io.kvorum.operator.desired.TemplateHash;
@@ -35,13 +36,38 @@ class OperatorUpgradeTest {
               Scene scene = Scene.of(0);
               scene.cluster.setSpec(cluster(member).getSpec());
               scene.auth = Optional.of(scene.cluster.getSpec().wantsAuth());
-              scene.template = member.pod().getMetadata().getAnnotations().get(Names.TEMPLATE_HASH);
+              scene.template =
+                  TemplateHash.normalized(
+                      member.pod().getMetadata().getAnnotations().get(Names.TEMPLATE_HASH),
+                      cluster(member),
+                      DEFAULTS);
               IntStream.range(0, 3).forEach(ordinal -> scene.add(ordinal, false));
               scene.template = TemplateHash.of(cluster(member), DEFAULTS);
 
               assertThat(SpecCheck.check(scene.situation())).isEmpty();
               assertThat(scene.plan().action()).isEmpty();
               assertThat(Rollout.left(scene.situation())).isEmpty();
+            });
+  }
+
+  @ParameterizedTest
+  @MethodSource("io.kvorum.operator.release.Release#all")
+  void aMemberThatMountsTheUsersSecretIsRestartedWhenTheSpecLeavesIt(Release release)
+      throws IOException {
+    assertThat(release.members())
+        .filteredOn(member -> !MemberPod.directMounts(List.of(member.pod())).isEmpty())
+        .isNotEmpty()
+        .allSatisfy(
+            member -> {
+              KvorumCluster changed =
+                  Serialization.unmarshal(
+                      Serialization.asJson(cluster(member))
+                          .replace("\"secretRef\":\"", "\"secretRef\":\"other-"),
+                      KvorumCluster.class);
+              String recorded =
+                  member.pod().getMetadata().getAnnotations().get(Names.TEMPLATE_HASH);
+              assertThat(TemplateHash.normalized(recorded, changed, DEFAULTS))
+                  .isNotEqualTo(TemplateHash.of(changed, DEFAULTS));
             });
   }
 

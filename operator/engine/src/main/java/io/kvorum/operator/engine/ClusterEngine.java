@@ -84,8 +84,9 @@ public final class ClusterEngine {
 
   /** One pass; takes a few seconds at most, beside what the runtime itself takes. */
   public Outcome pass() {
-    Observation seen = observe();
-    runtime.applyBase(seen);
+    Observation before = observe();
+    runtime.applyBase(before);
+    Observation seen = before.withCertificates(runtime.certificates());
     progress.reached("base-applied");
     rootPassword.follow(seen);
     Plan plan = planner.apply(seen);

@@ -47,6 +47,9 @@ public interface ClusterRuntime {
   /** Applies what is never disruptive: Services, config, secrets and certificates, disruption budget, growing claims. */
   void applyBase(Observation observation);
 
+  /** Returns the state of the certificates, including what {@link #applyBase} has just changed. */
+  Certificates certificates();
+
   /** Writes the cluster's status when it differs from the stored one and returns what is stored then; a concurrent change makes it fail and ends the pass. */
   KvorumCluster writeStatus(KvorumCluster cluster);
 
@@ -99,7 +102,7 @@ public interface ClusterRuntime {
   /** Asks for a verification of a KvorumBackup under a name. */
   void verifyBackup(String backup, String request);
 
-  /** Moves the rotation of certificates one phase on. */
+  /** Starts a rotation of certificates with this phase. */
   void rotateCertificates(Certificates.Phase phase);
 
   /** The password of root from the secret, made when absent. */

@@ -3,8 +3,12 @@ package io.kvorum.operator.runtime;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.api.TlsSpec;
+import io.kvorum.operator.desired.Names;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** Where a cluster's secrets are kept, and what goes with them. */
@@ -25,11 +29,34 @@ public interface SecretStore {
     return List.of();
   }
 
+  /** Returns the CAs in the ConfigMap for clients, as it is stored now; empty if there is none. */
+  String publishedCas(KvorumCluster cluster);
+
+  /** How long a changed Secret or ConfigMap takes to reach the files of a client. */
+  default Duration propagationTime() {
+    return Duration.ZERO;
+  }
+
+  /** Returns the Secrets of the cluster's agents and KvorumUsers. */
+  default List<Secret> clientSecrets(KvorumCluster cluster) {
+    return List.of();
+  }
+
+  /** Returns a pod whose agent was injected while the cluster demanded no client certificates. */
+  default Optional<String> agentWithoutCertificate(KvorumCluster cluster) {
+    return Optional.empty();
+  }
+
+  /** Returns the certificate that a cert-manager issuer signs with; empty if it cannot be read. */
+  default String issuerCertificate(KvorumCluster cluster, TlsSpec.IssuerRef issuer) {
+    return "";
+  }
+
   /** Deletes what has this name, if it is the operator's. Nothing is left behind where nobody else issues certificates. */
   default void remove(HasMetadata former) {}
 
   /**
-   * Applies an order for a certificate, whose issuer overwrites the secret of the same name.
+   * Applies an order for a certificate, whose issuer overwrites the secret {@link Names#issued}.
    *
    * @throws RefusedException also when that secret is somebody else's
    */

@@ -19,7 +19,6 @@ import io.kvorum.protocol.etcdserverpb.MemberListRequest;
 import io.kvorum.protocol.etcdserverpb.StatusRequest;
 import io.kvorum.protocol.etcdserverpb.StatusResponse;
 import io.kvorum.protocol.v1.AdminGrpc;
-import io.kvorum.protocol.v1.Certificate;
 import io.kvorum.protocol.v1.DescribeRequest;
 import io.kvorum.protocol.v1.DescribeResponse;
 import java.time.Clock;
@@ -139,7 +138,7 @@ final class StoreObserver {
             described.getVersion(),
             described.getClusterVersion(),
             described.getConfigHash(),
-            described.getCertificatesList().stream().map(Certificate::getSha256).collect(Collectors.toSet()),
+            described.getCertificatesList().stream().map(one -> one.getRole() + ":" + one.getSha256()).collect(Collectors.toSet()),
             List.copyOf(status.getErrorsList()),
             reading(described.getClockMillis(), asked, answered),
             CapacityReader.of(described));

@@ -25,7 +25,7 @@ import java.util.function.BooleanSupplier;
 /** A life of one cluster: faults, a user's edits and crashes of the operator, all drawn from a seed. */
 public final class History {
   /** The operator dies here. */
-  private static final class Crash extends RuntimeException {
+  static final class Crash extends RuntimeException {
     Crash(String point) {
       super(point, null, false, false);
     }

@@ -13,6 +13,7 @@ import io.kvorum.operator.quota.QuotaChange;
 import io.kvorum.operator.quota.QuotaState;
 import io.kvorum.operator.store.ProgressReport;
 import io.kvorum.operator.store.StoreAdmin;
+import io.kvorum.operator.store.StoreAdmin.Endpoint;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -169,7 +170,8 @@ final class ModelStore implements StoreAdmin {
       if (entry != null && up(endpoint.member()) && entry.started && !world.mute(endpoint.member())) {
         answers.add(new MemberAnswer(
             endpoint.member(), world.now(), clusterId, entry.id, quorum() ? leader : 0, term, term, entry.applied, entry.applied, entry.applied, 1000, 900,
-            entry.learner, true, world.version(endpoint.member()), "3.6.0", world.configOf(endpoint.member()), Set.of(), List.of()));
+            entry.learner, true, world.version(endpoint.member()), "3.6.0", world.configOf(endpoint.member()),
+            world.trust.map(model -> model.fingerprints(endpoint.member())).orElse(Set.of()), List.of()));
       }
     }
     boolean readable = quorum() && leader != 0 && !answers.isEmpty();

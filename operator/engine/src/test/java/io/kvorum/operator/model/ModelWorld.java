@@ -97,6 +97,9 @@ final class ModelWorld implements ClusterRuntime {
   final Map<String, String> configs = new HashMap<>();
   final Set<String> ordinals = new HashSet<>();
   final Set<String> badTemplates = new HashSet<>();
+  /** Present in the tests that model certificates. */
+  Optional<ModelTrust> trust = Optional.empty();
+
   String template = "t0";
   String config = "c0";
   Instant now = Instant.parse("2026-01-01T00:00:00Z");
@@ -134,7 +137,7 @@ final class ModelWorld implements ClusterRuntime {
 
   boolean running(String name) {
     Pod pod = pods.get(name);
-    return pod != null && isUsable(claims.get(name)) && !name.equals(neverRuns) && pod.goneIn < 0 && pod.notReadyFor == 0 && !pod.broken && !pod.ended && nodes.get(pod.node).ready();
+    return pod != null && trust.map(model -> model.hasFiles(name)).orElse(true) && isUsable(claims.get(name)) && !name.equals(neverRuns) && pod.goneIn < 0 && pod.notReadyFor == 0 && !pod.broken && !pod.ended && nodes.get(pod.node).ready();
   }
 
   private static boolean isUsable(Claim claim) {
@@ -190,6 +193,7 @@ final class ModelWorld implements ClusterRuntime {
       }
     });
     pods.values().removeIf(pod -> pod.goneIn == 0);
+    trust.ifPresent(ModelTrust::tick);
     mute = faults && random.nextInt(6) == 0 && !pods.isEmpty() ? Set.of(pods.keySet().iterator().next()) : Set.of();
     pods.forEach((name, pod) -> {
       if (running(name) && pod.mode == StartMode.NEW && store.clusterId == 0) {
@@ -262,6 +266,7 @@ final class ModelWorld implements ClusterRuntime {
 
   @Override
   public void applyBase(Observation observation) {
+    trust.ifPresent(model -> model.apply(observation));
     long id = cluster.getStatus() == null || recovering() ? 0 : Api.id(cluster.getStatus().clusterID());
     members.forEach((name, member) -> {
       if (id != 0 && claims.containsKey(name) && member.getStatus() != null && member.getStatus().role() != null) {
@@ -454,7 +459,14 @@ final class ModelWorld implements ClusterRuntime {
   }
 
   @Override
-  public void rotateCertificates(Certificates.Phase phase) {}
+  public void rotateCertificates(Certificates.Phase phase) {
+    trust.ifPresent(model -> model.keeper.rotate(cluster, List.copyOf(members.values()), phase));
+  }
+
+  @Override
+  public Certificates certificates() {
+    return trust.map(model -> model.keeper.facts(cluster, List.copyOf(members.values()))).orElse(Certificates.NONE);
+  }
 
   @Override
   public String rootPassword() {

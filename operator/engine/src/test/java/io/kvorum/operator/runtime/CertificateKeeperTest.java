@@ -7,15 +7,18 @@ import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumMember;
+import io.kvorum.operator.certificates.Authority;
 import io.kvorum.operator.certificates.Issuer;
 import io.kvorum.operator.desired.Examples;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Names.Plane;
 import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.desired.TemplateHash;
+import io.kvorum.operator.observe.Observation;
+import io.kvorum.operator.observe.StoreState;
 import java.security.SecureRandom;
 import java.security.cert.CertificateParsingException;
-import java.time.InstantSource;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +30,7 @@ class CertificateKeeperTest {
   private final Map<String, Secret> secrets = new HashMap<>();
   private final Map<String, GenericKubernetesResource> orders = new HashMap<>();
   private final KvorumMember member = Examples.member("Voter");
+  private Instant now = Instant.parse("2026-01-01T00:00:00Z");
   private List<String> addresses = List.of();
 
   private final CertificateKeeper keeper =
@@ -47,18 +51,23 @@ class CertificateKeeperTest {
             }
 
             @Override
+            public String publishedCas(KvorumCluster cluster) {
+              return "";
+            }
+
+            @Override
             public List<String> loadBalancerAddresses(KvorumCluster cluster) {
               return addresses;
             }
           },
           new Issuer(new SecureRandom()),
           Examples.DEFAULTS,
-          InstantSource.system());
+          () -> now);
 
   private KvorumCluster apply(String client) {
     KvorumCluster cluster = Examples.cluster("  tls: {client: " + client + "}");
     keeper.read(cluster);
-    keeper.apply(cluster, List.of(member));
+    keeper.apply(cluster, List.of(member), List.of(), StoreState.UNKNOWN);
     return cluster;
   }
 
@@ -99,6 +108,16 @@ class CertificateKeeperTest {
   }
 
   @Test
+  void expiredCertificatesAreReplacedWithoutWaitingForMembersThatCannotRespond() {
+    apply("{mode: Managed}");
+    now = now.plus(Authority.VALIDITY).plusSeconds(1);
+    KvorumCluster cluster = apply("{mode: Managed}");
+    assertThat(Secrets.pair(secrets.get(certificate(Plane.PEER))).notAfter()).isAfter(now);
+    assertThat(keeper.facts(cluster, List.of(member)).phase())
+        .isEqualTo(Observation.Certificates.Phase.REISSUE_LEAVES);
+  }
+
+  @Test
   void certManagerIsAskedForTheNames() {
     addresses = List.of("203.0.113.7", "lb.example.net");
     apply("{mode: CertManager, issuerRef: {name: own}, extraNames: [etcd.example.com]}");
@@ -116,7 +135,7 @@ class CertificateKeeperTest {
             "  auth: {enabled: true}\n"
                 + "  standby: {endpoints: ['https://etcd:2379'], caSecretRef: ca,"
                 + " passwordSecretRef: source}");
-    keeper.apply(cluster, List.of(member));
+    keeper.apply(cluster, List.of(member), List.of(), StoreState.UNKNOWN);
     secrets.put("source", Secrets.credentials(cluster, "theirs"));
     secrets.put("ca", secrets.get(certificate(Plane.PEER)));
     keeper.read(cluster);

@@ -1,77 +1,80 @@
 package io.kvorum.operator.plan.rung;
 
+import io.kvorum.operator.api.Api;
+import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.Certificates;
 import io.kvorum.operator.observe.Observation.Certificates.Phase;
 import io.kvorum.operator.plan.Draft;
-import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.Steps;
 import io.kvorum.operator.plan.procedure.Once;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 
 /**
- * A rotation of certificates moves one phase on when every member reports that it uses what this phase brought: trust both authorities, reissue
- * the leaves,
- * drop the old authority. One begins by itself when the authority's end is near. Leaves are renewed with the base objects in every pass.
+ * Starts the rotation of the operator's CA before it expires. The phases advance with the base
+ * objects in every reconcile, so that they need neither a quorum nor a turn among the rules.
  */
 public final class CertificatePhases implements Rung {
-  /** This long before its end the authority is replaced. */
+  /** How long before it expires the CA is replaced. */
   public static final Duration EARLY = Duration.ofDays(30);
 
-  /** Name of the authority's certificate in the observation. */
+  /** The name of the CA's certificate in the observation. */
   public static final String AUTHORITY = "ca";
+
+  /** The reason of the condition CertificatesValid during a rotation. */
+  public static final String IN_PROGRESS = "RotationInProgress";
+
+  private static final Duration POLL = Duration.ofSeconds(3);
 
   @Override
   public boolean decide(Situation situation, Draft draft) {
     Certificates certificates = situation.facts().certificates();
-    if (!situation.mayBegin()) {
-      return false;
-    }
     Instant soon = situation.at().plus(EARLY);
-    if (certificates.phase() == Phase.STABLE) {
-      boolean ends = certificates.certificates().stream().anyMatch(one -> one.name().equals(AUTHORITY) && one.notAfter().isBefore(soon));
-      if (ends) {
-        move(situation, Phase.TRUST_BOTH, draft);
-      }
-      return ends;
-    }
-    if (!everybodyUses(situation, certificates)) {
-      draft.requeue(Draft.PROMPT);
+    boolean expires =
+        certificates.certificates().stream()
+            .anyMatch(one -> one.name().equals(AUTHORITY) && one.notAfter().isBefore(soon));
+    if (!expires || !situation.mayBegin() || certificates.phase() != Phase.STABLE) {
       return false;
     }
-    if (situation.at().isBefore(certificates.clientsUpdatedAt())) {
-      return false;
-    }
-    move(situation, next(certificates.phase()), draft);
+    CurrentAction action =
+        Steps.begin(
+            CurrentAction.Type.ROTATE_CERTIFICATES,
+            "",
+            Phase.TRUST_BOTH.name(),
+            situation.at(),
+            Duration.ofHours(1),
+            "",
+            "the CA expires soon");
+    draft.current(action);
+    new Once().advance(situation, action, draft);
     return true;
   }
 
-  private static Phase next(Phase phase) {
-    return switch (phase) {
-      case TRUST_BOTH -> Phase.REISSUE_LEAVES;
-      case REISSUE_LEAVES -> Phase.DROP_OLD;
-      case DROP_OLD, STABLE -> Phase.STABLE;
-    };
-  }
-
-  /** Every member has answered and reports all expected fingerprints. */
-  public static boolean everybodyUses(Situation situation, Certificates certificates) {
-    return situation.members().stream().allMatch(member -> uses(member, certificates));
-  }
-
-  /** This member reports all expected fingerprints. */
-  static boolean uses(MemberView member, Certificates certificates) {
-    return member.answer().map(answer -> answer.certificateFingerprints().containsAll(certificates.expected())).orElse(false);
-  }
-
-  private static void move(Situation situation, Phase to, Draft draft) {
-    draft.event(to == Phase.STABLE ? EventReason.CERTIFICATES_ROTATED : EventReason.CERTIFICATES_ROTATING, "", "certificates: " + to.name());
-    CurrentAction action =
-        Steps.begin(CurrentAction.Type.ROTATE_CERTIFICATES, "", to.name(), situation.at(), Duration.ofHours(1), "", "certificates: " + to.name());
-    draft.current(action);
-    new Once().advance(situation, action, draft);
+  /** Emits one Event for each phase, and reconciles more often during a change. */
+  static void report(Situation situation, Draft draft) {
+    Certificates certificates = situation.facts().certificates();
+    Phase phase = certificates.phase();
+    if (phase != Phase.STABLE || !certificates.progress().waitingFor().isEmpty()) {
+      draft.requeue(POLL);
+    }
+    // A false condition does not record the phase.
+    Optional<Condition> before =
+        situation
+            .status()
+            .condition("CertificatesValid")
+            .filter(condition -> condition.status() == Condition.Status.TRUE);
+    if (phase == Phase.STABLE
+        && before.filter(condition -> condition.reason().equals(IN_PROGRESS)).isPresent()) {
+      draft.event(EventReason.CERTIFICATES_ROTATED, "", "all members use the new certificates");
+    } else if (phase != Phase.STABLE
+        && before
+            .filter(condition -> !condition.message().startsWith(Api.word(phase)))
+            .isPresent()) {
+      draft.event(EventReason.CERTIFICATES_ROTATING, "", "certificates: " + phase.name());
+    }
   }
 }

@@ -9,6 +9,7 @@ import io.kvorum.operator.api.KvorumOperationSpec;
 import io.kvorum.operator.api.KvorumOperationSpec.RotateCertificates.Kind;
 import io.kvorum.operator.api.KvorumOperationStatus;
 import io.kvorum.operator.api.KvorumOperationStatus.Phase;
+import io.kvorum.operator.api.TlsSpec;
 import io.kvorum.operator.observe.Observation.Certificates;
 import io.kvorum.operator.plan.ActionParameters;
 import io.kvorum.operator.plan.ActionParameters.Compaction;
@@ -246,7 +247,9 @@ public final class Operations implements Rung {
       }
       return false;
     }
-    if (certificates.certificates().isEmpty()) {
+    TlsSpec tls = situation.spec().tls();
+    boolean reissued = kind == Kind.LEAF && List.of(tls.client().mode(), tls.peer().mode()).contains(TlsSpec.Mode.CERT_MANAGER);
+    if (!reissued && certificates.certificates().stream().noneMatch(one -> one.name().equals(CertificatePhases.AUTHORITY))) {
       return reject(operation, "the operator does not issue this cluster's certificates", draft);
     }
     if (certificates.phase() != Certificates.Phase.STABLE) {

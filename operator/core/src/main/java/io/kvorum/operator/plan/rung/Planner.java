@@ -72,6 +72,7 @@ public final class Planner {
     StandbyFacts.addEvents(situation, draft);
     reportSpecCheck(situation, draft);
     reportCredentials(situation, draft);
+    CertificatePhases.report(situation, draft);
     DataComparison.found(situation, draft);
     if (!situation.facts().holdsLease()) {
       draft.progress(Reason.FROZEN, "this operator does not hold its Lease");

@@ -1,6 +1,7 @@
 package io.kvorum.operator.plan.rung;
 
 import io.kvorum.operator.api.Api;
+import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.api.CurrentAction.Type;
 import io.kvorum.operator.api.KvorumMemberStatus.Phase;
@@ -41,7 +42,7 @@ public final class QuorumLoss implements Rung {
     TRANSIENT,
     /** A majority has lost its volume or its data, for longer than members are given to come back. */
     PERMANENT,
-    /** Nobody answers though the pods look well. */
+    /** The pods look well, and too few of them answer to tell. */
     UNOBSERVABLE
   }
 
@@ -60,7 +61,7 @@ public final class QuorumLoss implements Rung {
       return false;
     }
     if (situation.quorumAvailable()) {
-      restored(draft);
+      restored(situation, draft);
       return false;
     }
     draft.requeue(Draft.PROMPT);
@@ -74,7 +75,8 @@ public final class QuorumLoss implements Rung {
     Kind kind = kind(situation);
     draft.progress(
         waking ? Reason.WAKING : Reason.FROZEN,
-        waking ? "starting the members" : "quorum is not available: " + kind.name().toLowerCase(Locale.ROOT));
+        waking ? "starting the members"
+            : kind == Kind.UNOBSERVABLE ? "the operator cannot observe the quorum" : "quorum is not available: " + kind.name().toLowerCase(Locale.ROOT));
     // Said once, and not for the moment that an election takes.
     Duration lost = situation.since(situation.status().memory().quorumLostSince());
     boolean said = situation.status().condition("QuorumAvailable").map(condition -> condition.reason().equals("PermanentLoss")).orElse(false);
@@ -94,8 +96,10 @@ public final class QuorumLoss implements Rung {
     return true;
   }
 
-  private static void restored(Draft draft) {
-    if (!draft.memory().quorumLostSince().isEmpty()) {
+  private static void restored(Situation situation, Draft draft) {
+    boolean neverLost = situation.status().condition("QuorumAvailable")
+        .filter(before -> before.status() == Condition.Status.UNKNOWN && before.lastTransitionTime().equals(draft.memory().quorumLostSince())).isPresent();
+    if (!draft.memory().quorumLostSince().isEmpty() && !neverLost) {
       draft.event(draft.memory().hibernated() ? EventReason.WOKEN : EventReason.QUORUM_RESTORED, "", "the members have a leader and a majority is healthy");
     }
     draft.memory().quorumLostSince("");
@@ -158,9 +162,20 @@ public final class QuorumLoss implements Rung {
     }
     long ready = voters.stream().filter(MemberView::podReady).count();
     long answering = voters.stream().filter(voter -> voter.answer().isPresent()).count();
-    if (answering >= Situation.quorum(Math.max(1, voters.size()))) {
+    if (answering >= Situation.quorum(Math.max(1, voters.size())) && !followReadyLeader(voters)) {
       return Kind.ELECTING;
     }
     return ready >= Situation.quorum(Math.max(1, voters.size())) ? Kind.UNOBSERVABLE : Kind.TRANSIENT;
+  }
+
+  /** Whether a majority is ready, and is silent or follows the same ready leader. Then only the operator's view is incomplete. */
+  private static boolean followReadyLeader(List<MemberView> voters) {
+    List<MemberView> ready = voters.stream().filter(MemberView::podReady).toList();
+    return ready.stream().filter(leader -> follows(leader, leader))
+        .anyMatch(leader -> ready.stream().filter(voter -> follows(voter, leader)).count() >= Situation.quorum(voters.size()));
+  }
+
+  private static boolean follows(MemberView voter, MemberView leader) {
+    return voter.answer().map(answer -> answer.leaderId() != 0 && answer.leaderId() == leader.id()).orElse(true);
   }
 }

@@ -47,6 +47,11 @@ public final class RollingUpdate implements Rung {
         situation.voters().stream().anyMatch(member -> member.pod().isPresent() && !Rollout.needs(situation, member)) && situation.voterCount() > 1;
     MemberView next = RestartOrder.of(situation, left).getFirst();
     boolean serves = RestartOrder.serves(situation, next);
+    String lockout = situation.facts().certificates().progress().restartHold();
+    if (serves && !lockout.isEmpty()) {
+      draft.waits(new Blocked(GuardId.CLIENTS, lockout), "changing tls.client.clientAuth");
+      return false;
+    }
     if (!begun && serves && held(situation, draft, left)) {
       return false;
     }

@@ -23,7 +23,7 @@ import java.util.Optional;
 
 /**
  * What disturbs nobody: a voter's missing pod is started, voters go behind the client Service, alarms of members that are gone are disarmed, claims grow one by
- * one (the one that lags least last), deltas are taken by themselves, members take configuration and certificates anew until they report them. Reached when
+ * one (the one that lags least last), deltas are taken by themselves, members take their configuration anew until they report it. Reached when
  * nothing else is to be done, and in passes in which a procedure waits.
  */
 public final class Upkeep implements Rung {
@@ -157,8 +157,7 @@ public final class Upkeep implements Rung {
     if (!member.podReady() || member.answer().isEmpty() || situation.outdated(member)) {
       return false;
     }
-    boolean config = situation.facts().configPublished() && !situation.facts().configHash().isEmpty()
+    return situation.facts().configPublished() && !situation.facts().configHash().isEmpty()
         && !member.answer().get().configHash().equals(situation.facts().configHash()) && SpecCheck.reloadable(situation.spec());
-    return config || !CertificatePhases.uses(member, situation.facts().certificates());
   }
 }

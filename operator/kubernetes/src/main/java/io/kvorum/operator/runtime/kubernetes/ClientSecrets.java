@@ -1,48 +1,93 @@
 package io.kvorum.operator.runtime.kubernetes;
 
-import io.fabric8.kubernetes.api.model.ListOptionsBuilder;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.kvorum.operator.api.InjectionSpec;
 import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.inject.Injection;
 import io.kvorum.operator.users.UserSecret;
 import io.kvorum.operator.workload.AgentSecret;
+import io.kvorum.operator.workload.Declaration;
 import java.net.HttpURLConnection;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Finds out whether the operator has given a cluster's CA to KvorumUsers or agents. */
+/**
+ * Finds a cluster's KvorumUsers and agents. It asks the API server, because a step of a trust
+ * change must not rely on a cache.
+ */
 final class ClientSecrets {
   private ClientSecrets() {}
 
-  /** Asks the API server, so it is for the few minutes of a CA rotation only. */
-  static boolean exist(KubernetesClient client, KvorumCluster cluster) {
+  static List<Secret> list(KubernetesClient client, KvorumCluster cluster) {
     String name = cluster.getMetadata().getName();
     String own = cluster.getMetadata().getNamespace();
-    List<Map<String, String>> selectors =
-        List.of(
+    return Stream.of(
             Map.of(UserSecret.CLUSTER, name, UserSecret.CLUSTER_NAMESPACE, own),
-            Map.of(AgentSecret.CLUSTER, name, AgentSecret.CLUSTER_NAMESPACE, own));
-    return Stream.concat(
-            Stream.of(own),
-            cluster.getSpec().injection().namespaces().stream().map(InjectionSpec.Allowed::name))
-        .anyMatch(in -> selectors.stream().anyMatch(labels -> exist(client, in, labels)));
+            Map.of(AgentSecret.CLUSTER, name, AgentSecret.CLUSTER_NAMESPACE, own))
+        .flatMap(
+            labels ->
+                inAllowedNamespaces(
+                    cluster,
+                    namespace ->
+                        client
+                            .secrets()
+                            .inNamespace(namespace)
+                            .withLabels(labels)
+                            .list()
+                            .getItems()))
+        .toList();
   }
 
-  private static boolean exist(
-      KubernetesClient client, String namespace, Map<String, String> labels) {
-    try {
-      return !client
-          .secrets()
-          .inNamespace(namespace)
-          .withLabels(labels)
-          .list(new ListOptionsBuilder().withLimit(1L).build())
-          .getItems()
-          .isEmpty();
-    } catch (KubernetesClientException e) {
-      // The operator writes no Secrets to a namespace that it may not read.
-      return e.getCode() != HttpURLConnection.HTTP_FORBIDDEN;
+  static Optional<String> agentWithoutCertificate(KubernetesClient client, KvorumCluster cluster) {
+    return inAllowedNamespaces(
+            cluster,
+            namespace ->
+                client
+                    .pods()
+                    .inNamespace(namespace)
+                    .withLabel(Declaration.INJECT, cluster.getMetadata().getName())
+                    .list()
+                    .getItems())
+        .filter(pod -> !Surroundings.pod(pod).ended() && Injection.hasAgentWithoutCertificate(pod))
+        .map(Pod::getMetadata)
+        .filter(
+            pod ->
+                Declaration.of(pod, pod.getNamespace())
+                    .filter(
+                        asked ->
+                            asked
+                                .cluster()
+                                .namespace()
+                                .equals(cluster.getMetadata().getNamespace()))
+                    .isPresent())
+        .map(pod -> pod.getNamespace() + "/" + pod.getName())
+        .findFirst();
+  }
+
+  private static <T extends HasMetadata> Stream<T> inAllowedNamespaces(
+      KvorumCluster cluster, Function<String, List<T>> list) {
+    Set<String> namespaces = new TreeSet<>(Set.of(cluster.getMetadata().getNamespace()));
+    cluster.getSpec().injection().namespaces().forEach(allowed -> namespaces.add(allowed.name()));
+    List<T> found = new ArrayList<>();
+    for (String namespace : namespaces) {
+      try {
+        found.addAll(list.apply(namespace));
+      } catch (KubernetesClientException e) {
+        // The operator serves no clients in a namespace that it may not read.
+        if (e.getCode() != HttpURLConnection.HTTP_FORBIDDEN) {
+          throw e;
+        }
+      }
     }
+    return found.stream().filter(object -> !object.isMarkedForDeletion());
   }
 }

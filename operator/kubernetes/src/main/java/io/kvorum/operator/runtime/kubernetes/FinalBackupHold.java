@@ -143,6 +143,8 @@ final class FinalBackupHold {
                 Names.rootCredentials(name),
                 Names.operatorLogin(name),
                 Names.operatorCertificate(name),
+                Names.trustState(name, Plane.CLIENT),
+                Names.trustState(name, Plane.PEER),
                 Names.authority(name, Plane.CLIENT),
                 Names.authority(name, Plane.PEER))
             .map(one -> client.secrets().inNamespace(namespace).withName(one).get());

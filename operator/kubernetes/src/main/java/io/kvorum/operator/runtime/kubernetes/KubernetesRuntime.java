@@ -15,6 +15,7 @@ import io.kvorum.operator.certificates.Issuer;
 import io.kvorum.operator.desired.AuthAtStart;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.MemberConfig;
+import io.kvorum.operator.desired.MemberPod;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.PodConfig;
 import io.kvorum.operator.desired.TemplateHash;
@@ -150,11 +151,12 @@ public final class KubernetesRuntime implements ClusterRuntime {
             .filter(member -> Ownership.ofMember(member, cluster) == Ownership.Owner.OURS)
             .sorted(Comparator.comparing(member -> member.getSpec().ordinal()))
             .toList();
-    certificates.read(cluster);
-    access = certificates.access(cluster);
     List<Pod> pods = pods();
+    certificates.read(cluster, MemberPod.directMounts(pods));
+    access = certificates.access(cluster);
     rollouts.observe(cluster, members, pods);
-    List<PodState> podStates = pods.stream().map(pod -> PullSettings.outdatedIfCorrected(pod, cluster, rollouts.defaults())).map(Surroundings::pod).toList();
+    List<PodState> podStates = pods.stream().map(pod -> PullSettings.outdatedIfCorrected(pod, cluster, rollouts.defaults()))
+        .map(pod -> Surroundings.pod(pod, rollouts.templateHash(cluster, pod))).toList();
     seenClaims = reader.claims(cluster, members);
     String template = TemplateHash.of(cluster, rollouts.defaults());
     outdatedPods = podStates.stream().filter(pod -> !pod.templateHash().equals(template)).map(PodState::member).collect(Collectors.toSet());
@@ -174,15 +176,15 @@ public final class KubernetesRuntime implements ClusterRuntime {
     return inspections.reports(cluster, seenClaims);
   }
 
-  private Observation.Certificates certificateFacts() {
-    Observation.Certificates facts = certificates.facts(cluster, members);
-    return certificates.clientsUpdatedAt(cluster).filter(_ -> ClientSecrets.exist(client, cluster)).map(facts::waitingForClients).orElse(facts);
+  @Override
+  public Certificates certificates() {
+    return certificates.facts(cluster, members);
   }
 
   private Observation.Facts facts(List<Pod> pods, List<PersistentVolumeClaim> claims) {
     return new Observation.Facts(
         TemplateHash.of(cluster, rollouts.defaults()), true, MemberConfig.sharedHash(cluster.getSpec()), base.configPublished(cluster, members, pods, outdatedPods),
-        certificates.missing(cluster), certificateFacts(), installation.leads().getAsBoolean(), rollouts.otherRollouts(),
+        certificates.missing(cluster), certificates(), installation.leads().getAsBoolean(), rollouts.otherRollouts(),
         cluster.getMetadata().getDeletionTimestamp() != null && BackupObjects.namespaceEnds(client, target.namespace()),
         installation.caches().workloadProblems(target.namespace(), target.name()), rollouts.waitReason(), storageClasses.missing(cluster, members, claims),
         installation.caches().credentials(target.namespace(), target.name()),
@@ -195,7 +197,6 @@ public final class KubernetesRuntime implements ClusterRuntime {
     String shared = MemberConfig.sharedHash(cluster.getSpec());
     return answers.withAnswers(
         answers.answers().stream()
-            .map(answer -> certificates.recognise(cluster, answer))
             .map(answer -> hasItsConfig(answer, pods.get(answer.member())) ? answer.withConfigHash(shared) : answer)
             .toList());
   }
@@ -248,7 +249,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     adopter.apply(observation, pods(), seenClaims);
     RefusedException.tolerate(() -> rollouts.rememberImages(cluster, members, pods()));
     RefusedException.tolerate(() -> storageClasses.remember(cluster, members, reader.cachedClaims()));
-    certificates.apply(cluster, members);
+    certificates.apply(cluster, members, observation.pods(), observation.store());
     base.apply(cluster, members, pods(), outdatedPods, member -> certificates.stamp(cluster, member));
     base.claims(cluster, reader.cachedClaims());
     autoscaler.apply(new Situation(observation), pods(), seenClaims, refusals.present());
@@ -384,7 +385,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
 
   @Override
   public void rotateCertificates(Certificates.Phase phase) {
-    certificates.rotate(cluster, phase);
+    certificates.rotate(cluster, members, phase);
   }
 
   @Override

@@ -1,16 +1,24 @@
 package io.kvorum.operator.runtime.kubernetes;
 
+import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.dsl.base.ResourceDefinitionContext;
 import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.api.TlsSpec;
 import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.desired.Services;
 import io.kvorum.operator.runtime.SecretStore;
+import java.net.HttpURLConnection;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -18,6 +26,12 @@ import java.util.stream.Stream;
 final class KubernetesSecrets implements SecretStore {
   /** Some load balancers list every node. */
   private static final int ADDRESSES_MAX = 32;
+
+  /** A kubelet updates a mounted Secret within 90 s by default. */
+  private static final Duration PROPAGATION = Duration.ofMinutes(2);
+
+  private static final ResourceDefinitionContext ISSUERS =
+      new ResourceDefinitionContext.Builder().withGroup("cert-manager.io").withVersion("v1").withKind("Issuer").withPlural("issuers").withNamespaced(true).build();
 
   private final KubernetesClient client;
   private final Applier applier;
@@ -64,6 +78,48 @@ final class KubernetesSecrets implements SecretStore {
   }
 
   @Override
+  public String publishedCas(KvorumCluster cluster) {
+    ConfigMap found = client.configMaps().inNamespace(cluster.getMetadata().getNamespace()).withName(Names.trust(cluster.getMetadata().getName())).get();
+    return found == null ? "" : found.getData().getOrDefault(Secrets.AUTHORITY, "");
+  }
+
+  @Override
+  public Duration propagationTime() {
+    return PROPAGATION;
+  }
+
+  @Override
+  public List<Secret> clientSecrets(KvorumCluster cluster) {
+    return ClientSecrets.list(client, cluster);
+  }
+
+  @Override
+  public Optional<String> agentWithoutCertificate(KvorumCluster cluster) {
+    return ClientSecrets.agentWithoutCertificate(client, cluster);
+  }
+
+  /** Only an Issuer of the type CA has its certificate in the cluster's namespace. */
+  @Override
+  public String issuerCertificate(KvorumCluster cluster, TlsSpec.IssuerRef issuer) {
+    if (!issuer.kind().equals(ISSUERS.getKind()) || !issuer.group().equals(ISSUERS.getGroup()) || issuer.name().isEmpty()) {
+      return "";
+    }
+    String namespace = cluster.getMetadata().getNamespace();
+    try {
+      return Optional.ofNullable(client.genericKubernetesResources(ISSUERS).inNamespace(namespace).withName(issuer.name()).get())
+          .map(found -> found.<String>get("spec", "ca", "secretName"))
+          .map(name -> client.secrets().inNamespace(namespace).withName(name).get())
+          .map(secret -> Secrets.value(secret, Secrets.CERTIFICATE))
+          .orElse("");
+    } catch (KubernetesClientException e) {
+      if (e.getCode() != HttpURLConnection.HTTP_FORBIDDEN) {
+        throw e;
+      }
+      return "";
+    }
+  }
+
+  @Override
   public void apply(HasMetadata wanted) {
     applier.apply(wanted);
   }
@@ -75,7 +131,7 @@ final class KubernetesSecrets implements SecretStore {
 
   @Override
   public void order(HasMetadata certificate) {
-    applier.requireFree(new SecretBuilder().withMetadata(certificate.getMetadata()).build());
+    applier.requireFree(new SecretBuilder().withMetadata(certificate.getMetadata()).editMetadata().withName(Names.issued(certificate.getMetadata().getName())).endMetadata().build());
     applier.apply(certificate);
   }
 }

@@ -64,6 +64,11 @@ final class RolloutCoordinator {
     return choice.waitReason();
   }
 
+  String templateHash(KvorumCluster cluster, Pod pod) {
+    return TemplateHash.normalized(
+        Surroundings.annotation(pod, Names.TEMPLATE_HASH), cluster, defaults());
+  }
+
   int otherRollouts() {
     return otherRollouts;
   }
@@ -79,7 +84,7 @@ final class RolloutCoordinator {
         .filter(
             pod ->
                 Surroundings.annotation(pod, Names.IMAGE).isEmpty()
-                    && Surroundings.annotation(pod, Names.TEMPLATE_HASH).equals(template))
+                    && templateHash(cluster, pod).equals(template))
         .forEach(
             pod -> writes.annotate(pod, Map.of(Names.IMAGE, MemberPod.image(cluster, defaults()))));
     for (KvorumMember member : members) {

@@ -140,7 +140,9 @@ record StagedImageRollout(
    */
   Choice choose(KvorumCluster cluster, String previous, List<Pod> own) {
     KvorumClusterStatus status = cluster.known();
-    boolean begun = status.targetHash().equals(TemplateHash.of(cluster, configured));
+    boolean begun =
+        TemplateHash.normalized(status.targetHash(), cluster, configured)
+            .equals(TemplateHash.of(cluster, configured));
     boolean unavailable =
         own.stream()
             .anyMatch(

@@ -59,6 +59,10 @@ final class Surroundings {
   private Surroundings() {}
 
   static PodState pod(Pod pod) {
+    return pod(pod, annotation(pod, Names.TEMPLATE_HASH));
+  }
+
+  static PodState pod(Pod pod, String templateHash) {
     ContainerStatus container =
         pod.getStatus() == null
             ? null
@@ -69,7 +73,7 @@ final class Surroundings {
         pod.getMetadata().getLabels().getOrDefault(Names.MEMBER, pod.getMetadata().getName()),
         pod.getMetadata().getUid(),
         Instant.parse(pod.getMetadata().getCreationTimestamp()),
-        annotation(pod, Names.TEMPLATE_HASH),
+        templateHash,
         annotation(pod, Names.VERSION),
         holds(pod, "Ready"),
         running,

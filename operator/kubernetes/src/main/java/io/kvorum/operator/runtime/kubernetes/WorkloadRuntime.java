@@ -15,7 +15,6 @@ import io.kvorum.operator.certificates.KeyPairPem;
 import io.kvorum.operator.certificates.Leaf;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.PodConfig;
-import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.observe.CredentialsReport;
@@ -261,7 +260,7 @@ public final class WorkloadRuntime implements AutoCloseable {
   }
 
   private String trusted() {
-    return access.tls().map(StoreAccess.Tls::trusted).orElse("");
+    return access.tls().filter(_ -> certificates.knowsClientCas(cluster)).map(StoreAccess.Tls::trusted).orElse("");
   }
 
   private boolean needsCertificates() {
@@ -269,8 +268,9 @@ public final class WorkloadRuntime implements AutoCloseable {
   }
 
   private Optional<KeyPairPem> certificate(Workload workload, Content now) {
-    if (!needsCertificates() || !certificates.issuesForClients(cluster)) {
-      return Optional.empty();
+    // A certificate is never taken away: running agents name its files, and members demand it until they have restarted.
+    if ((!needsCertificates() && now.certificate().isEmpty()) || !certificates.issuesForClients(cluster)) {
+      return now.certificate();
     }
     return Optional.of(certificates.clientCertificate(cluster, now.certificate().orElse(new KeyPairPem("", "")), AgentSecret.leaf(workload)));
   }

@@ -10,6 +10,8 @@ import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumMember;
@@ -118,6 +120,11 @@ abstract class ApiServerFixture {
         new KubernetesRuntime.Installation(
             client, new FreshCaches(client), new Defaults(repository, "cluster.local"), Clock.systemUTC(), new SecureRandom(), "it"),
         new KubernetesRuntime.Target(namespace, cluster));
+  }
+
+  void overlap(String duration) {
+    client.resources(KvorumCluster.class).inNamespace(namespace).withName("kv")
+        .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"metadata\": {\"annotations\": {\"kvorum.io/ca-overlap\": \"" + duration + "\"}}}");
   }
 
   void pass() {

@@ -27,6 +27,7 @@ import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.Observation.Certificates.Phase;
+import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.plan.Action;
 import java.net.HttpURLConnection;
 import java.time.Clock;
@@ -225,36 +226,34 @@ class KubernetesRuntimeIT extends ApiServerFixture {
 
     runtime.rotateCertificates(Phase.TRUST_BOTH);
     pass();
-    Observation.Certificates both = runtime.surroundings().facts().certificates();
-    assertThat(both.phase()).isEqualTo(Phase.TRUST_BOTH);
-    assertThat(both.expected()).hasSize(2).contains(oldAuthority);
-    assertThat(fingerprint("kv-0-peer-tls")).isEqualTo(oldLeaf);
+    pass();
+    assertThat(runtime.certificates().phase()).isEqualTo(Phase.TRUST_BOTH);
+    assertThat(fingerprint("kv-0-peer-tls")).as("while the member is silent").isEqualTo(oldLeaf);
     assertThat(Pem.certificates(text("kv-0-peer-tls", Secrets.AUTHORITY))).hasSize(2);
 
-    runtime.rotateCertificates(Phase.REISSUE_LEAVES);
-    pass();
-    Observation.Certificates reissued = runtime.surroundings().facts().certificates();
+    overlap("0s");
+    passesWithLeaf(oldLeaf);
+    assertThat(runtime.certificates().phase()).isEqualTo(Phase.REISSUE_LEAVES);
     assertThat(fingerprint("kv-0-peer-tls")).isNotEqualTo(oldLeaf);
-    assertThat(reported(reissued, oldLeaf)).as("a member with its former leaf").isFalse();
-    assertThat(reported(reissued, fingerprint("kv-0-peer-tls"))).as("a member with its new leaf").isTrue();
+    assertThat(Pem.certificates(text("kv-0-peer-tls", Secrets.AUTHORITY))).as("while the member has its former leaf").hasSize(2);
 
-    runtime.rotateCertificates(Phase.DROP_OLD);
-    pass();
-    assertThat(runtime.surroundings().facts().certificates().expected()).doesNotContain(oldAuthority);
+    passesWithLeaf(fingerprint("kv-0-peer-tls"));
     assertThat(Pem.certificates(text("kv-0-peer-tls", Secrets.AUTHORITY))).hasSize(1);
-    runtime.rotateCertificates(Phase.STABLE);
-    pass();
-    assertThat(runtime.surroundings().facts().certificates().phase()).isEqualTo(Phase.STABLE);
+    assertThat(runtime.certificates().phase()).isEqualTo(Phase.STABLE);
     assertThat(fingerprint("kv-peer-ca")).isNotEqualTo(oldAuthority);
   }
 
-  /** Whether a member that reports all authorities and these leaves has all that is expected. */
-  private boolean reported(Observation.Certificates expected, String peerLeaf) {
-    Set<String> fingerprints = new HashSet<>(expected.expected());
-    fingerprints.removeIf(one -> one.startsWith("own"));
-    fingerprints.add(peerLeaf);
-    fingerprints.add(fingerprint("kv-0-client-tls"));
-    return recognised("", fingerprints).certificateFingerprints().containsAll(expected.expected());
+  /** Reconciles three times, each with a new operator. The member reports its current files, but this peer certificate. */
+  private void passesWithLeaf(String peerLeaf) {
+    for (int i = 0; i < 3; i++) {
+      Set<String> reported = new HashSet<>(Set.of("PEER:" + peerLeaf, "CLIENT:" + fingerprint("kv-0-client-tls")));
+      Pem.certificates(text("kv-0-peer-tls", Secrets.AUTHORITY)).forEach(ca -> reported.add("PEER_CA:" + Pem.fingerprint(ca)));
+      runtime = runtime();
+      Observation seen = runtime.surroundings();
+      runtime.applyBase(new Observation(
+          seen.at(), seen.cluster(), seen.members(), seen.pods(), seen.claims(), seen.nodes(), seen.operations(), seen.data(), seen.backups(),
+          StoreState.UNKNOWN.withAnswers(List.of(recognised("", reported))), seen.facts(), seen.inventory()));
+    }
   }
 
   @Test

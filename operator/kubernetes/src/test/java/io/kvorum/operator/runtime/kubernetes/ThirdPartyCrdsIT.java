@@ -76,7 +76,7 @@ class ThirdPartyCrdsIT extends ApiServerFixture {
                 .withName(name)
                 .withNamespace(namespace)
                 .withLabels(member.isEmpty() ? Names.labels("kv") : Names.labels("kv", member))
-                .addToAnnotations("cert-manager.io/certificate-name", name)
+                .addToAnnotations("cert-manager.io/certificate-name", name.replace("-issued", ""))
                 .endMetadata()
                 .withType("kubernetes.io/tls")
                 .withData(secret("kv-peer-ca").getData())
@@ -113,18 +113,19 @@ class ThirdPartyCrdsIT extends ApiServerFixture {
         .doesNotContain("kv-7-client-tls");
     pass();
     assertThat(secret("kv-7-client-tls")).as("of a member that is gone").isNull();
-    assertThat(secret("kv-0-client-tls").getMetadata().getOwnerReferences()).isEmpty();
+    assertThat(
+            find(CERT_MANAGER, "Certificate", "kv-0-client-tls").<String>get("spec", "secretName"))
+        .isEqualTo("kv-0-client-tls-issued");
+    issue("kv-0-client-tls-issued", MEMBER);
 
     apply("tls: {client: {mode: Managed}, peer: {mode: Managed}}");
     pass();
-    assertThat(find(CERT_MANAGER, "Certificate", "kv-0-client-tls"))
-        .as("two would write one Secret")
-        .isNull();
+    assertThat(find(CERT_MANAGER, "Certificate", "kv-0-client-tls")).isNull();
     assertThat(find(CERT_MANAGER, "Certificate", "kv-operator-tls")).isNull();
     assertThat(secret("kv-0-client-tls").getMetadata().getOwnerReferences())
         .singleElement()
         .satisfies(owner -> assertThat(owner.getKind()).isEqualTo("KvorumMember"));
-    assertThat(secret("kv-0-client-tls").getMetadata().getAnnotations()).isNullOrEmpty();
+    assertThat(secret("kv-0-client-tls-issued")).isNull();
   }
 
   @Test
@@ -152,13 +153,13 @@ class ThirdPartyCrdsIT extends ApiServerFixture {
   @Test
   void noCertificateIsOrderedOverASecretOfSomebodyElse() {
     define(CERT_MANAGER, "Certificate");
-    Secret theirs = emptySecret("kv-operator-tls");
+    Secret theirs = emptySecret("kv-operator-tls-issued");
     apply("tls: {client: {mode: CertManager, issuerRef: {name: ca}}, peer: {mode: Managed}}");
     pass();
     assertThat(find(CERT_MANAGER, "Certificate", "kv-operator-tls")).isNull();
     assertThat(runtime.refusals())
         .extracting(Refusal::object)
-        .containsExactly("Secret kv-operator-tls");
+        .containsExactly("Secret kv-operator-tls-issued");
 
     client.resource(theirs).delete();
     pass();

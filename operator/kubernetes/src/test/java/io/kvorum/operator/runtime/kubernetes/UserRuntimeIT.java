@@ -18,7 +18,6 @@ import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.kvorum.operator.workload.ModelUsers;
 import java.security.SecureRandom;
 import java.time.Clock;
-import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -240,24 +239,31 @@ class UserRuntimeIT extends ApiServerFixture {
 
   @Test
   void aNewCaReachesTheSecretAndEachPhaseWaitsForKubelets() {
-    runtime.rotateCertificates(Phase.TRUST_BOTH);
-    assertThat(clientsUpdatedAt()).as("nobody to wait for").isEqualTo(Instant.EPOCH);
     createUser("web", "");
     reconcile();
-    Instant trusted = clientsUpdatedAt();
-    assertThat(trusted).isInTheFuture();
-    assertThat(Pem.certificates(text(SECRET, "ca.crt"))).hasSize(2);
-
-    runtime.rotateCertificates(Phase.REISSUE_LEAVES);
-    assertThat(clientsUpdatedAt()).isAfter(trusted);
-    runtime.rotateCertificates(Phase.DROP_OLD);
+    // No member has to confirm a step.
+    client.resource(pod()).withGracePeriod(0).delete();
+    runtime.rotateCertificates(Phase.TRUST_BOTH);
+    assertThat(waitingFor()).contains(SECRET);
     reconcile();
-    assertThat(clientsUpdatedAt()).isEqualTo(Instant.EPOCH);
+    assertThat(Pem.certificates(text(SECRET, "ca.crt"))).hasSize(2);
+    assertThat(waitingFor()).contains("clients to load their files");
+
+    overlap("0s");
+    pass();
+    overlap("1h");
+    assertThat(waitingFor()).contains("clients to load their files");
+    assertThat(runtime.certificates().phase()).isEqualTo(Phase.REISSUE_LEAVES);
+    overlap("0s");
+    assertThat(waitingFor()).isEmpty();
+    reconcile();
     assertThat(Pem.certificates(text(SECRET, "ca.crt"))).hasSize(1);
   }
 
-  private Instant clientsUpdatedAt() {
-    return runtime.surroundings().facts().certificates().clientsUpdatedAt();
+  private String waitingFor() {
+    pass();
+    pass();
+    return runtime.certificates().progress().waitingFor();
   }
 
   @Test

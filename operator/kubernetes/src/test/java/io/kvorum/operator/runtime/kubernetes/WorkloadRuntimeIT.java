@@ -150,6 +150,7 @@ class WorkloadRuntimeIT extends ApiServerFixture {
     String before = text(SECRET, "ca.crt");
 
     runtime.rotateCertificates(Phase.TRUST_BOTH);
+    pass();
     look();
 
     assertThat(text(SECRET, "ca.crt")).startsWith(before).isNotEqualTo(before);
@@ -157,7 +158,7 @@ class WorkloadRuntimeIT extends ApiServerFixture {
   }
 
   @Test
-  void aCertificateComesAndGoesWithTheDemandForIt() {
+  void aCertificateComesWithTheDemandForItAndStaysForRunningAgents() {
     apply("auth: {enabled: true}, tls: {client: {mode: Managed, clientAuth: Required}}");
     pod(namespace, "web", Map.of());
     look();
@@ -168,11 +169,12 @@ class WorkloadRuntimeIT extends ApiServerFixture {
 
     apply("auth: {enabled: true}, tls: {client: {mode: Managed}}");
     look();
-    assertThat(secret().getData()).containsOnlyKeys("ca.crt", "username", "password");
+    assertThat(text(SECRET, Secrets.KEY)).isEqualTo(before);
   }
 
   @Test
   void withoutUsersAndWithoutTlsTheSecretIsEmptyAndStillThere() {
+    client.resources(KvorumCluster.class).inNamespace(namespace).withName("kv").delete();
     apply("tls: {client: {mode: Disabled}}");
     pod(namespace, "web", Map.of());
 
@@ -322,6 +324,7 @@ class WorkloadRuntimeIT extends ApiServerFixture {
     look();
     client.resource(secret()).patch(PatchContext.of(PatchType.JSON_MERGE), "{\"immutable\": true}");
     runtime.rotateCertificates(Phase.TRUST_BOTH);
+    pass();
 
     assertThat(look().problems()).anySatisfy(problem -> assertThat(problem).contains("cannot write its Secret", "immutable"));
   }

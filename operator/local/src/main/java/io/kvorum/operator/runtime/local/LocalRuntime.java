@@ -124,7 +124,7 @@ public final class LocalRuntime implements ClusterRuntime {
 
   private Observation.Facts facts(KvorumCluster cluster) {
     return new Observation.Facts(
-        templateHash(cluster), true, MemberConfig.sharedHash(cluster.getSpec()), true, certificates.missing(cluster), certificates.facts(cluster), true, 0);
+        templateHash(cluster), true, MemberConfig.sharedHash(cluster.getSpec()), true, certificates.missing(cluster), certificates(), true, 0);
   }
 
   private String templateHash(KvorumCluster cluster) {
@@ -138,7 +138,6 @@ public final class LocalRuntime implements ClusterRuntime {
     String shared = MemberConfig.sharedHash(state.cluster().getSpec());
     List<StoreState.MemberAnswer> answers =
         store.answers().stream()
-            .map(answer -> certificates.recognise(state.cluster(), answer))
             .map(
                 answer ->
                     processes
@@ -171,7 +170,7 @@ public final class LocalRuntime implements ClusterRuntime {
           if (cluster.getSpec().wantsAuth()) {
             rootPassword();
           }
-          certificates.apply(cluster, state.members().all());
+          certificates.apply(cluster, state.members().all(), observation.pods(), observation.store());
           access = certificates.access(cluster);
           secrets.unpackOperator(cluster.getMetadata().getName());
           for (KvorumMember member : state.members().all()) {
@@ -348,7 +347,16 @@ public final class LocalRuntime implements ClusterRuntime {
 
   @Override
   public void rotateCertificates(Observation.Certificates.Phase phase) {
-    certificates.rotate(state.cluster(), phase);
+    attempt(() -> certificates.rotate(state.cluster(), state.members().all(), phase));
+  }
+
+  @Override
+  public Observation.Certificates certificates() {
+    try {
+      return certificates.facts(state.cluster(), state.members().all());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   @Override

@@ -100,6 +100,16 @@ final class LocalSecrets implements SecretStore {
     }
   }
 
+  @Override
+  public String publishedCas(KvorumCluster cluster) {
+    Path file = folder.resolve(Secrets.AUTHORITY);
+    try {
+      return Files.exists(file) ? Files.readString(file) : "";
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   private void put(Secret secret) throws IOException {
     if (!secret.equals(secrets.get(secret.getMetadata().getName()))) {
       files.put(secret);
