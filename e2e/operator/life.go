@@ -160,6 +160,9 @@ func identity(o object) string {
 // before goes on with what it trusted then.
 func certificates(w *world) error {
 	d := w.the()
+	if err := d.overlap("5s"); err != nil {
+		return err
+	}
 	uids, err := d.uids()
 	if err != nil {
 		return err

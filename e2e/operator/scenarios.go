@@ -30,6 +30,8 @@ var scenarios = []scenario{
 	{name: "hibernate", nodes: 1, run: hibernate, needs: "install"},
 	{name: "native", nodes: 1, run: native, needs: "install"},
 	{name: "certificates", nodes: 1, run: certificates, needs: "install"},
+	{name: "change-ca", nodes: 1, run: changeCA, needs: "install-operator", alone: true},
+	{name: "cert-manager", nodes: 1, run: certManager, needs: "install-operator", alone: true},
 	{name: "connect-an-application", nodes: 1, run: connectAnApplication, needs: "install-operator"},
 	{name: "collect-a-support-bundle", nodes: 1, run: collectASupportBundle, needs: "install-operator"},
 	{name: "restore-application-users", nodes: 1, run: restoreApplicationUsers, needs: "install-operator"},

@@ -78,16 +78,24 @@ func (u appUser) provisioned(spec string) (credentials, error) {
 	return u.credentials()
 }
 
-// put opens a new connection with only the Secret's content, and writes a key.
-func (c credentials) put(key string) error {
+func (c credentials) tlsConfig() (*tls.Config, error) {
 	trust := &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS12}
 	trust.RootCAs.AppendCertsFromPEM([]byte(c["ca.crt"]))
 	if c["tls.crt"] != "" {
 		pair, err := tls.X509KeyPair([]byte(c["tls.crt"]), []byte(c["tls.key"]))
 		if err != nil {
-			return err
+			return nil, err
 		}
 		trust.Certificates = []tls.Certificate{pair}
+	}
+	return trust, nil
+}
+
+// put opens a new connection with only the Secret's content, and writes a key.
+func (c credentials) put(key string) error {
+	trust, err := c.tlsConfig()
+	if err != nil {
+		return err
 	}
 	a := access{tls: new(atomic.Pointer[tls.Config]), user: c["username"], password: c["password"]}
 	a.tls.Store(trust)

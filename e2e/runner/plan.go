@@ -167,6 +167,7 @@ func newPlan(s settings) plan {
 		{"kubeadm", longRun, "a kubeadm control plane moves to Kvorum, survives faults, and moves back", []step{
 			{name: "kubeadm", run: "go run ./kubeadm", needs: builtWithPlane, requires: nodePrograms, cores: 2, nodes: true},
 		}},
+		{"cert-manager", longRun, "a cluster follows cert-manager to a CA with a new key", []step{scenarios(s, "operator-cert-manager", "cert-manager")}},
 		{"native-scenarios", withGraalVM, "the operator moves a cluster to the native image", []step{scenarios(settings{long: true}, "operator-native", "native", graalvm)}},
 	}}
 	p.wholes = map[string]string{"clientv3": "clients", "planted": "histories", "scenarios": "k8s"}

@@ -44,7 +44,7 @@ func rotation() []turn {
 		of("gateway", 15, `^e2e/clients/`, portFiles),
 		of("apiserver", 300, `^operator/(kubernetes|src)/`, operatorFiles),
 		of("agent", 60, `^(e2e|store)/agent/`),
-		of("java-exhaustive", 300, `^store/(raft|mvcc|core|migration|repository)/|^operator/(core|engine)/`),
+		of("java-exhaustive", 420, `^store/(raft|mvcc|core|migration|repository)/|^operator/(core|engine)/`),
 		of("space", 70, `^e2e/space/`, storageFiles, `/propose/`),
 		of("migration", 40, `^e2e/migration/`, convertFiles),
 		of("console", 125, `^(e2e|operator)/console/`),
@@ -84,5 +84,7 @@ func rotation() []turn {
 	return turns
 }
 
-// takesTurns is false for the group of the fixed part, and for the one that needs GraalVM.
-func takesTurns(g groups.Group) bool { return g.Name != "essentials" && g.Name != "native" }
+// takesTurns is false for the group of the fixed part, for the one that needs GraalVM, and for the one that compiles cert-manager.
+func takesTurns(g groups.Group) bool {
+	return g.Name != "essentials" && g.Name != "native" && g.Name != "cert-manager"
+}

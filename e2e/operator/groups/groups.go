@@ -84,6 +84,12 @@ func All() []Group {
 			{{"install-operator"}},
 			{{"standby"}, {"restore-application-users"}},
 		}},
+		{"trust", 1, 420 * time.Second, [][][]string{
+			{{"install-operator", "change-ca"}},
+		}},
+		{"cert-manager", 1, 15 * time.Minute, [][][]string{
+			{{"install-operator", "cert-manager"}},
+		}},
 		{"first-week", 1, 330 * time.Second, [][][]string{
 			{{"first-week"}},
 		}},
