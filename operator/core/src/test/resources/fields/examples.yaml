@@ -92,8 +92,8 @@ KvorumCluster:
   - tls: {client: {mode: Managed}, peer: {mode: Managed}}
   - tls: {client: {mode: Disabled}, peer: {mode: Disabled}}
   tls-secret:
-  - tls: {client: {mode: Secret, secretRef: client-a}, peer: {mode: Secret, secretRef: peer-a}}
-  - tls: {client: {secretRef: client-b}, peer: {secretRef: peer-b}}
+  - tls: {client: {mode: Secret, secretRef: a}, peer: {mode: Secret, secretRef: a}}
+  - tls: {client: {secretRef: b}, peer: {secretRef: b}}
   tls-issuer:
   - tls: {client: &issuer {mode: CertManager, issuerRef: {name: a, kind: ClusterIssuer, group: a.example}}, peer: *issuer}
   - tls: {client: &otherIssuer {issuerRef: {name: b, kind: Issuer, group: b.example}}, peer: *otherIssuer}

@@ -53,6 +53,32 @@ class ClusterFieldsTest {
     }
   }
 
+  static Stream<FieldChange> tlsChanges() throws IOException {
+    return FieldChanges.accepted("KvorumCluster").stream()
+        .filter(change -> change.field().startsWith("/tls"));
+  }
+
+  /** {@link ModelTrust} checks every connection after each reconcile. */
+  @ParameterizedTest
+  @MethodSource("tlsChanges")
+  @Tag("exhaustive")
+  void aChangeOfTlsLocksNobodyOut(FieldChange change) {
+    TlsCluster cluster =
+        new TlsCluster(SEED + change.toString().hashCode(), tls(change.before()))
+            .withUser()
+            .withOverlap("2m");
+    cluster.change(tls(change.after()));
+    cluster.passes(1 + cluster.world.random.nextInt(15));
+    for (JsonNode spec : List.of(change.before(), change.after())) {
+      cluster.change(tls(spec));
+      cluster.settle();
+    }
+  }
+
+  private static String tls(JsonNode spec) {
+    return spec.has("tls") ? spec.get("tls").toString() : "{}";
+  }
+
   /** These fields have no effect on an idle cluster. */
   static Stream<FieldChange> policies() throws IOException {
     return FieldChanges.accepted("KvorumCluster").stream()
