@@ -61,7 +61,7 @@ public final class QuotaTable {
   }
 
   /** Returns the quotas whose prefix a key begins with, the innermost first. */
-  List<Quota> covering(ByteString key) {
+  public List<Quota> covering(ByteString key) {
     int found = Arrays.binarySearch(prefixes, key, KEY_ORDER);
     List<Quota> covering = new ArrayList<>();
     for (int i = innermost(key, found >= 0 ? found : -found - 2); i != NONE; i = parents[i]) {
@@ -71,13 +71,13 @@ public final class QuotaTable {
   }
 
   /** Whether a quota of this table is inside another one, or contains one. */
-  boolean isNested(ByteString prefix) {
+  public boolean isNested(ByteString prefix) {
     int i = Arrays.binarySearch(prefixes, prefix, KEY_ORDER);
     return parents[i] != NONE || (i + 1 < parents.length && parents[i + 1] == i);
   }
 
   /** Returns the prefixes of the quotas that are directly inside a quota of this table. */
-  List<ByteString> children(ByteString prefix) {
+  public List<ByteString> children(ByteString prefix) {
     int parent = Arrays.binarySearch(prefixes, prefix, KEY_ORDER);
     List<ByteString> children = new ArrayList<>();
     for (int i = parent + 1; i < prefixes.length && prefixes[i].startsWith(prefix); i++) {

@@ -2,7 +2,6 @@ package io.kvorum.server.front;
 
 import com.google.common.collect.MapMaker;
 import io.grpc.Status;
-import io.kvorum.protocol.v1.Holding;
 import io.kvorum.server.share.Account;
 import io.kvorum.server.share.Client;
 import io.kvorum.server.share.Ledger;
@@ -20,7 +19,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 
 /**
  * Gives each connection of the client ports an owner. Applications can share an IP address, so a
@@ -76,7 +74,7 @@ public final class ConnectionShares {
     // The rest is for administrators, and for connections that are being closed.
     this.sharedMax = capacity - provisionalMax - capacity / 16;
     this.pool = ledger.pool(Resource.CONNECTIONS, () -> sharedMax + excess.get());
-    ledger.report(Resource.EVENT_LOOP, this::eventLoopTimes);
+    ledger.report(Resource.EVENT_LOOP, 1_000, this::eventLoopTimes);
   }
 
   /** Returns null for a connection of a port without shares. */
@@ -129,18 +127,11 @@ public final class ConnectionShares {
     return oldest;
   }
 
-  private Stream<Holding> eventLoopTimes() {
+  private Map<Client, Long> eventLoopTimes() {
     long now = System.nanoTime();
     Map<Client, Long> busiest = new HashMap<>();
     turns.forEach((key, turn) -> busiest.merge(key.client, turn.millisPerSecond(now), Math::max));
-    return busiest.entrySet().stream()
-        .filter(time -> time.getValue() > 0)
-        .map(
-            time ->
-                Resource.EVENT_LOOP
-                    .holding(time.getValue(), 1_000, 0)
-                    .setClient(time.getKey().toProto())
-                    .build());
+    return busiest;
   }
 
   /** The owner of one connection. Only the connection's event loop changes it. */

@@ -80,6 +80,21 @@ public final class Ledger {
     }
   }
 
+  /** Adds such a resource that has one limit for all clients, and refuses none. */
+  public void report(Resource resource, long limit, Supplier<Map<Client, Long>> use) {
+    report(
+        resource,
+        () ->
+            use.get().entrySet().stream()
+                .filter(held -> held.getValue() > 0)
+                .map(
+                    held ->
+                        resource
+                            .holding(held.getValue(), limit, 0)
+                            .setClient(held.getKey().toProto())
+                            .build()));
+  }
+
   /** Returns who holds what, in no order. */
   public Stream<Holding> holdings() {
     return reports.values().stream().flatMap(Supplier::get);

@@ -1,4 +1,4 @@
-package io.kvorum.server.quota;
+package io.kvorum.server.apply;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
@@ -16,10 +16,11 @@ import io.kvorum.protocol.internal.MemberContext;
 import io.kvorum.protocol.v1.Holding;
 import io.kvorum.protocol.v1.Quota;
 import io.kvorum.raft.MembershipChange;
-import io.kvorum.server.apply.PutCost;
-import io.kvorum.server.apply.Quotas;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.Proposals;
+import io.kvorum.server.quota.PrefixText;
+import io.kvorum.server.quota.QuotaTable;
+import io.kvorum.server.quota.Sizes;
 import io.kvorum.server.share.Ledger;
 import io.kvorum.server.share.Pool;
 import io.kvorum.server.share.Resource;

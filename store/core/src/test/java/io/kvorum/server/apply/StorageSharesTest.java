@@ -1,4 +1,4 @@
-package io.kvorum.server.quota;
+package io.kvorum.server.apply;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -14,7 +14,6 @@ import io.kvorum.protocol.internal.MemberContext;
 import io.kvorum.protocol.internal.QuotaChange;
 import io.kvorum.protocol.v1.Quota;
 import io.kvorum.raft.MembershipChange;
-import io.kvorum.server.apply.DirectLog;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.Proposals;
 import io.kvorum.server.share.Ledger;
