@@ -52,7 +52,7 @@ func rotation() []turn {
 		of("differential-1", 25, `^e2e/differential/`, coreFiles, storageFiles),
 		of("commands", 25, `^e2e/clients/|^store/tools/src/main/`),
 		of("standby", 70, `^e2e/mixed/`, standbyFiles),
-		of("backups", 300, `^e2e/backup/`, backupFiles),
+		of("backups", 200, `^e2e/backup/`, backupFiles),
 		of("object-storage", 100, `^e2e/backup/|^store/repository/`),
 		of("conversion", 20, `^e2e/mixed/`, convertFiles),
 		of("mixed", 150, `^e2e/mixed/|^store/.*/main/.*/(peer|cluster|runtime|mirror)/`),

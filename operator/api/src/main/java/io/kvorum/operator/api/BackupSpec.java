@@ -70,38 +70,17 @@ public record BackupSpec(
   /** Exactly one place. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   @ValidationRule(
-      value = "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.pvc) ? 1 : 0) == 1",
-      message = "a destination must have exactly one of s3, gcs, azure and pvc")
+      value = "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.pvc) ? 1 : 0) == 1", message = "a destination must have exactly one of s3, gcs and pvc")
   public record Destination(
       @JsonPropertyDescription("A bucket in Amazon S3 or in S3-compatible storage.")
           S3 s3,
       @JsonPropertyDescription("A bucket in Google Cloud Storage.")
           Gcs gcs,
-      @JsonPropertyDescription("A container in Azure Blob Storage. It needs version 0.4.0 or later.")
-          Azure azure,
       @JsonPropertyDescription("A directory on a PVC.")
-          Pvc pvc) {
-    /** The URL of the object storage; empty for the provider's own, and for a PVC. */
-    public String endpoint() {
-      return s3 != null ? s3.endpoint() : gcs != null ? gcs.endpoint() : azure != null ? azure.endpoint() : "";
-    }
-
-    /** The Secret with static credentials; empty for a workload identity, and for a PVC. */
-    public String credentialsSecretRef() {
-      return s3 != null ? s3.credentialsSecretRef() : gcs != null ? gcs.credentialsSecretRef() : azure != null ? azure.credentialsSecretRef() : "";
-    }
-
-    /** The Secret with the endpoint's CA, or the empty string. */
-    public String caSecretRef() {
-      return s3 != null ? s3.caSecretRef() : azure != null ? azure.caSecretRef() : "";
-    }
-  }
+          Pvc pvc) {}
 
   /** A bucket of an S3-compatible store. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
-  @ValidationRule(
-      value = "!has(self.kmsKeyID) || !has(self.serverSideEncryption) || self.serverSideEncryption != 'AES256'",
-      message = "serverSideEncryption AES256 uses no kmsKeyID")
   public record S3(
       @JsonPropertyDescription("Name of the bucket, which must exist.")
           @Required @Size(min = 1, max = 253) @Pattern(Api.BUCKET) String bucket,
@@ -116,17 +95,9 @@ public record BackupSpec(
       @JsonPropertyDescription(
           "Name of a Secret with the CA certificate of the endpoint, under the key ca.crt. Default: the system's trusted CAs.")
           @Size(max = 253) String caSecretRef,
-      @JsonPropertyDescription("Name of a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN. Default: the IAM role of backup.serviceAccountName.")
-          @Size(max = 253) String credentialsSecretRef,
-      @JsonPropertyDescription(
-          "The encryption that uploads ask for: AES256, aws:kms or aws:kms:dsse. It needs version 0.4.0 or later. Default: aws:kms if kmsKeyID is set,"
-              + " or else the bucket's default.")
-          @Size(max = 16) @Pattern("^(AES256|aws:kms|aws:kms:dsse)?$") String serverSideEncryption,
-      @JsonPropertyDescription("ID or ARN of the KMS key for server-side encryption. It needs version 0.4.0 or later.")
-          @Size(max = 2048) @Pattern(Api.LINE) String kmsKeyID) {
+      @JsonPropertyDescription("Name of a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN.")
+          @Size(max = 253) String credentialsSecretRef) {
     public S3 {
-      serverSideEncryption = Api.orEmpty(serverSideEncryption);
-      kmsKeyID = Api.orEmpty(kmsKeyID);
       prefix = Api.orEmpty(prefix);
       endpoint = Api.orEmpty(endpoint);
       region = Api.orEmpty(region);
@@ -136,45 +107,17 @@ public record BackupSpec(
     }
   }
 
-  /** A bucket of Google Cloud Storage. */
+  /** A bucket of Google's store, through its S3 interface. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record Gcs(
       @JsonPropertyDescription("Name of the bucket, which must exist.")
           @Required @Size(min = 1, max = 253) @Pattern(Api.BUCKET) String bucket,
       @JsonPropertyDescription("Path within the bucket, for example shop/demo. Each cluster needs its own.")
           @Size(max = 512) @Pattern(Api.PREFIX) String prefix,
-      @JsonPropertyDescription("URL of a private or regional endpoint. Default: https://storage.googleapis.com.")
-          @Size(max = 512) @Pattern("^(https?://[!-~]+)?$") String endpoint,
-      @JsonPropertyDescription(
-          "Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: the workload identity of"
-              + " backup.serviceAccountName, which needs version 0.4.0 or later.")
+      @JsonPropertyDescription("Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.")
           @Size(max = 253) String credentialsSecretRef) {
     public Gcs {
-      endpoint = Api.orEmpty(endpoint);
       prefix = Api.orEmpty(prefix);
-      credentialsSecretRef = Api.orEmpty(credentialsSecretRef);
-    }
-  }
-
-  /** A container of Azure Blob Storage. */
-  @JsonInclude(JsonInclude.Include.NON_EMPTY)
-  public record Azure(
-      @JsonPropertyDescription("Name of the storage account.")
-          @Required @Size(max = 24) @Pattern("^[a-z0-9]{3,24}$") String account,
-      @JsonPropertyDescription("Name of the container, which must exist.")
-          @Required @Size(min = 3, max = 63) @Pattern("^[a-z0-9]+(-[a-z0-9]+)*$") String container,
-      @JsonPropertyDescription("Path within the container, for example shop/demo. Each cluster needs its own.")
-          @Size(max = 512) @Pattern(Api.PREFIX) String prefix,
-      @JsonPropertyDescription("URL of the account's Blob service. Default: https://ACCOUNT.blob.core.windows.net.")
-          @Size(max = 512) @Pattern("^(https?://[!-~]+)?$") String endpoint,
-      @JsonPropertyDescription("Name of a Secret with the CA certificate of the endpoint, under the key ca.crt. Default: the system's trusted CAs.")
-          @Size(max = 253) String caSecretRef,
-      @JsonPropertyDescription("Name of a Secret with AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN. Default: the workload identity of backup.serviceAccountName.")
-          @Size(max = 253) String credentialsSecretRef) {
-    public Azure {
-      prefix = Api.orEmpty(prefix);
-      endpoint = Api.orEmpty(endpoint);
-      caSecretRef = Api.orEmpty(caSecretRef);
       credentialsSecretRef = Api.orEmpty(credentialsSecretRef);
     }
   }

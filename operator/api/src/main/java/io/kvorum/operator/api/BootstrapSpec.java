@@ -44,9 +44,9 @@ public record BootstrapSpec(
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record EtcdSnapshot(
       @JsonPropertyDescription(
-          "URL of the file: s3://bucket/path/file, gs://bucket/path/file, azblob://container/path/file or pvc://claim/path/file. It may contain letters, digits, dots, hyphens "
+          "URL of the file: s3://bucket/path/file, gs://bucket/path/file or pvc://claim/path/file. It may contain letters, digits, dots, hyphens "
               + "and underscores.")
-          @Required @Size(max = 1024) @Pattern("^(s3|gs|azblob|pvc)://[A-Za-z0-9._-]+(/[A-Za-z0-9_-][A-Za-z0-9._-]*)+$") String location,
+          @Required @Size(max = 1024) @Pattern("^(s3|gs|pvc)://[A-Za-z0-9._-]+(/[A-Za-z0-9_-][A-Za-z0-9._-]*)+$") String location,
       @JsonPropertyDescription("The endpoint and credentials for a bucket. Default: those of spec.backup.destination.")
           BackupSpec.Destination source,
       @JsonPropertyDescription("Accepts a file without an integrity hash, such as member/snap/db of a cleanly stopped etcd.")
@@ -71,18 +71,14 @@ public record BootstrapSpec(
           @Size(max = 253) String backupRef,
       @JsonPropertyDescription(
           "URL of a backup (its status.artefact.uri), or URL of a repository to select its newest backup: s3://bucket/prefix, "
-              + "gs://bucket/prefix, azblob://container/prefix or pvc://claim/path.")
-          @Size(max = 1024) @Pattern("^(s3|gs|azblob|pvc)://[^/]+(/.*)?$") String location,
+              + "gs://bucket/prefix or pvc://claim/path.")
+          @Size(max = 1024) @Pattern("^(s3|gs|pvc)://[^/]+(/.*)?$") String location,
       @JsonPropertyDescription("The endpoint and credentials for location. Default: those of spec.backup.destination.")
           BackupSpec.Destination source,
       @JsonPropertyDescription("Name of the Secret with the key that the backup was encrypted with. Default: spec.backup.encryptionKeySecretRef.")
           @Size(max = 253) String encryptionKeySecretRef,
       @JsonPropertyDescription("The target of a point-in-time recovery (PITR). Default: the backup and its deltas are restored completely.")
           Target target,
-      @JsonPropertyDescription(
-          "Reads the versions that the bucket had at this time, for example 2026-01-02T03:04:05Z. Set it if backups in a bucket with versioning"
-              + " were deleted or overwritten. It needs version 0.4.0 or later.")
-          @Size(max = 64) @Pattern(Target.TIME) String asOf,
       @JsonPropertyDescription("How much the revision is raised, so that no client has seen a higher revision than the restored cluster's.")
           @Default("1000000000") @Min(0) Long revisionBump,
       @JsonPropertyDescription(
@@ -90,7 +86,6 @@ public record BootstrapSpec(
               + " nothing.")
           @Default("true") Boolean markCompacted) {
     public Recovery {
-      asOf = Api.orEmpty(asOf);
       backupRef = Api.orEmpty(backupRef);
       location = Api.orEmpty(location);
       encryptionKeySecretRef = Api.orEmpty(encryptionKeySecretRef);
@@ -106,7 +101,5 @@ public record BootstrapSpec(
       @JsonPropertyDescription("The last revision to restore. Set either this or time.")
           @Min(1) Long revision,
       @JsonPropertyDescription("The time up to which writes are restored, for example 2026-01-02T03:04:05Z.")
-          @Size(max = 64) @Pattern(Target.TIME) String time) {
-    private static final String TIME = "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]{1,9})?(Z|[+-][0-9]{2}:[0-9]{2})$";
-  }
+          @Size(max = 64) @Pattern("^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]{1,9})?(Z|[+-][0-9]{2}:[0-9]{2})$") String time) {}
 }

@@ -32,8 +32,6 @@ public record KvorumBackupStatus(
         BackupSpec.Destination destination,
     @JsonPropertyDescription("Name of the Secret with the encryption key. Empty if the backup is not encrypted.")
         @Size(max = Api.NAME) String encryptionKeySecretRef,
-    @JsonPropertyDescription("The ServiceAccount that took the backup. Its Jobs use it after the cluster has been deleted.")
-        @Size(max = Api.NAME) String serviceAccountName,
     @JsonPropertyDescription("The size of the backup, for example 312Mi.")
         @Size(max = 32) String size,
     @JsonPropertyDescription("Details of the stored backup.")
@@ -78,7 +76,6 @@ public record KvorumBackupStatus(
     source = Api.orEmpty(source);
     clusterUID = Api.orEmpty(clusterUID);
     encryptionKeySecretRef = Api.orEmpty(encryptionKeySecretRef);
-    serviceAccountName = Api.orEmpty(serviceAccountName);
     size = Api.orEmpty(size);
     job = Api.orEmpty(job);
     attempts = attempts == null ? 0 : attempts;

@@ -59,12 +59,6 @@ final class ChangeRules {
           ifChanged(size, "isQuantity(string(self." + size + "))"),
           size + " must be a quantity such as 64Mi");
     }
-    String policy = "services.client.internalTrafficPolicy";
-    add(
-        spec,
-        ifChanged(policy, "self." + policy + " != 'Local'"),
-        "the internalTrafficPolicy Local would cut off the clients on nodes without a member; set"
-            + " it on services.external");
   }
 
   /** The status has the sizes rounded down by up to a tenth. */

@@ -66,8 +66,6 @@ final class BackupRun {
 
   /** The object has come back without its status, and the pass has started from the copy in its annotation. */
   void restored(StoredStatus stored) {
-    // An edited annotation must not choose the identity of a Job.
-    status.serviceAccountName("");
     pass.requeue = Pass.PROMPT;
     if (status.artefact() == null) {
       return;
@@ -111,7 +109,6 @@ final class BackupRun {
     KvorumCluster cluster = seen.cluster().orElseThrow();
     status.destination(destination.orElseThrow());
     status.encryptionKeySecretRef(key);
-    status.serviceAccountName(own.map(BackupSpec::serviceAccountName).orElse(""));
     RunType.Choice choice = RunType.choose(spec.type(), own, status.destination(), status.encryptionKeySecretRef(), cluster.getStatus().clusterID(), seen.backups());
     status.type(choice.type());
     status.startedAt(Api.time(at));

@@ -87,10 +87,7 @@ public record StoredStatus(String namespace, String name, String uid, KvorumBack
     Destination place = status.destination();
     return place == null
         ? status.artefact() == null
-        : Stream.of(place.s3(), place.gcs(), place.azure(), place.pvc())
-                .filter(one -> one != null)
-                .count()
-            == 1;
+        : Stream.of(place.s3(), place.gcs(), place.pvc()).filter(one -> one != null).count() == 1;
   }
 
   private static boolean isFinished(KvorumBackupStatus status) {

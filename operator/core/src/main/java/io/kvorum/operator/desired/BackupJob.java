@@ -196,7 +196,6 @@ public final class BackupJob {
         .withNewTemplate()
         .withNewMetadata()
         .withLabels(UserMetadata.merge(template.labels(), UserMetadata.merge(extra.labels(), labels)))
-        .addToLabels(run.storage().podLabels())
         .withAnnotations(template.annotations())
         .addToAnnotations(UserMetadata.merge(extra.annotations(), Map.of()))
         .endMetadata()

@@ -91,7 +91,6 @@ public final class MemberPod {
         .withName(name)
         .withNamespace(cluster.getMetadata().getNamespace())
         .withLabels(labels(cluster, member, start.serving()))
-        .addToLabels(start.restore().map(one -> one.storage().podLabels()).orElse(Map.of()))
         .withAnnotations(annotations(cluster, member, defaults, start.beginning()))
         .withOwnerReferences(owner)
         .endMetadata()

@@ -366,15 +366,6 @@ class RecreatedObjectsTest {
   }
 
   @Test
-  void theServiceAccountIsRecordedButNotTakenFromTheAnnotation() {
-    setBackupSpec("serviceAccountName", "cloud");
-    take("x", NIGHTLY, "");
-    assertThat(world.status("x").serviceAccountName()).isEqualTo("cloud");
-    restore("x");
-    assertThat(world.pass("x").status().serviceAccountName()).isEmpty();
-  }
-
-  @Test
   void aBackupThatIsAppliedAgainFindsItsDataInTheRepository() {
     repositoryHolds("monday-0000000a c1", "monday-0000000b c1", "monday-late-0000000c c1");
 

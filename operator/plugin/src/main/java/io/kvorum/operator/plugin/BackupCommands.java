@@ -48,7 +48,7 @@ final class BackupCommands {
     if (cluster.getSpec().backup() == null || cluster.getSpec().backup().destination() == null) {
       objects.refuseBackups();
       throw new PluginException(
-          "cluster " + cluster.getMetadata().getName() + " has no backup destination; set spec.backup.destination to one of s3, gcs, azure and pvc");
+          "cluster " + cluster.getMetadata().getName() + " has no backup destination; set spec.backup.destination to one of s3, gcs and pvc");
     }
     KvorumBackup backup = new KvorumBackup();
     String name = cluster.getMetadata().getName() + "-" + UUID.randomUUID().toString().substring(0, 8);

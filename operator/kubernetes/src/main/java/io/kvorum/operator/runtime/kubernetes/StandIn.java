@@ -38,8 +38,7 @@ final class StandIn {
     KvorumCluster cluster = new KvorumCluster();
     cluster.setMetadata(new ObjectMetaBuilder().withName(backup.getSpec().clusterRef()).withNamespace(backup.getMetadata().getNamespace()).build());
     cluster.setSpec(Serialization.jsonMapper().convertValue(
-        Map.of("version", version, "storage", Map.of("size", Long.toString(bytes)), "backup", Map.of("serviceAccountName", backup.known().serviceAccountName())),
-        KvorumClusterSpec.class));
+        Map.of("version", version, "storage", Map.of("size", Long.toString(bytes))), KvorumClusterSpec.class));
     return cluster;
   }
 }
