@@ -61,7 +61,7 @@ public record Observation(
     Facts changed = new Facts(
         facts.templateHash, facts.templateByUser, facts.configHash, facts.configPublished, facts.missingSecrets, certificates, facts.holdsLease,
         facts.fleetRollouts, facts.namespaceEnds, facts.workloadProblems, facts.turn, facts.storageClassMissing, facts.credentials, facts.podRejection);
-    return new Observation(at, cluster, members, pods, claims, nodes, operations, data, backups, store, changed, inventory);
+    return new Observation(at, cluster, members, pods, claims, nodes, operations, data, backups, store, changed, inventory, work);
   }
 
   /**
