@@ -32,6 +32,7 @@
     <module>store/native</module>
     <module>discovery</module>
     <module>operator/api</module>
+    <module>operator/crd</module>
     <module>operator/core</module>
     <module>operator/engine</module>
     <module>operator/console</module>
@@ -234,6 +235,11 @@
       <dependency>
         <groupId>io.kvorum</groupId>
         <artifactId>kvorum-operator-api</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-operator-crd</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

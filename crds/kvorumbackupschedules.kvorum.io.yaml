@@ -108,6 +108,42 @@ spec:
                   destination:
                     description: "Where the backups are stored. Default: the cluster's spec.backup.destination."
                     properties:
+                      azure:
+                        description: "A container in Azure Blob Storage. It needs version 0.4.0 or later."
+                        properties:
+                          account:
+                            description: "Name of the storage account."
+                            maxLength: 24
+                            pattern: "^[a-z0-9]{3,24}$"
+                            type: "string"
+                          caSecretRef:
+                            description: "Name of a Secret with the CA certificate of the endpoint, under the key ca.crt. Default: the system's trusted CAs."
+                            maxLength: 253
+                            type: "string"
+                          container:
+                            description: "Name of the container, which must exist."
+                            maxLength: 63
+                            minLength: 3
+                            pattern: "^[a-z0-9]+(-[a-z0-9]+)*$"
+                            type: "string"
+                          credentialsSecretRef:
+                            description: "Name of a Secret with AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN. Default: the workload identity of backup.serviceAccountName."
+                            maxLength: 253
+                            type: "string"
+                          endpoint:
+                            description: "URL of the account's Blob service. Default: https://ACCOUNT.blob.core.windows.net."
+                            maxLength: 512
+                            pattern: "^(https?://[!-~]+)?$"
+                            type: "string"
+                          prefix:
+                            description: "Path within the container, for example shop/demo. Each cluster needs its own."
+                            maxLength: 512
+                            pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
+                            type: "string"
+                        required:
+                        - "account"
+                        - "container"
+                        type: "object"
                       gcs:
                         description: "A bucket in Google Cloud Storage."
                         properties:
@@ -118,8 +154,13 @@ spec:
                             pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                             type: "string"
                           credentialsSecretRef:
-                            description: "Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
+                            description: "Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: the workload identity of backup.serviceAccountName, which needs version 0.4.0 or later."
                             maxLength: 253
+                            type: "string"
+                          endpoint:
+                            description: "URL of a private or regional endpoint. Default: https://storage.googleapis.com."
+                            maxLength: 512
+                            pattern: "^(https?://[!-~]+)?$"
                             type: "string"
                           prefix:
                             description: "Path within the bucket, for example shop/demo. Each cluster needs its own."
@@ -159,13 +200,18 @@ spec:
                             maxLength: 253
                             type: "string"
                           credentialsSecretRef:
-                            description: "Name of a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN."
+                            description: "Name of a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN. Default: the IAM role of backup.serviceAccountName."
                             maxLength: 253
                             type: "string"
                           endpoint:
                             description: "URL of the S3 endpoint, for example https://s3.example:9000. Default: Amazon S3."
                             maxLength: 512
                             pattern: "^(https?://[!-~]+)?$"
+                            type: "string"
+                          kmsKeyID:
+                            description: "ID or ARN of the KMS key for server-side encryption. It needs version 0.4.0 or later."
+                            maxLength: 2048
+                            pattern: "^[^\\x00-\\x1f\\x7f]*$"
                             type: "string"
                           pathStyle:
                             default: false
@@ -180,13 +226,21 @@ spec:
                             description: "Region of the bucket, for example eu-central-1."
                             maxLength: 64
                             type: "string"
+                          serverSideEncryption:
+                            description: "The encryption that uploads ask for: AES256, aws:kms or aws:kms:dsse. It needs version 0.4.0 or later. Default: aws:kms if kmsKeyID is set, or else the bucket's default."
+                            maxLength: 16
+                            pattern: "^(AES256|aws:kms|aws:kms:dsse)?$"
+                            type: "string"
                         required:
                         - "bucket"
                         type: "object"
+                        x-kubernetes-validations:
+                        - message: "serverSideEncryption AES256 uses no kmsKeyID"
+                          rule: "!has(self.kmsKeyID) || !has(self.serverSideEncryption) || self.serverSideEncryption != 'AES256'"
                     type: "object"
                     x-kubernetes-validations:
-                    - message: "a destination must have exactly one of s3, gcs and pvc"
-                      rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.pvc) ? 1 : 0) == 1"
+                    - message: "a destination must have exactly one of s3, gcs, azure and pvc"
+                      rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.pvc) ? 1 : 0) == 1"
                   encryptionKeySecretRef:
                     description: "Name of a Secret with the encryption key. It requires destination. If destination is not set, the cluster's key is used."
                     maxLength: 253

@@ -137,6 +137,42 @@ spec:
                   destination:
                     description: "Where backups are stored, unless a backup has its own destination."
                     properties:
+                      azure:
+                        description: "A container in Azure Blob Storage. It needs version 0.4.0 or later."
+                        properties:
+                          account:
+                            description: "Name of the storage account."
+                            maxLength: 24
+                            pattern: "^[a-z0-9]{3,24}$"
+                            type: "string"
+                          caSecretRef:
+                            description: "Name of a Secret with the CA certificate of the endpoint, under the key ca.crt. Default: the system's trusted CAs."
+                            maxLength: 253
+                            type: "string"
+                          container:
+                            description: "Name of the container, which must exist."
+                            maxLength: 63
+                            minLength: 3
+                            pattern: "^[a-z0-9]+(-[a-z0-9]+)*$"
+                            type: "string"
+                          credentialsSecretRef:
+                            description: "Name of a Secret with AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN. Default: the workload identity of backup.serviceAccountName."
+                            maxLength: 253
+                            type: "string"
+                          endpoint:
+                            description: "URL of the account's Blob service. Default: https://ACCOUNT.blob.core.windows.net."
+                            maxLength: 512
+                            pattern: "^(https?://[!-~]+)?$"
+                            type: "string"
+                          prefix:
+                            description: "Path within the container, for example shop/demo. Each cluster needs its own."
+                            maxLength: 512
+                            pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
+                            type: "string"
+                        required:
+                        - "account"
+                        - "container"
+                        type: "object"
                       gcs:
                         description: "A bucket in Google Cloud Storage."
                         properties:
@@ -147,8 +183,13 @@ spec:
                             pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                             type: "string"
                           credentialsSecretRef:
-                            description: "Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
+                            description: "Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: the workload identity of backup.serviceAccountName, which needs version 0.4.0 or later."
                             maxLength: 253
+                            type: "string"
+                          endpoint:
+                            description: "URL of a private or regional endpoint. Default: https://storage.googleapis.com."
+                            maxLength: 512
+                            pattern: "^(https?://[!-~]+)?$"
                             type: "string"
                           prefix:
                             description: "Path within the bucket, for example shop/demo. Each cluster needs its own."
@@ -188,13 +229,18 @@ spec:
                             maxLength: 253
                             type: "string"
                           credentialsSecretRef:
-                            description: "Name of a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN."
+                            description: "Name of a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN. Default: the IAM role of backup.serviceAccountName."
                             maxLength: 253
                             type: "string"
                           endpoint:
                             description: "URL of the S3 endpoint, for example https://s3.example:9000. Default: Amazon S3."
                             maxLength: 512
                             pattern: "^(https?://[!-~]+)?$"
+                            type: "string"
+                          kmsKeyID:
+                            description: "ID or ARN of the KMS key for server-side encryption. It needs version 0.4.0 or later."
+                            maxLength: 2048
+                            pattern: "^[^\\x00-\\x1f\\x7f]*$"
                             type: "string"
                           pathStyle:
                             default: false
@@ -209,13 +255,21 @@ spec:
                             description: "Region of the bucket, for example eu-central-1."
                             maxLength: 64
                             type: "string"
+                          serverSideEncryption:
+                            description: "The encryption that uploads ask for: AES256, aws:kms or aws:kms:dsse. It needs version 0.4.0 or later. Default: aws:kms if kmsKeyID is set, or else the bucket's default."
+                            maxLength: 16
+                            pattern: "^(AES256|aws:kms|aws:kms:dsse)?$"
+                            type: "string"
                         required:
                         - "bucket"
                         type: "object"
+                        x-kubernetes-validations:
+                        - message: "serverSideEncryption AES256 uses no kmsKeyID"
+                          rule: "!has(self.kmsKeyID) || !has(self.serverSideEncryption) || self.serverSideEncryption != 'AES256'"
                     type: "object"
                     x-kubernetes-validations:
-                    - message: "a destination must have exactly one of s3, gcs and pvc"
-                      rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.pvc) ? 1 : 0) == 1"
+                    - message: "a destination must have exactly one of s3, gcs, azure and pvc"
+                      rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.pvc) ? 1 : 0) == 1"
                   encryptionKeySecretRef:
                     description: "Name of a Secret that has a 32-byte encryption key under the key named key: raw, in base64 or as 64 hexadecimal digits. Keep a copy, because no backup can be read without the key. Default: backups are not encrypted."
                     maxLength: 253
@@ -270,9 +324,9 @@ spec:
                     description: "Creates the cluster from a snapshot of etcd, with its keys, leases, users and roles."
                     properties:
                       location:
-                        description: "URL of the file: s3://bucket/path/file, gs://bucket/path/file or pvc://claim/path/file. It may contain letters, digits, dots, hyphens and underscores."
+                        description: "URL of the file: s3://bucket/path/file, gs://bucket/path/file, azblob://container/path/file or pvc://claim/path/file. It may contain letters, digits, dots, hyphens and underscores."
                         maxLength: 1024
-                        pattern: "^(s3|gs|pvc)://[A-Za-z0-9._-]+(/[A-Za-z0-9_-][A-Za-z0-9._-]*)+$"
+                        pattern: "^(s3|gs|azblob|pvc)://[A-Za-z0-9._-]+(/[A-Za-z0-9_-][A-Za-z0-9._-]*)+$"
                         type: "string"
                       revisionBump:
                         default: 1000000000
@@ -286,6 +340,42 @@ spec:
                       source:
                         description: "The endpoint and credentials for a bucket. Default: those of spec.backup.destination."
                         properties:
+                          azure:
+                            description: "A container in Azure Blob Storage. It needs version 0.4.0 or later."
+                            properties:
+                              account:
+                                description: "Name of the storage account."
+                                maxLength: 24
+                                pattern: "^[a-z0-9]{3,24}$"
+                                type: "string"
+                              caSecretRef:
+                                description: "Name of a Secret with the CA certificate of the endpoint, under the key ca.crt. Default: the system's trusted CAs."
+                                maxLength: 253
+                                type: "string"
+                              container:
+                                description: "Name of the container, which must exist."
+                                maxLength: 63
+                                minLength: 3
+                                pattern: "^[a-z0-9]+(-[a-z0-9]+)*$"
+                                type: "string"
+                              credentialsSecretRef:
+                                description: "Name of a Secret with AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN. Default: the workload identity of backup.serviceAccountName."
+                                maxLength: 253
+                                type: "string"
+                              endpoint:
+                                description: "URL of the account's Blob service. Default: https://ACCOUNT.blob.core.windows.net."
+                                maxLength: 512
+                                pattern: "^(https?://[!-~]+)?$"
+                                type: "string"
+                              prefix:
+                                description: "Path within the container, for example shop/demo. Each cluster needs its own."
+                                maxLength: 512
+                                pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
+                                type: "string"
+                            required:
+                            - "account"
+                            - "container"
+                            type: "object"
                           gcs:
                             description: "A bucket in Google Cloud Storage."
                             properties:
@@ -296,8 +386,13 @@ spec:
                                 pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                                 type: "string"
                               credentialsSecretRef:
-                                description: "Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
+                                description: "Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: the workload identity of backup.serviceAccountName, which needs version 0.4.0 or later."
                                 maxLength: 253
+                                type: "string"
+                              endpoint:
+                                description: "URL of a private or regional endpoint. Default: https://storage.googleapis.com."
+                                maxLength: 512
+                                pattern: "^(https?://[!-~]+)?$"
                                 type: "string"
                               prefix:
                                 description: "Path within the bucket, for example shop/demo. Each cluster needs its own."
@@ -337,13 +432,18 @@ spec:
                                 maxLength: 253
                                 type: "string"
                               credentialsSecretRef:
-                                description: "Name of a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN."
+                                description: "Name of a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN. Default: the IAM role of backup.serviceAccountName."
                                 maxLength: 253
                                 type: "string"
                               endpoint:
                                 description: "URL of the S3 endpoint, for example https://s3.example:9000. Default: Amazon S3."
                                 maxLength: 512
                                 pattern: "^(https?://[!-~]+)?$"
+                                type: "string"
+                              kmsKeyID:
+                                description: "ID or ARN of the KMS key for server-side encryption. It needs version 0.4.0 or later."
+                                maxLength: 2048
+                                pattern: "^[^\\x00-\\x1f\\x7f]*$"
                                 type: "string"
                               pathStyle:
                                 default: false
@@ -358,19 +458,32 @@ spec:
                                 description: "Region of the bucket, for example eu-central-1."
                                 maxLength: 64
                                 type: "string"
+                              serverSideEncryption:
+                                description: "The encryption that uploads ask for: AES256, aws:kms or aws:kms:dsse. It needs version 0.4.0 or later. Default: aws:kms if kmsKeyID is set, or else the bucket's default."
+                                maxLength: 16
+                                pattern: "^(AES256|aws:kms|aws:kms:dsse)?$"
+                                type: "string"
                             required:
                             - "bucket"
                             type: "object"
+                            x-kubernetes-validations:
+                            - message: "serverSideEncryption AES256 uses no kmsKeyID"
+                              rule: "!has(self.kmsKeyID) || !has(self.serverSideEncryption) || self.serverSideEncryption != 'AES256'"
                         type: "object"
                         x-kubernetes-validations:
-                        - message: "a destination must have exactly one of s3, gcs and pvc"
-                          rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.pvc) ? 1 : 0) == 1"
+                        - message: "a destination must have exactly one of s3, gcs, azure and pvc"
+                          rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.pvc) ? 1 : 0) == 1"
                     required:
                     - "location"
                     type: "object"
                   recovery:
                     description: "Restores the cluster from a backup."
                     properties:
+                      asOf:
+                        description: "Reads the versions that the bucket had at this time, for example 2026-01-02T03:04:05Z. Set it if backups in a bucket with versioning were deleted or overwritten. It needs version 0.4.0 or later."
+                        maxLength: 64
+                        pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]{1,9})?(Z|[+-][0-9]{2}:[0-9]{2})$"
+                        type: "string"
                       backupRef:
                         description: "Name of a KvorumBackup in this namespace. Set either this or location."
                         maxLength: 253
@@ -380,9 +493,9 @@ spec:
                         maxLength: 253
                         type: "string"
                       location:
-                        description: "URL of a backup (its status.artefact.uri), or URL of a repository to select its newest backup: s3://bucket/prefix, gs://bucket/prefix or pvc://claim/path."
+                        description: "URL of a backup (its status.artefact.uri), or URL of a repository to select its newest backup: s3://bucket/prefix, gs://bucket/prefix, azblob://container/prefix or pvc://claim/path."
                         maxLength: 1024
-                        pattern: "^(s3|gs|pvc)://[^/]+(/.*)?$"
+                        pattern: "^(s3|gs|azblob|pvc)://[^/]+(/.*)?$"
                         type: "string"
                       markCompacted:
                         default: true
@@ -396,6 +509,42 @@ spec:
                       source:
                         description: "The endpoint and credentials for location. Default: those of spec.backup.destination."
                         properties:
+                          azure:
+                            description: "A container in Azure Blob Storage. It needs version 0.4.0 or later."
+                            properties:
+                              account:
+                                description: "Name of the storage account."
+                                maxLength: 24
+                                pattern: "^[a-z0-9]{3,24}$"
+                                type: "string"
+                              caSecretRef:
+                                description: "Name of a Secret with the CA certificate of the endpoint, under the key ca.crt. Default: the system's trusted CAs."
+                                maxLength: 253
+                                type: "string"
+                              container:
+                                description: "Name of the container, which must exist."
+                                maxLength: 63
+                                minLength: 3
+                                pattern: "^[a-z0-9]+(-[a-z0-9]+)*$"
+                                type: "string"
+                              credentialsSecretRef:
+                                description: "Name of a Secret with AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN. Default: the workload identity of backup.serviceAccountName."
+                                maxLength: 253
+                                type: "string"
+                              endpoint:
+                                description: "URL of the account's Blob service. Default: https://ACCOUNT.blob.core.windows.net."
+                                maxLength: 512
+                                pattern: "^(https?://[!-~]+)?$"
+                                type: "string"
+                              prefix:
+                                description: "Path within the container, for example shop/demo. Each cluster needs its own."
+                                maxLength: 512
+                                pattern: "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$"
+                                type: "string"
+                            required:
+                            - "account"
+                            - "container"
+                            type: "object"
                           gcs:
                             description: "A bucket in Google Cloud Storage."
                             properties:
@@ -406,8 +555,13 @@ spec:
                                 pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                                 type: "string"
                               credentialsSecretRef:
-                                description: "Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
+                                description: "Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: the workload identity of backup.serviceAccountName, which needs version 0.4.0 or later."
                                 maxLength: 253
+                                type: "string"
+                              endpoint:
+                                description: "URL of a private or regional endpoint. Default: https://storage.googleapis.com."
+                                maxLength: 512
+                                pattern: "^(https?://[!-~]+)?$"
                                 type: "string"
                               prefix:
                                 description: "Path within the bucket, for example shop/demo. Each cluster needs its own."
@@ -447,13 +601,18 @@ spec:
                                 maxLength: 253
                                 type: "string"
                               credentialsSecretRef:
-                                description: "Name of a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN."
+                                description: "Name of a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN. Default: the IAM role of backup.serviceAccountName."
                                 maxLength: 253
                                 type: "string"
                               endpoint:
                                 description: "URL of the S3 endpoint, for example https://s3.example:9000. Default: Amazon S3."
                                 maxLength: 512
                                 pattern: "^(https?://[!-~]+)?$"
+                                type: "string"
+                              kmsKeyID:
+                                description: "ID or ARN of the KMS key for server-side encryption. It needs version 0.4.0 or later."
+                                maxLength: 2048
+                                pattern: "^[^\\x00-\\x1f\\x7f]*$"
                                 type: "string"
                               pathStyle:
                                 default: false
@@ -468,13 +627,21 @@ spec:
                                 description: "Region of the bucket, for example eu-central-1."
                                 maxLength: 64
                                 type: "string"
+                              serverSideEncryption:
+                                description: "The encryption that uploads ask for: AES256, aws:kms or aws:kms:dsse. It needs version 0.4.0 or later. Default: aws:kms if kmsKeyID is set, or else the bucket's default."
+                                maxLength: 16
+                                pattern: "^(AES256|aws:kms|aws:kms:dsse)?$"
+                                type: "string"
                             required:
                             - "bucket"
                             type: "object"
+                            x-kubernetes-validations:
+                            - message: "serverSideEncryption AES256 uses no kmsKeyID"
+                              rule: "!has(self.kmsKeyID) || !has(self.serverSideEncryption) || self.serverSideEncryption != 'AES256'"
                         type: "object"
                         x-kubernetes-validations:
-                        - message: "a destination must have exactly one of s3, gcs and pvc"
-                          rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.pvc) ? 1 : 0) == 1"
+                        - message: "a destination must have exactly one of s3, gcs, azure and pvc"
+                          rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.pvc) ? 1 : 0) == 1"
                       target:
                         description: "The target of a point-in-time recovery (PITR). Default: the backup and its deltas are restored completely."
                         properties:
@@ -1783,6 +1950,35 @@ spec:
                         description: "Annotations of the Service, for example to configure a cloud load balancer."
                         maxProperties: 64
                         type: "object"
+                      externalTrafficPolicy:
+                        description: "With Local, a node sends external traffic only to its own members, which see the client's address. Default: Cluster."
+                        enum:
+                        - "Cluster"
+                        - "Local"
+                        type: "string"
+                      internalTrafficPolicy:
+                        description: "With Local, a pod reaches only the members on its own node. Default: Cluster."
+                        enum:
+                        - "Cluster"
+                        - "Local"
+                        type: "string"
+                      ipFamilies:
+                        description: "The IP families of the Service, for example [IPv6, IPv4]. The first one cannot be changed. Default: Kubernetes chooses."
+                        items:
+                          enum:
+                          - "IPv4"
+                          - "IPv6"
+                          type: "string"
+                        maxItems: 2
+                        minItems: 1
+                        type: "array"
+                      ipFamilyPolicy:
+                        description: "Whether the Service has one IP family or both. Default: SingleStack for a new Service. An existing Service keeps its policy."
+                        enum:
+                        - "PreferDualStack"
+                        - "RequireDualStack"
+                        - "SingleStack"
+                        type: "string"
                       labels:
                         additionalProperties:
                           maxLength: 63
@@ -1791,6 +1987,18 @@ spec:
                         description: "Additional labels for the Service."
                         maxProperties: 64
                         type: "object"
+                      loadBalancerClass:
+                        description: "The load balancer implementation, for example service.k8s.aws/nlb. It cannot be changed while the type is LoadBalancer."
+                        maxLength: 317
+                        minLength: 1
+                        type: "string"
+                      loadBalancerSourceRanges:
+                        description: "The client addresses that the load balancer admits, for example [203.0.113.0/24]. Default: all addresses."
+                        items:
+                          maxLength: 49
+                          type: "string"
+                        maxItems: 64
+                        type: "array"
                       type:
                         default: "ClusterIP"
                         description: "Type of the Service: ClusterIP, NodePort or LoadBalancer. Default: ClusterIP."
@@ -1800,6 +2008,19 @@ spec:
                         - "NodePort"
                         type: "string"
                     type: "object"
+                    x-kubernetes-validations:
+                    - message: "loadBalancerClass and loadBalancerSourceRanges require the type LoadBalancer"
+                      rule: "self.type == 'LoadBalancer' || !(has(self.loadBalancerClass) || has(self.loadBalancerSourceRanges))"
+                    - message: "externalTrafficPolicy requires the type NodePort or LoadBalancer"
+                      rule: "self.type != 'ClusterIP' || !has(self.externalTrafficPolicy)"
+                    - message: "each source range must be in CIDR notation, such as 203.0.113.0/24"
+                      rule: "!has(self.loadBalancerSourceRanges) || self.loadBalancerSourceRanges.all(range, range.matches('^([0-9]{1,3}([.][0-9]{1,3}){3}/([12]?[0-9]|3[0-2])|[0-9a-fA-F]*:[0-9a-fA-F:]+/[0-9]{1,3})$'))"
+                    - message: "two ipFamilies must differ, and require the ipFamilyPolicy PreferDualStack or RequireDualStack"
+                      rule: "!has(self.ipFamilies) || size(self.ipFamilies) < 2 || (self.ipFamilies[0] != self.ipFamilies[1] && has(self.ipFamilyPolicy) && self.ipFamilyPolicy != 'SingleStack')"
+                    - message: "Kubernetes cannot change the class of a load balancer; change the type to ClusterIP first, which deletes the load balancer"
+                      rule: "self.type != 'LoadBalancer' || oldSelf.type != 'LoadBalancer' || (has(self.loadBalancerClass) == has(oldSelf.loadBalancerClass) && (!has(self.loadBalancerClass) || self.loadBalancerClass == oldSelf.loadBalancerClass))"
+                    - message: "Kubernetes cannot change the first IP family of a Service; add the other family as the second one"
+                      rule: "!has(self.ipFamilies) || !has(oldSelf.ipFamilies) || self.ipFamilies[0] == oldSelf.ipFamilies[0]"
                   external:
                     description: "A second Service, CLUSTER-external, for clients outside the Kubernetes cluster. Default: none is created."
                     properties:
@@ -1810,6 +2031,35 @@ spec:
                         description: "Annotations of the Service, for example to configure a cloud load balancer."
                         maxProperties: 64
                         type: "object"
+                      externalTrafficPolicy:
+                        description: "With Local, a node sends external traffic only to its own members, which see the client's address. Default: Cluster."
+                        enum:
+                        - "Cluster"
+                        - "Local"
+                        type: "string"
+                      internalTrafficPolicy:
+                        description: "With Local, a pod reaches only the members on its own node. Default: Cluster."
+                        enum:
+                        - "Cluster"
+                        - "Local"
+                        type: "string"
+                      ipFamilies:
+                        description: "The IP families of the Service, for example [IPv6, IPv4]. The first one cannot be changed. Default: Kubernetes chooses."
+                        items:
+                          enum:
+                          - "IPv4"
+                          - "IPv6"
+                          type: "string"
+                        maxItems: 2
+                        minItems: 1
+                        type: "array"
+                      ipFamilyPolicy:
+                        description: "Whether the Service has one IP family or both. Default: SingleStack for a new Service. An existing Service keeps its policy."
+                        enum:
+                        - "PreferDualStack"
+                        - "RequireDualStack"
+                        - "SingleStack"
+                        type: "string"
                       labels:
                         additionalProperties:
                           maxLength: 63
@@ -1818,6 +2068,18 @@ spec:
                         description: "Additional labels for the Service."
                         maxProperties: 64
                         type: "object"
+                      loadBalancerClass:
+                        description: "The load balancer implementation, for example service.k8s.aws/nlb. It cannot be changed while the type is LoadBalancer."
+                        maxLength: 317
+                        minLength: 1
+                        type: "string"
+                      loadBalancerSourceRanges:
+                        description: "The client addresses that the load balancer admits, for example [203.0.113.0/24]. Default: all addresses."
+                        items:
+                          maxLength: 49
+                          type: "string"
+                        maxItems: 64
+                        type: "array"
                       type:
                         default: "ClusterIP"
                         description: "Type of the Service: ClusterIP, NodePort or LoadBalancer. Default: ClusterIP."
@@ -1827,6 +2089,19 @@ spec:
                         - "NodePort"
                         type: "string"
                     type: "object"
+                    x-kubernetes-validations:
+                    - message: "loadBalancerClass and loadBalancerSourceRanges require the type LoadBalancer"
+                      rule: "self.type == 'LoadBalancer' || !(has(self.loadBalancerClass) || has(self.loadBalancerSourceRanges))"
+                    - message: "externalTrafficPolicy requires the type NodePort or LoadBalancer"
+                      rule: "self.type != 'ClusterIP' || !has(self.externalTrafficPolicy)"
+                    - message: "each source range must be in CIDR notation, such as 203.0.113.0/24"
+                      rule: "!has(self.loadBalancerSourceRanges) || self.loadBalancerSourceRanges.all(range, range.matches('^([0-9]{1,3}([.][0-9]{1,3}){3}/([12]?[0-9]|3[0-2])|[0-9a-fA-F]*:[0-9a-fA-F:]+/[0-9]{1,3})$'))"
+                    - message: "two ipFamilies must differ, and require the ipFamilyPolicy PreferDualStack or RequireDualStack"
+                      rule: "!has(self.ipFamilies) || size(self.ipFamilies) < 2 || (self.ipFamilies[0] != self.ipFamilies[1] && has(self.ipFamilyPolicy) && self.ipFamilyPolicy != 'SingleStack')"
+                    - message: "Kubernetes cannot change the class of a load balancer; change the type to ClusterIP first, which deletes the load balancer"
+                      rule: "self.type != 'LoadBalancer' || oldSelf.type != 'LoadBalancer' || (has(self.loadBalancerClass) == has(oldSelf.loadBalancerClass) && (!has(self.loadBalancerClass) || self.loadBalancerClass == oldSelf.loadBalancerClass))"
+                    - message: "Kubernetes cannot change the first IP family of a Service; add the other family as the second one"
+                      rule: "!has(self.ipFamilies) || !has(oldSelf.ipFamilies) || self.ipFamilies[0] == oldSelf.ipFamilies[0]"
                 type: "object"
               standby:
                 description: "Makes a new cluster a read-only copy of another etcd or Kvorum cluster, until a KvorumOperation promotes it. A cluster that has its own data, or that was promoted, follows only after a follow operation."
@@ -2184,6 +2459,8 @@ spec:
               rule: "!((has(self.backup) && has(self.backup.delta)) && has(self.backup.delta.maxBytes)) || (((has(oldSelf.backup) && has(oldSelf.backup.delta)) && has(oldSelf.backup.delta.maxBytes)) && self.backup.delta.maxBytes == oldSelf.backup.delta.maxBytes) || isQuantity(string(self.backup.delta.maxBytes))"
             - message: "maintenance.defragmentation.minReclaim must be a quantity such as 64Mi"
               rule: "!((has(self.maintenance) && has(self.maintenance.defragmentation)) && has(self.maintenance.defragmentation.minReclaim)) || (((has(oldSelf.maintenance) && has(oldSelf.maintenance.defragmentation)) && has(oldSelf.maintenance.defragmentation.minReclaim)) && self.maintenance.defragmentation.minReclaim == oldSelf.maintenance.defragmentation.minReclaim) || isQuantity(string(self.maintenance.defragmentation.minReclaim))"
+            - message: "the internalTrafficPolicy Local would cut off the clients on nodes without a member; set it on services.external"
+              rule: "!((has(self.services) && has(self.services.client)) && has(self.services.client.internalTrafficPolicy)) || (((has(oldSelf.services) && has(oldSelf.services.client)) && has(oldSelf.services.client.internalTrafficPolicy)) && self.services.client.internalTrafficPolicy == oldSelf.services.client.internalTrafficPolicy) || self.services.client.internalTrafficPolicy != 'Local'"
           status:
             description: "The observed state. Only the operator writes it."
             properties:

@@ -27,14 +27,20 @@ func (w *world) s3(args ...string) error {
 }
 
 func (w *world) startBucket() (bucket, error) {
-	b := bucket{dir: filepath.Join(w.run, "s3"), values: map[string]string{}}
+	b := bucket{dir: filepath.Join(w.run, "s3")}
 	if err := w.s3("build"); err != nil {
 		return b, err
 	}
 	if err := w.s3("start", b.dir); err != nil {
 		return b, err
 	}
-	text, err := os.ReadFile(filepath.Join(b.dir, "env"))
+	return readBucket(b.dir)
+}
+
+// readBucket reads what a server's script has written into its directory.
+func readBucket(dir string) (bucket, error) {
+	b := bucket{dir: dir, values: map[string]string{}}
+	text, err := os.ReadFile(filepath.Join(dir, "env"))
 	for _, word := range strings.Fields(string(text)) {
 		if name, value, found := strings.Cut(word, "="); found {
 			b.values[name] = value

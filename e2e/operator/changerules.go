@@ -12,6 +12,12 @@ func additions(fields ...string) []change {
 	return changes
 }
 
+func externalService(fields string) string { return "services: {external: {" + fields + "}}" }
+
+func serviceEdit(before, after string) change {
+	return both(small, externalService(before), externalService(after))
+}
+
 func withThreeGigabytes(before, after string) change {
 	return withStatus("members: [{name: o-0, databaseBytes: 3000000000}]", both(small, before, after))
 }
@@ -46,4 +52,25 @@ var changeRules = []rule{
 	{"must be a quantity",
 		additions("backup: {bytesPerSecond: 20MB}", "backup: {delta: {maxBytes: much}}", "maintenance: {defragmentation: {schedule: '0 4 * * *', minReclaim: 1GB}}"),
 		additions("backup: {bytesPerSecond: 1000, delta: {maxBytes: 1.5Gi}}")},
+	{"the internalTrafficPolicy Local would cut off",
+		additions("services: {client: {internalTrafficPolicy: Local}}"),
+		[]change{cluster(small + ", services: {client: {internalTrafficPolicy: Local}}"), serviceEdit("", "internalTrafficPolicy: Local")}},
+	{"require the type LoadBalancer",
+		[]change{serviceEdit("", "loadBalancerClass: a"), serviceEdit("", "type: NodePort, loadBalancerSourceRanges: [192.0.2.0/24]")},
+		[]change{serviceEdit("", "type: LoadBalancer, loadBalancerClass: a")}},
+	{"externalTrafficPolicy requires",
+		[]change{serviceEdit("", "externalTrafficPolicy: Local")},
+		[]change{serviceEdit("", "type: NodePort, externalTrafficPolicy: Local")}},
+	{"each source range must be in CIDR notation",
+		[]change{serviceEdit("", "type: LoadBalancer, loadBalancerSourceRanges: [192.0.2.1]")},
+		[]change{serviceEdit("", "type: LoadBalancer, loadBalancerSourceRanges: [192.0.2.1/32, '::/0']")}},
+	{"two ipFamilies must differ",
+		[]change{serviceEdit("", "ipFamilies: [IPv4, IPv6]"), serviceEdit("", "ipFamilyPolicy: PreferDualStack, ipFamilies: [IPv4, IPv4]")},
+		[]change{serviceEdit("", "ipFamilyPolicy: PreferDualStack, ipFamilies: [IPv4, IPv6]")}},
+	{"cannot change the class of a load balancer",
+		[]change{serviceEdit("type: LoadBalancer", "type: LoadBalancer, loadBalancerClass: a")},
+		[]change{serviceEdit("type: LoadBalancer, loadBalancerClass: a", "")}},
+	{"cannot change the first IP family",
+		[]change{serviceEdit("ipFamilies: [IPv4]", "ipFamilies: [IPv6]")},
+		[]change{serviceEdit("ipFamilies: [IPv4]", "ipFamilyPolicy: RequireDualStack, ipFamilies: [IPv4, IPv6]")}},
 }

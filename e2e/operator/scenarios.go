@@ -41,6 +41,7 @@ var scenarios = []scenario{
 	{name: "backup", nodes: 1, run: backupTaken, needs: "install-operator"},
 	{name: "backup-damaged", nodes: 1, run: backupDamaged, needs: "backup"},
 	{name: "backup-s3", nodes: 1, run: backupS3, needs: "backup"},
+	{name: "backup-azure", nodes: 1, run: backupAzure, needs: "install-operator"},
 	{name: "schedule", nodes: 1, run: scheduled, needs: "backup"},
 	{name: "destroyed", nodes: 1, run: destroyed, needs: "backup", removes: "backup"},
 	{name: "restore-in-place", nodes: 1, run: restoreInPlace, needs: "destroyed"},

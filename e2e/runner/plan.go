@@ -245,6 +245,9 @@ func scenarioGroups(s settings) []step {
 			if g.Name == "backups" {
 				group.needs = append([]string{"s3-server"}, group.needs...)
 			}
+			if g.Name == "azure" {
+				group.requires = append([]requirement{npm}, group.requires...)
+			}
 			steps = append(steps, group)
 		}
 	}

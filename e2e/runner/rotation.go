@@ -22,7 +22,7 @@ const (
 	standbyFiles  = `^store/.*/main/.*([sS]tandby|/mirror/)`
 	convertFiles  = `^store/bbolt/|^store/.*/main/.*(/migrate/|Conversion)`
 	libraryFiles  = `^(discovery|store/client)/`
-	operatorFiles = `^operator/((api|core|engine|kubernetes|plugin)/)?src/main/|^(crds|charts/kvorum|e2e/k8s)/`
+	operatorFiles = `^operator/((api|crd|core|engine|kubernetes|plugin)/)?src/main/|^(crds|charts/kvorum|e2e/k8s)/`
 	nativeFiles   = `^pom\.xml$|^store/[^/]+/pom\.xml$|^store/native/|^store/.*/main/resources/(META-INF/|application\.)|^\.mvn/`
 )
 
@@ -52,7 +52,7 @@ func rotation() []turn {
 		of("differential-1", 25, `^e2e/differential/`, coreFiles, storageFiles),
 		of("commands", 25, `^e2e/clients/|^store/tools/src/main/`),
 		of("standby", 70, `^e2e/mixed/`, standbyFiles),
-		of("backups", 200, `^e2e/backup/`, backupFiles),
+		of("backups", 300, `^e2e/backup/`, backupFiles),
 		of("object-storage", 100, `^e2e/backup/|^store/repository/`),
 		of("conversion", 20, `^e2e/mixed/`, convertFiles),
 		of("mixed", 150, `^e2e/mixed/|^store/.*/main/.*/(peer|cluster|runtime|mirror)/`),

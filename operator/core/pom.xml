@@ -16,7 +16,7 @@
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-operator-api</artifactId>
+      <artifactId>kvorum-operator-crd</artifactId>
     </dependency>
     <dependency>
       <!-- Key ranges of permissions are ByteStrings. -->

@@ -56,6 +56,9 @@ func All() []Group {
 			{{"install-operator", "backup"}},
 			{{"schedule"}, {"backup-damaged", "backup-s3", "connect-during-bootstrap"}},
 		}},
+		{"azure", 1, 240 * time.Second, [][][]string{
+			{{"install-operator", "backup-azure"}},
+		}},
 		{"restores", 1, 390 * time.Second, [][][]string{
 			{{"install-operator"}},
 			{

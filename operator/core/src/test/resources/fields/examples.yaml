@@ -3,11 +3,14 @@
 # An example with the word DESTINATION is repeated for each pair of destinations.
 destinations:
   s3:
-  - s3: {bucket: one, prefix: a, endpoint: "https://a.example", region: a, pathStyle: true, caSecretRef: a, credentialsSecretRef: a}
-  - s3: {bucket: two, prefix: b, endpoint: "https://b.example:9000", region: b, pathStyle: false, caSecretRef: b, credentialsSecretRef: b}
+  - s3: {bucket: one, prefix: a, endpoint: "https://a.example", region: a, pathStyle: true, serverSideEncryption: "aws:kms", kmsKeyID: a, caSecretRef: a, credentialsSecretRef: a}
+  - s3: {bucket: two, prefix: b, endpoint: "https://b.example:9000", region: b, pathStyle: false, serverSideEncryption: "aws:kms:dsse", kmsKeyID: b, caSecretRef: b, credentialsSecretRef: b}
   gcs:
-  - gcs: {bucket: one, prefix: a, credentialsSecretRef: a}
-  - gcs: {bucket: two, prefix: b, credentialsSecretRef: b}
+  - gcs: {bucket: one, prefix: a, endpoint: "https://a.example", credentialsSecretRef: a}
+  - gcs: {bucket: two, prefix: b, endpoint: "https://b.example", credentialsSecretRef: b}
+  azure:
+  - azure: {account: one, container: one, prefix: a, endpoint: "https://a.example", caSecretRef: a, credentialsSecretRef: a}
+  - azure: {account: two, container: two, prefix: b, endpoint: "https://b.example", caSecretRef: b, credentialsSecretRef: b}
   pvc:
   - pvc: {claimName: a, path: a}
   - pvc: {claimName: b, path: b}
@@ -63,6 +66,16 @@ KvorumCluster:
   services:
   - services: {client: &nodePort {type: NodePort, labels: {a: a}, annotations: {a: a}}, external: *nodePort}
   - services: {client: &balancer {type: LoadBalancer, labels: {a: b}, annotations: {a: b}}, external: *balancer}
+  load-balancers:
+  - services:
+      client: &first {type: LoadBalancer, loadBalancerClass: example.com/a, loadBalancerSourceRanges: [192.0.2.0/24], externalTrafficPolicy: Local}
+      external: *first
+  - services:
+      client: &second {loadBalancerClass: example.com/b, loadBalancerSourceRanges: ["2001:db8::/32"], externalTrafficPolicy: Cluster}
+      external: *second
+  routing:
+  - services: {client: &dual {internalTrafficPolicy: Cluster, ipFamilyPolicy: PreferDualStack, ipFamilies: [IPv4]}, external: *dual}
+  - services: {client: &single {internalTrafficPolicy: Local, ipFamilyPolicy: SingleStack, ipFamilies: [IPv6]}, external: *single}
   network:
   - networkPolicy: {enabled: true, egress: true, clients: [{podSelector: {}}], metrics: [{podSelector: {}}]}
   - networkPolicy: {enabled: false, egress: false, clients: [{namespaceSelector: {}}], metrics: [{namespaceSelector: {}}]}
@@ -117,8 +130,8 @@ KvorumCluster:
   empty: [{bootstrap: {empty: true}}, {bootstrap: {empty: false}}]
   claim: [{bootstrap: {volumeClaim: data-c-0-aa}}, {bootstrap: {volumeClaim: data-c-1-bb}}]
   recovery:
-  - bootstrap: {recovery: {backupRef: a, encryptionKeySecretRef: a, target: {revision: 1}, revisionBump: 1, markCompacted: false}}
-  - bootstrap: {recovery: {backupRef: b, encryptionKeySecretRef: b, target: {revision: 2}, revisionBump: 2, markCompacted: true}}
+  - bootstrap: {recovery: {backupRef: a, encryptionKeySecretRef: a, target: {revision: 1}, asOf: "2026-01-01T00:00:00Z", revisionBump: 1, markCompacted: false}}
+  - bootstrap: {recovery: {backupRef: b, encryptionKeySecretRef: b, target: {revision: 2}, asOf: "2026-01-02T00:00:00Z", revisionBump: 2, markCompacted: true}}
   location:
   - bootstrap: {recovery: {location: "s3://one", source: DESTINATION, target: {time: "2026-01-01T00:00:00Z"}}}
   - bootstrap: {recovery: {location: "s3://two", source: DESTINATION, target: {time: "2026-01-02T00:00:00Z"}}}

@@ -24,7 +24,7 @@ class PurityTest {
   private static final String[] PURE = {
     "io.kvorum.operator.plan..", "io.kvorum.operator.status..", "io.kvorum.operator.desired..", "io.kvorum.operator.api..", "io.kvorum.operator.backup..",
     "io.kvorum.operator.schedule..", "io.kvorum.operator.workload..", "io.kvorum.operator.inject..", "io.kvorum.operator.users..",
-    "io.kvorum.operator.quota.."
+    "io.kvorum.operator.quota..", "io.kvorum.operator.crd.."
   };
   private static final JavaClasses CLASSES =
       new ClassFileImporter().withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
@@ -53,7 +53,7 @@ class PurityTest {
 
   @Test
   void packagesFormNoCircles() {
-    assertThat(List.of("api", "plan", "engine", "console", "runtime.kubernetes", "runtime.local", "plugin", "process"))
+    assertThat(List.of("api", "crd", "plan", "engine", "console", "runtime.kubernetes", "runtime.local", "plugin", "process"))
         .as("a package of each module is checked").allMatch(name -> CLASSES.containPackage("io.kvorum.operator." + name));
     slices().matching("io.kvorum.(**)").should().beFreeOfCycles().check(CLASSES);
   }

@@ -3,7 +3,7 @@ package io.kvorum.operator.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.Pod;
-import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.inject.Injection;
 import io.kvorum.operator.inject.Pods;

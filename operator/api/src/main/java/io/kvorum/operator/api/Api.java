@@ -20,25 +20,25 @@ public final class Api {
   public static final String FINALIZER = "kvorum.io/protect";
 
   /** Longest object name in Kubernetes. */
-  static final int NAME = 253;
+  public static final int NAME = 253;
 
   /** Longest message in a status. */
-  static final int MESSAGE = 2048;
+  public static final int MESSAGE = 2048;
 
   /** A duration as Kubernetes users write it: whole numbers of ms, s, m or h, e.g. {@code 1h30m}. */
-  static final String DURATION = "^([0-9]{1,6}(ms|s|m|h))+$";
+  public static final String DURATION = "^([0-9]{1,6}(ms|s|m|h))+$";
 
   /** Value of a label. */
-  static final String LABEL = "^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$";
+  public static final String LABEL = "^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$";
 
   /** A bucket's name, as the store's backup commands take it. */
-  static final String BUCKET = "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$";
+  public static final String BUCKET = "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$";
 
   /** Where in a bucket, as the store's backup commands take it; the operator takes slashes off both ends. */
-  static final String PREFIX = "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$";
+  public static final String PREFIX = "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$";
 
   /** One line of text. */
-  static final String LINE = "^[^\\x00-\\x1f\\x7f]*$";
+  public static final String LINE = "^[^\\x00-\\x1f\\x7f]*$";
 
   private static final Pattern PART = Pattern.compile("([0-9]{1,6})(ms|s|m|h)");
 

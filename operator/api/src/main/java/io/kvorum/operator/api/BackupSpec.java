@@ -1,46 +1,24 @@
 package io.kvorum.operator.api;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import com.fasterxml.jackson.annotation.JsonPropertyDescription;
-import io.fabric8.generator.annotation.Default;
-import io.fabric8.generator.annotation.Pattern;
-import io.fabric8.generator.annotation.Required;
-import io.fabric8.generator.annotation.Size;
-import io.fabric8.generator.annotation.ValidationRule;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.api.model.ResourceRequirements;
 import java.time.Duration;
 
 /** Where backups go and how they are cut. */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
+@JsonIgnoreProperties(ignoreUnknown = true)
 public record BackupSpec(
-    @JsonPropertyDescription("Where backups are stored, unless a backup has its own destination.")
-        Destination destination,
-    @JsonPropertyDescription("Continuous incremental backups (deltas). A delta contains the writes since the previous backup.")
-        Delta delta,
-    @JsonPropertyDescription(
-        "Name of a Secret that has a 32-byte encryption key under the key named key: raw, in base64 or as 64 hexadecimal digits. Keep a copy,"
-            + " because no backup can be read without the key. Default: backups are not encrypted.")
-        @Size(max = 253) String encryptionKeySecretRef,
-    @JsonPropertyDescription("Maximum rate at which a backup reads from its member, in bytes per second, for example 20Mi. Default: unlimited.")
-        Quantity bytesPerSecond,
-    @JsonPropertyDescription(
-        "CPU and memory of the Jobs that take and delete backups. A verification Job gets the resources of a member. Default: requests of "
-            + "100m and 256Mi, a memory limit of 768Mi, and the members' CPU limit.")
-        ResourceRequirements resources,
-    @JsonPropertyDescription(
-        "Name of the ServiceAccount of the backup Jobs, for example one with a cloud identity for the bucket. Default: the ServiceAccount named "
-            + "default.")
-        @Size(max = 253) String serviceAccountName,
-    @JsonPropertyDescription(
-        "Which destinations the cluster's KvorumBackups may use. Any allows every destination. Own allows only the destination and encryption"
-            + " key set here, so that someone who may create a KvorumBackup cannot copy the data elsewhere.")
-        @Default("Any") AllowedDestinations allowedDestinations,
-    @JsonPropertyDescription(
-        "Whether this cluster may write to and prune a repository that has another cluster's backups. If false, such a backup fails with "
-            + "ForeignRepository, unless this cluster was restored from that repository.")
-        @Default("false") Boolean allowSharedRepository) {
+    Destination destination,
+    Delta delta,
+    String encryptionKeySecretRef,
+    Quantity bytesPerSecond,
+    ResourceRequirements resources,
+    String serviceAccountName,
+    AllowedDestinations allowedDestinations,
+    Boolean allowSharedRepository) {
   public BackupSpec {
     allowSharedRepository = allowSharedRepository != null && allowSharedRepository;
     allowedDestinations = allowedDestinations == null ? AllowedDestinations.ANY : allowedDestinations;
@@ -69,34 +47,23 @@ public record BackupSpec(
 
   /** Exactly one place. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
-  @ValidationRule(
-      value = "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.pvc) ? 1 : 0) == 1", message = "a destination must have exactly one of s3, gcs and pvc")
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Destination(
-      @JsonPropertyDescription("A bucket in Amazon S3 or in S3-compatible storage.")
-          S3 s3,
-      @JsonPropertyDescription("A bucket in Google Cloud Storage.")
-          Gcs gcs,
-      @JsonPropertyDescription("A directory on a PVC.")
-          Pvc pvc) {}
+      S3 s3,
+      Gcs gcs,
+      Pvc pvc) {}
 
   /** A bucket of an S3-compatible store. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record S3(
-      @JsonPropertyDescription("Name of the bucket, which must exist.")
-          @Required @Size(min = 1, max = 253) @Pattern(Api.BUCKET) String bucket,
-      @JsonPropertyDescription("Path within the bucket, for example shop/demo. Each cluster needs its own.")
-          @Size(max = 512) @Pattern(Api.PREFIX) String prefix,
-      @JsonPropertyDescription("URL of the S3 endpoint, for example https://s3.example:9000. Default: Amazon S3.")
-          @Size(max = 512) @Pattern("^(https?://[!-~]+)?$") String endpoint,
-      @JsonPropertyDescription("Region of the bucket, for example eu-central-1.")
-          @Size(max = 64) String region,
-      @JsonPropertyDescription("Whether the bucket name is part of the URL's path instead of its host name. Most self-hosted storage needs this.")
-          @Default("false") Boolean pathStyle,
-      @JsonPropertyDescription(
-          "Name of a Secret with the CA certificate of the endpoint, under the key ca.crt. Default: the system's trusted CAs.")
-          @Size(max = 253) String caSecretRef,
-      @JsonPropertyDescription("Name of a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN.")
-          @Size(max = 253) String credentialsSecretRef) {
+      String bucket,
+      String prefix,
+      String endpoint,
+      String region,
+      Boolean pathStyle,
+      String caSecretRef,
+      String credentialsSecretRef) {
     public S3 {
       prefix = Api.orEmpty(prefix);
       endpoint = Api.orEmpty(endpoint);
@@ -109,13 +76,11 @@ public record BackupSpec(
 
   /** A bucket of Google's store, through its S3 interface. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Gcs(
-      @JsonPropertyDescription("Name of the bucket, which must exist.")
-          @Required @Size(min = 1, max = 253) @Pattern(Api.BUCKET) String bucket,
-      @JsonPropertyDescription("Path within the bucket, for example shop/demo. Each cluster needs its own.")
-          @Size(max = 512) @Pattern(Api.PREFIX) String prefix,
-      @JsonPropertyDescription("Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.")
-          @Size(max = 253) String credentialsSecretRef) {
+      String bucket,
+      String prefix,
+      String credentialsSecretRef) {
     public Gcs {
       prefix = Api.orEmpty(prefix);
       credentialsSecretRef = Api.orEmpty(credentialsSecretRef);
@@ -124,11 +89,10 @@ public record BackupSpec(
 
   /** A folder of a volume. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Pvc(
-      @JsonPropertyDescription("Name of a PVC in this namespace. Every node that runs backup Jobs must be able to mount it.")
-          @Required @Size(min = 1, max = 253) String claimName,
-      @JsonPropertyDescription("Directory within the volume, for example shop/demo. Each cluster needs its own.")
-          @Size(max = 512) @Pattern(Api.LINE) String path) {
+      String claimName,
+      String path) {
     public Pvc {
       path = Api.orEmpty(path);
     }
@@ -136,14 +100,11 @@ public record BackupSpec(
 
   /** What is taken by itself between full backups. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Delta(
-      @JsonPropertyDescription("Whether the operator takes deltas automatically. It requires a destination.")
-          @Default("false") Boolean enabled,
-      @JsonPropertyDescription("Time from the end of one backup to the start of the next delta. It determines how much data you can lose (the RPO).")
-          @Default("5m") @Size(max = 32) @Pattern(Api.DURATION) String interval,
-      @JsonPropertyDescription(
-          "Maximum total size of the deltas after one full backup. When it is reached, the operator takes a new full backup. Default: 1Gi.")
-          Quantity maxBytes) {
+      Boolean enabled,
+      String interval,
+      Quantity maxBytes) {
     private static final long DEFAULT_BYTES = 1L << 30;
 
     public Delta {

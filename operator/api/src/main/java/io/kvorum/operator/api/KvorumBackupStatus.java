@@ -1,9 +1,8 @@
 package io.kvorum.operator.api;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import com.fasterxml.jackson.annotation.JsonPropertyDescription;
-import io.fabric8.generator.annotation.Size;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.Optional;
@@ -11,45 +10,27 @@ import java.util.Optional;
 /** How a backup is doing. */
 @RecordBuilder
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
+@JsonIgnoreProperties(ignoreUnknown = true)
 public record KvorumBackupStatus(
-    @JsonPropertyDescription("The generation of the spec that was last reconciled.")
-        Long observedGeneration,
-    @JsonPropertyDescription("The phase of the backup. Completed means that it is stored. Verified means that it was restored and matched the live data.")
-        Phase phase,
-    @JsonPropertyDescription("The type of backup that is taken. It is Full if a requested delta had no backup to build on.")
-        KvorumBackupSpec.Type type,
-    @JsonPropertyDescription("When the backup started.")
-        @Size(max = 64) String startedAt,
-    @JsonPropertyDescription("When its Job was last seen running.")
-        @Size(max = 64) String heartbeatAt,
-    @JsonPropertyDescription("When the backup completed or failed.")
-        @Size(max = 64) String completedAt,
-    @JsonPropertyDescription("The member that the backup reads from.")
-        @Size(max = Api.NAME) String source,
-    @JsonPropertyDescription("UID of the KvorumCluster that was backed up.")
-        @Size(max = 64) String clusterUID,
-    @JsonPropertyDescription("Where the backup was stored. It does not follow later changes to the cluster's destination.")
-        BackupSpec.Destination destination,
-    @JsonPropertyDescription("Name of the Secret with the encryption key. Empty if the backup is not encrypted.")
-        @Size(max = Api.NAME) String encryptionKeySecretRef,
-    @JsonPropertyDescription("The size of the backup, for example 312Mi.")
-        @Size(max = 32) String size,
-    @JsonPropertyDescription("Details of the stored backup.")
-        Artefact artefact,
-    @JsonPropertyDescription("The result of the last verification.")
-        Verification verification,
-    @JsonPropertyDescription("Name of the running Job, if any.")
-        @Size(max = 63) String job,
-    @JsonPropertyDescription("The number of Jobs started for the current step.")
-        Integer attempts,
-    @JsonPropertyDescription("The earliest time of the next attempt.")
-        @Size(max = 64) String retryAfter,
-    @JsonPropertyDescription("A machine-readable reason why the backup failed.")
-        @Size(max = 64) String reason,
-    @JsonPropertyDescription("Why the backup failed, what it is waiting for, or its progress.")
-        @Size(max = Api.MESSAGE) String message,
-    @JsonPropertyDescription("The conditions Completed, Verified, RepositoryChecked, OwnsData and DeletesData.")
-        @Size(max = 8) List<Condition> conditions) {
+    Long observedGeneration,
+    Phase phase,
+    KvorumBackupSpec.Type type,
+    String startedAt,
+    String heartbeatAt,
+    String completedAt,
+    String source,
+    String clusterUID,
+    BackupSpec.Destination destination,
+    String encryptionKeySecretRef,
+    String size,
+    Artefact artefact,
+    Verification verification,
+    String job,
+    Integer attempts,
+    String retryAfter,
+    String reason,
+    String message,
+    List<Condition> conditions) {
   /** Condition: the artefact is published. */
   public static final String COMPLETED = "Completed";
 
@@ -121,35 +102,22 @@ public record KvorumBackupStatus(
 
   /** What was published. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Artefact(
-      @JsonPropertyDescription("ID of the backup in the repository.")
-          @Size(max = 128) String id,
-      @JsonPropertyDescription("URL of the backup, for use in spec.bootstrap.recovery.location of a new cluster.")
-          @Size(max = 1024) String uri,
-      @JsonPropertyDescription("The bytes that a restore reads from this backup, excluding the backups that it builds on.")
-          Long sizeBytes,
-      @JsonPropertyDescription("The bytes that this backup uploaded. The rest was already in the repository.")
-          Long newBytes,
-      @JsonPropertyDescription("SHA-256 of the backup's manifest.")
-          @Size(max = 64) String sha256,
-      @JsonPropertyDescription("The first revision in the backup.")
-          Long fromRevision,
-      @JsonPropertyDescription("The last revision in the backup.")
-          Long toRevision,
-      @JsonPropertyDescription("ID of the cluster that was backed up, in hexadecimal.")
-          @Size(max = 16) String clusterID,
-      @JsonPropertyDescription("The Kvorum version that took the backup.")
-          @Size(max = 64) String version,
-      @JsonPropertyDescription("Hash of the live member's data at contentHashRevision.")
-          Long contentHash,
-      @JsonPropertyDescription("The revision at which the hash was computed.")
-          Long contentHashRevision,
-      @JsonPropertyDescription("The compacted revision at the time of the hash.")
-          Long contentHashCompactRevision,
-      @JsonPropertyDescription("ID of the backup that this delta builds on. Empty for a full backup.")
-          @Size(max = 128) String previous,
-      @JsonPropertyDescription("SHA-256 of the previous backup's manifest.")
-          @Size(max = 64) String previousSha256) {
+      String id,
+      String uri,
+      Long sizeBytes,
+      Long newBytes,
+      String sha256,
+      Long fromRevision,
+      Long toRevision,
+      String clusterID,
+      String version,
+      Long contentHash,
+      Long contentHashRevision,
+      Long contentHashCompactRevision,
+      String previous,
+      String previousSha256) {
     public Artefact {
       id = Api.orEmpty(id);
       uri = Api.orEmpty(uri);
@@ -167,19 +135,14 @@ public record KvorumBackupStatus(
 
   /** The last comparison of what a restore gives with what was taken. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Verification(
-      @JsonPropertyDescription("When the verification finished.")
-          @Size(max = 64) String at,
-      @JsonPropertyDescription("The newest revision after the restore.")
-          Long restoredRevision,
-      @JsonPropertyDescription("Whether the restored content matches the live member's.")
-          Boolean hashMatched,
-      @JsonPropertyDescription("How many seconds the restore took.")
-          Double seconds,
-      @JsonPropertyDescription("The value of the annotation kvorum.io/verify that requested the verification. Empty if spec.verify did.")
-          @Size(max = Api.NAME) String request,
-      @JsonPropertyDescription("Why the content does not match, or could not be compared.")
-          @Size(max = Api.MESSAGE) String message) {
+      String at,
+      Long restoredRevision,
+      Boolean hashMatched,
+      Double seconds,
+      String request,
+      String message) {
     public Verification {
       at = Api.orEmpty(at);
       hashMatched = hashMatched != null && hashMatched;

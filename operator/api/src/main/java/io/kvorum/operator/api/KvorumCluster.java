@@ -1,9 +1,5 @@
 package io.kvorum.operator.api;
 
-import com.fasterxml.jackson.annotation.JsonClassDescription;
-import io.fabric8.crd.generator.annotation.AdditionalPrinterColumn;
-import io.fabric8.crd.generator.annotation.AdditionalPrinterColumn.Type;
-import io.fabric8.generator.annotation.ValidationRule;
 import io.fabric8.kubernetes.api.model.Namespaced;
 import io.fabric8.kubernetes.client.CustomResource;
 import io.fabric8.kubernetes.model.annotation.Categories;
@@ -13,32 +9,11 @@ import io.fabric8.kubernetes.model.annotation.ShortNames;
 import io.fabric8.kubernetes.model.annotation.Version;
 
 /** The cluster that a user wants, and how it is doing. */
-@JsonClassDescription(
-    "A KvorumCluster describes a Kvorum cluster: its members, version, storage and other settings. Only version and storage.size are required.")
 @Group(Api.GROUP)
 @Version(Api.VERSION)
 @Plural("kvorumclusters")
 @ShortNames("kvc")
 @Categories("kvorum")
-@ValidationRule(value = "size(self.metadata.name) <= 40", message = "the name must have at most 40 characters, so that member names and DNS labels fit")
-@ValidationRule(
-    value = "oldSelf.hasValue() || self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')", optionalOldSelf = true,
-    message = "the name must start with a letter and have only lowercase letters, digits and hyphens, because Services and hosts are named after it")
-@ValidationRule(
-    value = "!has(oldSelf.spec) || !has(oldSelf.spec.standby) || (has(self.spec) && has(self.spec.standby)) || !has(oldSelf.status) || !has(oldSelf.status.standby)"
-        + " || !has(oldSelf.status.standby.state) || oldSelf.status.standby.state in ['None', 'Promoted']",
-    message = "removing spec.standby does not promote a standby; run kubectl kvorum promote first")
-@AdditionalPrinterColumn(name = "Ready", jsonPath = ".status.conditions[?(@.type==\"Ready\")].status", type = Type.STRING)
-@AdditionalPrinterColumn(name = "Members", jsonPath = ".status.summary", type = Type.STRING)
-@AdditionalPrinterColumn(name = "Leader", jsonPath = ".status.leader.name", type = Type.STRING)
-@AdditionalPrinterColumn(name = "Version", jsonPath = ".status.version.cluster", type = Type.STRING)
-@AdditionalPrinterColumn(name = "Phase", jsonPath = ".status.phase", type = Type.STRING)
-@AdditionalPrinterColumn(name = "Last Backup", jsonPath = ".status.backup.lastSuccessfulTime", type = Type.DATE)
-@AdditionalPrinterColumn(name = "Age", jsonPath = ".metadata.creationTimestamp", type = Type.DATE)
-@AdditionalPrinterColumn(name = "Tolerates", jsonPath = ".status.quorum.faultTolerance", type = Type.INTEGER, priority = 1)
-@AdditionalPrinterColumn(name = "DB Size", jsonPath = ".status.storage.databaseSize", type = Type.STRING, priority = 1)
-@AdditionalPrinterColumn(name = "Doing", jsonPath = ".status.currentAction.type", type = Type.STRING, priority = 1)
-@AdditionalPrinterColumn(name = "Standby", jsonPath = ".status.standby.state", type = Type.STRING, priority = 1)
 public final class KvorumCluster extends CustomResource<KvorumClusterSpec, KvorumClusterStatus> implements Namespaced {
 
   /** Returns the status, or an empty one if the operator has not written one yet. */

@@ -31,7 +31,7 @@ public record PrefixQuota(
         Long maxKeys) {
 
   /** CEL: no prefix is listed twice. */
-  static final String DISTINCT =
+  public static final String DISTINCT =
       "!has(self.quotas) || self.quotas.all(a, self.quotas.exists_one(b, b.prefix == a.prefix))";
 
   public PrefixQuota {

@@ -18,7 +18,7 @@ public record TlsSpec(
         @Default("{\"mode\":\"Managed\"}") Plane client,
     @JsonPropertyDescription("TLS between members. It cannot be enabled or disabled after the cluster is created.")
         @Default("{\"mode\":\"Managed\"}") Plane peer) {
-  static final String DEFAULT = "{\"client\":{\"mode\":\"Managed\"},\"peer\":{\"mode\":\"Managed\"}}";
+  public static final String DEFAULT = "{\"client\":{\"mode\":\"Managed\"},\"peer\":{\"mode\":\"Managed\"}}";
 
   /** Certificates from an authority of the operator's own on both planes, certificates of clients optional. */
   public static final TlsSpec DEFAULTS = new TlsSpec(null, null);

@@ -2,7 +2,7 @@ package io.kvorum.operator.console;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import java.net.HttpURLConnection;
 import java.time.Clock;

@@ -1,6 +1,6 @@
 package io.kvorum.operator.console;
 
-import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.vertx.core.Future;

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.Login;
-import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.store.Requester;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.kvorum.protocol.etcdserverpb.AuthGrpc;

@@ -5,7 +5,7 @@ import io.grpc.Status;
 import io.kvorum.client.Calls;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.Login;
-import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import io.kvorum.operator.store.GrpcKeys;
 import io.kvorum.operator.store.GrpcKeys.KeyWatch;

@@ -3,7 +3,7 @@ package io.kvorum.operator.console;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.kvorum.operator.api.KvorumBackupSchedule;
+import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.observe.StandbyReport;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.observe.StoreState.ActiveAlarm;

@@ -1,11 +1,11 @@
 package io.kvorum.operator.console;
 
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.kvorum.operator.api.KvorumBackup;
-import io.kvorum.operator.api.KvorumBackupSchedule;
-import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.api.KvorumOperation;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupSchedule;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Examples;
 import io.kvorum.operator.store.StoreAccess;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;

@@ -1,6 +1,6 @@
 package io.kvorum.operator.backup;
 
-import io.kvorum.operator.api.KvorumBackupSpec;
+import io.kvorum.operator.crd.KvorumBackupSpec;
 import io.kvorum.operator.desired.BackupJob;
 import io.kvorum.operator.desired.BackupStorage;
 import java.time.Duration;

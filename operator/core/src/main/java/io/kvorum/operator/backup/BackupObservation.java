@@ -1,7 +1,7 @@
 package io.kvorum.operator.backup;
 
-import io.kvorum.operator.api.KvorumBackup;
-import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumCluster;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

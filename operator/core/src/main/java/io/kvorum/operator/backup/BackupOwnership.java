@@ -1,12 +1,12 @@
 package io.kvorum.operator.backup;
 
 import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.BackupSpec;
-import io.kvorum.operator.api.BackupSpec.Destination;
-import io.kvorum.operator.api.BootstrapSpec;
-import io.kvorum.operator.api.KvorumBackup;
-import io.kvorum.operator.api.KvorumBackupStatus;
-import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.crd.BackupSpec;
+import io.kvorum.operator.crd.BackupSpec.Destination;
+import io.kvorum.operator.crd.BootstrapSpec;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupStatus;
+import io.kvorum.operator.crd.KvorumCluster;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;

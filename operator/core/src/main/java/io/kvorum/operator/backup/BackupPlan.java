@@ -1,6 +1,6 @@
 package io.kvorum.operator.backup;
 
-import io.kvorum.operator.api.KvorumBackupStatus;
+import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.event.PlannedEvent;
 import java.time.Duration;
 import java.util.List;

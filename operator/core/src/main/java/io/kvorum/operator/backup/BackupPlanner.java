@@ -1,5 +1,6 @@
 package io.kvorum.operator.backup;
 
+import io.kvorum.operator.crd.KvorumBackupStatus;
 import java.util.Optional;
 
 /** Decides what one pass over a backup does: a pure function of the observation. */
@@ -7,10 +8,16 @@ public final class BackupPlanner {
 
   public BackupPlan plan(BackupObservation seen) {
     boolean deleted = seen.backup().getMetadata().getDeletionTimestamp() != null;
-    Optional<StoredStatus> stored = seen.backup().getStatus() == null && !deleted ? StoredStatus.of(seen.backup()) : Optional.empty();
-    Pass pass = new Pass(seen, stored.map(StoredStatus::status).orElse(seen.backup().known()));
+    KvorumBackupStatus known = seen.backup().known();
+    boolean untouched = known.phase() == KvorumBackupStatus.Phase.PENDING && known.destination() == null;
+    Optional<StoredStatus> stored = untouched && !deleted ? StoredStatus.of(seen.backup()) : Optional.empty();
+    boolean needsCluster = seen.cluster().isEmpty() && stored.filter(one -> DestinationRules.sendsTokenToCustomEndpoint(one.status().destination())).isPresent();
+    Pass pass = new Pass(seen, stored.filter(_ -> !needsCluster).map(StoredStatus::status).orElse(known));
     if (deleted) {
       new Removal(pass).plan();
+    } else if (needsCluster) {
+      pass.status.message("waiting: there is no KvorumCluster " + seen.backup().getSpec().clusterRef() + " that confirms the endpoint of this restored backup");
+      pass.requeue = Pass.WATCHING;
     } else if (stored.isPresent()) {
       new BackupRun(pass).restored(stored.get());
     } else if (!seen.strayJobs().isEmpty()) {

@@ -1,20 +1,20 @@
 package io.kvorum.operator.backup;
 
 import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.BackupSpec;
-import io.kvorum.operator.api.BackupSpec.AllowedDestinations;
-import io.kvorum.operator.api.BackupSpec.Destination;
 import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.KvorumBackup;
-import io.kvorum.operator.api.KvorumBackupSpec;
-import io.kvorum.operator.api.KvorumBackupSpec.Type;
-import io.kvorum.operator.api.KvorumBackupStatus;
-import io.kvorum.operator.api.KvorumBackupStatus.Artefact;
-import io.kvorum.operator.api.KvorumBackupStatus.Phase;
-import io.kvorum.operator.api.KvorumBackupStatus.Verification;
-import io.kvorum.operator.api.KvorumBackupStatusBuilder;
-import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.Sizes;
+import io.kvorum.operator.crd.BackupSpec;
+import io.kvorum.operator.crd.BackupSpec.AllowedDestinations;
+import io.kvorum.operator.crd.BackupSpec.Destination;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupSpec;
+import io.kvorum.operator.crd.KvorumBackupSpec.Type;
+import io.kvorum.operator.crd.KvorumBackupStatus;
+import io.kvorum.operator.crd.KvorumBackupStatus.Artefact;
+import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
+import io.kvorum.operator.crd.KvorumBackupStatus.Verification;
+import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.BackupJob.Kind;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.EventReason;
@@ -43,6 +43,8 @@ final class BackupRun {
   /** Within one second creation times do not tell who is older, and the younger may be seen first. */
   static final Duration SEEN_BY_ALL = Duration.ofSeconds(2);
 
+  private static final String NOT_ALLOWED = "DestinationNotAllowed";
+
   private final Pass pass;
   private final BackupObservation seen;
   private final Instant at;
@@ -66,14 +68,17 @@ final class BackupRun {
 
   /** The object has come back without its status, and the pass has started from the copy in its annotation. */
   void restored(StoredStatus stored) {
+    // An edited annotation must not choose the identity of a Job.
+    pass.recordServiceAccount("");
     pass.requeue = Pass.PROMPT;
     if (status.artefact() == null) {
       return;
     }
-    if (!allowed(status.destination(), status.encryptionKeySecretRef())) {
+    Optional<String> refusal = seen.cluster().flatMap(cluster -> DestinationRules.refusal(cluster, status.destination(), status.encryptionKeySecretRef()));
+    if (refusal.isPresent()) {
       // The annotation is as much the user's text as the spec is.
       status.artefact(null).destination(null).verification(null);
-      notAllowed();
+      refuse(NOT_ALLOWED, refusal.get());
     } else if (status.destination().pvc() == null && !Objects.equals(stored.namespace(), seen.backup().getMetadata().getNamespace())) {
       pass.condition(KvorumBackupStatus.OWNS_DATA, Condition.Status.FALSE, "OtherNamespace", "it belongs to a KvorumBackup in the namespace " + stored.namespace());
     }
@@ -87,8 +92,10 @@ final class BackupRun {
       return;
     }
     KvorumBackupSpec spec = seen.backup().getSpec();
-    if (spec.destination() != null && !allowed(spec.destination(), spec.encryptionKeySecretRef())) {
-      notAllowed();
+    Optional<String> refusal =
+        seen.cluster().filter(_ -> spec.destination() != null).flatMap(cluster -> DestinationRules.refusal(cluster, spec.destination(), spec.encryptionKeySecretRef()));
+    if (refusal.isPresent()) {
+      refuse(NOT_ALLOWED, refusal.get());
       return;
     }
     Optional<BackupSpec> own = seen.cluster().map(cluster -> cluster.getSpec().backup());
@@ -117,19 +124,6 @@ final class BackupRun {
     String why = choice.why().isEmpty() ? "" : "; full, because " + choice.why();
     pass.event(EventReason.BACKUP_STARTED, "a " + text(status.type()) + " backup to " + Places.uri(status.destination(), pass.id()) + why);
     take();
-  }
-
-  /** Its cluster lets the data go to this place, with this key. */
-  private boolean allowed(Destination destination, String key) {
-    Optional<BackupSpec> own = seen.cluster().map(cluster -> cluster.getSpec().backup()).filter(backup -> backup.allowedDestinations() == AllowedDestinations.OWN);
-    return own.map(backup -> destination.equals(backup.destination()) && key.equals(backup.encryptionKeySecretRef())).orElse(true);
-  }
-
-  private void notAllowed() {
-    refuse(
-        "DestinationNotAllowed",
-        "KvorumCluster " + seen.backup().getSpec().clusterRef() + " allows backups only to its own spec.backup.destination, with its own encryption key;"
-            + " remove destination and encryptionKeySecretRef from the backup");
   }
 
   /** It fails before it has begun. */

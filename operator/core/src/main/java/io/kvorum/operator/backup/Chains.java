@@ -1,8 +1,8 @@
 package io.kvorum.operator.backup;
 
-import io.kvorum.operator.api.BackupSpec.Destination;
-import io.kvorum.operator.api.KvorumBackup;
-import io.kvorum.operator.api.KvorumBackupStatus.Artefact;
+import io.kvorum.operator.crd.BackupSpec.Destination;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupStatus.Artefact;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,13 +1,13 @@
 package io.kvorum.operator.backup;
 
 import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.BackupSpec;
-import io.kvorum.operator.api.KvorumBackup;
-import io.kvorum.operator.api.KvorumBackupSpec;
-import io.kvorum.operator.api.KvorumBackupSpec.DeletionPolicy;
-import io.kvorum.operator.api.KvorumBackupSpec.Type;
-import io.kvorum.operator.api.KvorumBackupStatus.Phase;
-import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.crd.BackupSpec;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupSpec;
+import io.kvorum.operator.crd.KvorumBackupSpec.DeletionPolicy;
+import io.kvorum.operator.crd.KvorumBackupSpec.Type;
+import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Names;
 import java.time.Duration;
 import java.time.Instant;

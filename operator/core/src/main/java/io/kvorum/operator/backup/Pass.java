@@ -1,12 +1,12 @@
 package io.kvorum.operator.backup;
 
 import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.BackupSpec;
 import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.KvorumBackupSpec.Type;
-import io.kvorum.operator.api.KvorumBackupStatus;
-import io.kvorum.operator.api.KvorumBackupStatus.Phase;
-import io.kvorum.operator.api.KvorumBackupStatusBuilder;
+import io.kvorum.operator.crd.BackupSpec;
+import io.kvorum.operator.crd.KvorumBackupSpec.Type;
+import io.kvorum.operator.crd.KvorumBackupStatus;
+import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
+import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
 import io.kvorum.operator.desired.BackupJob.Kind;
 import io.kvorum.operator.desired.BackupStorage;
 import io.kvorum.operator.desired.Names;
@@ -97,12 +97,22 @@ final class Pass {
     long rate = seen.cluster().map(cluster -> cluster.getSpec().backup()).map(BackupSpec::throttle).orElse(0L);
     boolean shared = kind == Kind.BACKUP
         && seen.cluster().filter(cluster -> new BackupOwnership(cluster, seen.backups()).needsPermission(status.destination())).isPresent();
+    seen.cluster().ifPresent(cluster -> recordServiceAccount(cluster.getSpec().backup() == null ? "" : cluster.getSpec().backup().serviceAccountName()));
     // A list needs no key, and a wrong key is for the backup to report.
     String key = kind == Kind.LIST ? "" : status.encryptionKeySecretRef();
     act(new BackupAction.CreateJob(
         status.job(), kind, kind == Kind.BACKUP ? id() : artefactId(), new BackupStorage(status.destination(), key), status.type(),
         kind == Kind.BACKUP ? status.source() : "", kind == Kind.BACKUP ? rate : 0, DEADLINE, shared));
     requeue = WATCHING;
+  }
+
+  /** Jobs that run after the cluster was deleted need its identity. The empty name stands for the namespace's default. */
+  void recordServiceAccount(String account) {
+    if (account.isEmpty()) {
+      status.conditions(status.conditions().stream().filter(one -> !one.type().equals(KvorumBackupStatus.SERVICE_ACCOUNT)).toList());
+    } else {
+      condition(KvorumBackupStatus.SERVICE_ACCOUNT, Condition.Status.TRUE, "TakenFromCluster", account);
+    }
   }
 
   /** The Job under way once it has ended, or is given up since its pod never runs. */

@@ -1,11 +1,11 @@
 package io.kvorum.operator.backup;
 
-import io.kvorum.operator.api.BackupSpec;
-import io.kvorum.operator.api.BackupSpec.Destination;
-import io.kvorum.operator.api.BootstrapSpec.EtcdSnapshot;
-import io.kvorum.operator.api.BootstrapSpec.Recovery;
-import io.kvorum.operator.api.KvorumBackup;
-import io.kvorum.operator.api.KvorumBackupStatus;
+import io.kvorum.operator.crd.BackupSpec;
+import io.kvorum.operator.crd.BackupSpec.Destination;
+import io.kvorum.operator.crd.BootstrapSpec.EtcdSnapshot;
+import io.kvorum.operator.crd.BootstrapSpec.Recovery;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.desired.BackupStorage;
 import io.kvorum.operator.desired.SeedRestore;
 import java.util.List;
@@ -15,10 +15,10 @@ import java.util.regex.Pattern;
 
 /** Addresses of repositories and of what is in them, as users read and write them. */
 public final class Places {
-  private static final Pattern LOCATION = Pattern.compile("^(s3|gs|pvc)://([^/]+)(/.*)?$");
+  private static final Pattern LOCATION = Pattern.compile("^(s3|gs|azblob|pvc)://([^/]+)(/.*)?$");
 
   /** Only kvorum up accepts the scheme file, which it reads as a volume without a name. */
-  private static final Pattern FILE = Pattern.compile("^(s3|gs|pvc|file)://([^/]*)(.*)/([^/]+)$");
+  private static final Pattern FILE = Pattern.compile("^(s3|gs|azblob|pvc|file)://([^/]*)(.*)/([^/]+)$");
 
   private static final Pattern MANIFEST = Pattern.compile("^(.*?)/?backups/([^/]+)\\.json$");
 
@@ -38,6 +38,9 @@ public final class Places {
 
   /** Equal for two destinations that name the same repository, whatever their credentials. */
   static String repository(Destination destination) {
+    if (destination.azure() != null) {
+      return address(destination) + " " + destination.azure().account();
+    }
     return address(destination) + (destination.s3() == null ? "" : " " + trim(destination.s3().endpoint()));
   }
 
@@ -48,6 +51,8 @@ public final class Places {
       place = join("s3://" + destination.s3().bucket(), destination.s3().prefix());
     } else if (destination.gcs() != null) {
       place = join("gs://" + destination.gcs().bucket(), destination.gcs().prefix());
+    } else if (destination.azure() != null) {
+      place = join("azblob://" + destination.azure().container(), destination.azure().prefix());
     } else {
       place = join("pvc://" + destination.pvc().claimName(), destination.pvc().path());
     }
@@ -70,6 +75,11 @@ public final class Places {
    * @param backups all of the namespace
    */
   public static Found resolve(Recovery recovery, Optional<BackupSpec> own, List<KvorumBackup> backups) {
+    Found found = find(recovery, own, backups);
+    return new Found(found.restore().map(restore -> restore.asOf(recovery.asOf())), found.problem());
+  }
+
+  private static Found find(Recovery recovery, Optional<BackupSpec> own, List<KvorumBackup> backups) {
     Optional<Long> revision = Optional.ofNullable(recovery.target()).map(target -> target.revision());
     Optional<String> time = Optional.ofNullable(recovery.target()).map(target -> target.time()).filter(text -> !text.isEmpty());
     if (!recovery.backupRef().isEmpty()) {
@@ -77,7 +87,7 @@ public final class Places {
     }
     Matcher location = LOCATION.matcher(recovery.location());
     if (!location.matches()) {
-      return Found.problem(recovery.location() + " is not a location such as s3://bucket/prefix, gs://bucket/prefix or pvc://claim/path");
+      return Found.problem(recovery.location() + " is not a location such as s3://bucket/prefix, gs://bucket/prefix, azblob://container/prefix or pvc://claim/path");
     }
     String path = location.group(3) == null ? "" : location.group(3);
     Matcher manifest = MANIFEST.matcher(path);
@@ -100,7 +110,7 @@ public final class Places {
   public static Found resolve(EtcdSnapshot snapshot, Optional<BackupSpec> own) {
     Matcher location = FILE.matcher(snapshot.location());
     if (!location.matches()) {
-      return Found.problem(snapshot.location() + " is not a file such as s3://bucket/etcd.db, gs://bucket/etcd.db or pvc://claim/etcd.db");
+      return Found.problem(snapshot.location() + " is not a file such as s3://bucket/etcd.db, gs://bucket/etcd.db, azblob://container/etcd.db or pvc://claim/etcd.db");
     }
     Optional<Destination> how = Optional.ofNullable(snapshot.source()).or(() -> own.map(BackupSpec::destination));
     Optional<Destination> place = place(location.group(1), location.group(2), trim(location.group(3)), how);
@@ -136,10 +146,13 @@ public final class Places {
   private static Optional<Destination> place(String scheme, String bucket, String path, Optional<Destination> how) {
     return switch (scheme) {
       case "s3" -> how.map(Destination::s3).map(s3 -> new Destination(
-          new BackupSpec.S3(bucket, path, s3.endpoint(), s3.region(), s3.pathStyle(), s3.caSecretRef(), s3.credentialsSecretRef()), null, null));
-      case "gs" -> how.map(Destination::gcs).map(gcs -> new Destination(null, new BackupSpec.Gcs(bucket, path, gcs.credentialsSecretRef()), null));
+          new BackupSpec.S3(bucket, path, s3.endpoint(), s3.region(), s3.pathStyle(), s3.caSecretRef(), s3.credentialsSecretRef(), s3.serverSideEncryption(), s3.kmsKeyID()),
+          null, null, null));
+      case "gs" -> how.map(Destination::gcs).map(gcs -> new Destination(null, new BackupSpec.Gcs(bucket, path, gcs.endpoint(), gcs.credentialsSecretRef()), null, null));
+      case "azblob" -> how.map(Destination::azure).map(azure -> new Destination(
+          null, null, new BackupSpec.Azure(azure.account(), bucket, path, azure.endpoint(), azure.caSecretRef(), azure.credentialsSecretRef()), null));
       // A volume of this namespace needs nothing to be reached.
-      default -> Optional.of(new Destination(null, null, new BackupSpec.Pvc(bucket, path)));
+      default -> Optional.of(new Destination(null, null, null, new BackupSpec.Pvc(bucket, path)));
     };
   }
 }

@@ -1,11 +1,11 @@
 package io.kvorum.operator.backup;
 
 import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.KvorumBackup;
-import io.kvorum.operator.api.KvorumBackupSpec.DeletionPolicy;
-import io.kvorum.operator.api.KvorumBackupStatus;
-import io.kvorum.operator.api.KvorumBackupStatus.Phase;
-import io.kvorum.operator.api.KvorumBackupStatusBuilder;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupSpec.DeletionPolicy;
+import io.kvorum.operator.crd.KvorumBackupStatus;
+import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
+import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
 import io.kvorum.operator.desired.BackupJob.Kind;
 import io.kvorum.operator.event.EventReason;
 import java.util.Optional;

@@ -1,9 +1,9 @@
 package io.kvorum.operator.backup;
 
-import io.kvorum.operator.api.BackupSpec.Destination;
 import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.KvorumBackupStatus;
-import io.kvorum.operator.api.KvorumBackupStatus.Phase;
+import io.kvorum.operator.crd.BackupSpec.Destination;
+import io.kvorum.operator.crd.KvorumBackupStatus;
+import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.desired.BackupJob.Kind;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.EventReason;

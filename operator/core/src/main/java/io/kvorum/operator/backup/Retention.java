@@ -2,11 +2,11 @@ package io.kvorum.operator.backup;
 
 import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.KvorumBackup;
-import io.kvorum.operator.api.KvorumBackupSchedule;
-import io.kvorum.operator.api.KvorumBackupScheduleSpec;
-import io.kvorum.operator.api.KvorumBackupStatus.Phase;
-import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupSchedule;
+import io.kvorum.operator.crd.KvorumBackupScheduleSpec;
+import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Names;
 import java.time.Duration;
 import java.time.Instant;

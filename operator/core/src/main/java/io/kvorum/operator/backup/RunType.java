@@ -1,9 +1,9 @@
 package io.kvorum.operator.backup;
 
-import io.kvorum.operator.api.BackupSpec;
-import io.kvorum.operator.api.BackupSpec.Destination;
-import io.kvorum.operator.api.KvorumBackup;
-import io.kvorum.operator.api.KvorumBackupSpec.Type;
+import io.kvorum.operator.crd.BackupSpec;
+import io.kvorum.operator.crd.BackupSpec.Destination;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupSpec.Type;
 import java.util.List;
 import java.util.Optional;
 

@@ -1,8 +1,8 @@
 package io.kvorum.operator.backup;
 
-import io.kvorum.operator.api.KvorumBackup;
-import io.kvorum.operator.api.KvorumBackupSchedule;
-import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupSchedule;
+import io.kvorum.operator.crd.KvorumCluster;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

@@ -1,11 +1,11 @@
 package io.kvorum.operator.backup;
 
 import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.KvorumBackup;
-import io.kvorum.operator.api.KvorumBackupScheduleSpec;
 import io.kvorum.operator.api.KvorumBackupScheduleStatus;
-import io.kvorum.operator.api.KvorumBackupSpec;
-import io.kvorum.operator.api.KvorumBackupStatus.Phase;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupScheduleSpec;
+import io.kvorum.operator.crd.KvorumBackupSpec;
+import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;

@@ -5,12 +5,12 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.BackupSpec.Destination;
 import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.KvorumBackup;
-import io.kvorum.operator.api.KvorumBackupStatus;
-import io.kvorum.operator.api.KvorumBackupStatus.Phase;
-import io.kvorum.operator.api.KvorumBackupStatusBuilder;
+import io.kvorum.operator.crd.BackupSpec.Destination;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupStatus;
+import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
+import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
 import java.time.DateTimeException;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -87,7 +87,10 @@ public record StoredStatus(String namespace, String name, String uid, KvorumBack
     Destination place = status.destination();
     return place == null
         ? status.artefact() == null
-        : Stream.of(place.s3(), place.gcs(), place.pvc()).filter(one -> one != null).count() == 1;
+        : Stream.of(place.s3(), place.gcs(), place.azure(), place.pvc())
+                .filter(one -> one != null)
+                .count()
+            == 1;
   }
 
   private static boolean isFinished(KvorumBackupStatus status) {

@@ -4,8 +4,8 @@ import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.ContainerBuilder;
 import io.fabric8.kubernetes.api.model.Volume;
 import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.StandbyStatus;
+import io.kvorum.operator.crd.KvorumCluster;
 import java.util.List;
 import java.util.Map;
 

@@ -17,12 +17,12 @@ import io.fabric8.kubernetes.api.model.VolumeMountBuilder;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.batch.v1.JobBuilder;
 import io.kvorum.operator.api.JobTemplate;
-import io.kvorum.operator.api.KvorumBackupSpec;
-import io.kvorum.operator.api.KvorumCluster;
-import io.kvorum.operator.api.KvorumClusterSpec;
 import io.kvorum.operator.api.PodTemplate;
 import io.kvorum.operator.api.StandbySpec;
 import io.kvorum.operator.api.TlsSpec;
+import io.kvorum.operator.crd.KvorumBackupSpec;
+import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumClusterSpec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -196,6 +196,7 @@ public final class BackupJob {
         .withNewTemplate()
         .withNewMetadata()
         .withLabels(UserMetadata.merge(template.labels(), UserMetadata.merge(extra.labels(), labels)))
+        .addToLabels(run.storage().podLabels())
         .withAnnotations(template.annotations())
         .addToAnnotations(UserMetadata.merge(extra.annotations(), Map.of()))
         .endMetadata()

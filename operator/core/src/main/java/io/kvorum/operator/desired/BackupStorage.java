@@ -7,20 +7,22 @@ import io.fabric8.kubernetes.api.model.Volume;
 import io.fabric8.kubernetes.api.model.VolumeBuilder;
 import io.fabric8.kubernetes.api.model.VolumeMount;
 import io.fabric8.kubernetes.api.model.VolumeMountBuilder;
-import io.kvorum.operator.api.BackupSpec;
-import io.kvorum.operator.api.BackupSpec.Destination;
+import io.kvorum.operator.crd.BackupSpec;
+import io.kvorum.operator.crd.BackupSpec.Destination;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
  * How a pod reaches a repository of backups: options of the command, variables of its container, volumes. Credentials of a bucket come from a Secret as variables,
  * so that they are neither in the Job nor in the list of processes; the encryption key comes as a file.
  *
- * @param destination exactly one of s3, gcs and pvc
+ * @param destination exactly one of s3, gcs, azure and pvc
  * @param encryptionKeySecretRef Secret whose key {@code key} holds the encryption key; empty for a repository that is not encrypted
+ * @param asOf the time whose versions of the bucket are read; empty for the current ones
  */
-public record BackupStorage(Destination destination, String encryptionKeySecretRef) {
+public record BackupStorage(Destination destination, String encryptionKeySecretRef, String asOf) {
   /** Where a claim with backups is mounted. */
   static final String CLAIM_MOUNT = "/backup";
 
@@ -28,18 +30,25 @@ public record BackupStorage(Destination destination, String encryptionKeySecretR
   private static final String KEY = "key";
   private static final String CA_MOUNT = "/etc/kvorum/backup-ca";
 
+  public BackupStorage(Destination destination, String encryptionKeySecretRef) {
+    this(destination, encryptionKeySecretRef, "");
+  }
+
   /** What a cluster's backups go to; empty when it names no destination. */
   public static Optional<BackupStorage> of(BackupSpec backup) {
     return Optional.ofNullable(backup).filter(one -> one.destination() != null).map(one -> new BackupStorage(one.destination(), one.encryptionKeySecretRef()));
   }
 
-  /** The repository's name as the commands take it: s3://bucket/prefix, gs://bucket/prefix, or a folder. */
+  /** The repository's name as the commands take it: s3://bucket/prefix, gs://bucket/prefix, azblob://container/prefix, or a folder. */
   public String location() {
     if (destination.s3() != null) {
       return bucket("s3", destination.s3().bucket(), destination.s3().prefix());
     }
     if (destination.gcs() != null) {
       return bucket("gs", destination.gcs().bucket(), destination.gcs().prefix());
+    }
+    if (destination.azure() != null) {
+      return bucket("azblob", destination.azure().container(), destination.azure().prefix());
     }
     String path = trimmed(destination.pvc().path());
     return path.isEmpty() ? CLAIM_MOUNT : CLAIM_MOUNT + "/" + path;
@@ -59,6 +68,7 @@ public record BackupStorage(Destination destination, String encryptionKeySecretR
     List<String> arguments = new ArrayList<>();
     arguments.add("--destination=" + location());
     arguments.addAll(bucketArguments());
+    given(arguments, "--as-of=", asOf);
     if (named(encryptionKeySecretRef)) {
       arguments.add("--encryption-key-file=" + KEY_MOUNT + "/" + KEY);
     }
@@ -78,6 +88,17 @@ public record BackupStorage(Destination destination, String encryptionKeySecretR
       if (named(s3.caSecretRef())) {
         arguments.add("--s3-ca-file=" + CA_MOUNT + "/" + Secrets.AUTHORITY);
       }
+      given(arguments, "--s3-sse=", s3.serverSideEncryption());
+      given(arguments, "--s3-sse-kms-key-id=", s3.kmsKeyID());
+    } else if (destination.gcs() != null) {
+      // Versions before 0.4.0 know the option only by this name.
+      given(arguments, "--s3-endpoint=", destination.endpoint());
+    } else if (destination.azure() != null) {
+      arguments.add("--azure-account=" + destination.azure().account());
+      given(arguments, "--azure-endpoint=", destination.endpoint());
+      if (named(destination.caSecretRef())) {
+        arguments.add("--azure-ca-file=" + CA_MOUNT + "/" + Secrets.AUTHORITY);
+      }
     }
     return arguments;
   }
@@ -92,19 +113,20 @@ public record BackupStorage(Destination destination, String encryptionKeySecretR
     return !text.isEmpty();
   }
 
-  private Optional<String> credentials() {
-    if (destination.s3() != null) {
-      return Optional.of(destination.s3().credentialsSecretRef()).filter(BackupStorage::named);
-    }
-    return Optional.ofNullable(destination.gcs()).map(BackupSpec.Gcs::credentialsSecretRef).filter(BackupStorage::named);
+  /** Azure's webhook gives a workload identity only to pods that ask for it with a label. */
+  Map<String, String> podLabels() {
+    return destination.azure() != null && !named(destination.credentialsSecretRef()) ? Map.of("azure.workload.identity/use", "true") : Map.of();
   }
 
   /** The credentials of a bucket. */
   List<EnvVar> environment() {
-    return credentials()
-        .map(secret -> List.of(
-            variable("AWS_ACCESS_KEY_ID", secret, null), variable("AWS_SECRET_ACCESS_KEY", secret, null), variable("AWS_SESSION_TOKEN", secret, true)))
-        .orElse(List.of());
+    String secret = destination.credentialsSecretRef();
+    if (!named(secret)) {
+      return List.of();
+    }
+    return destination.azure() != null
+        ? List.of(variable("AZURE_STORAGE_KEY", secret, true), variable("AZURE_STORAGE_SAS_TOKEN", secret, true))
+        : List.of(variable("AWS_ACCESS_KEY_ID", secret, null), variable("AWS_SECRET_ACCESS_KEY", secret, null), variable("AWS_SESSION_TOKEN", secret, true));
   }
 
   private static EnvVar variable(String name, String secret, Boolean optional) {
@@ -126,8 +148,8 @@ public record BackupStorage(Destination destination, String encryptionKeySecretR
       volumes.add(
           new VolumeBuilder().withName("backup").withNewPersistentVolumeClaim().withClaimName(destination.pvc().claimName()).endPersistentVolumeClaim().build());
     }
-    if (destination.s3() != null && named(destination.s3().caSecretRef())) {
-      volumes.add(secretFile("backup-ca", destination.s3().caSecretRef(), Secrets.AUTHORITY));
+    if (named(destination.caSecretRef())) {
+      volumes.add(secretFile("backup-ca", destination.caSecretRef(), Secrets.AUTHORITY));
     }
     if (named(encryptionKeySecretRef)) {
       volumes.add(secretFile("backup-key", encryptionKeySecretRef, KEY));
@@ -153,7 +175,7 @@ public record BackupStorage(Destination destination, String encryptionKeySecretR
     if (destination.pvc() != null) {
       mounts.add(new VolumeMountBuilder().withName("backup").withMountPath(CLAIM_MOUNT).withReadOnly(writes ? null : true).build());
     }
-    if (destination.s3() != null && named(destination.s3().caSecretRef())) {
+    if (named(destination.caSecretRef())) {
       mounts.add(mount("backup-ca", CA_MOUNT));
     }
     if (named(encryptionKeySecretRef)) {

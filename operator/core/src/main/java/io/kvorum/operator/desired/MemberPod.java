@@ -18,12 +18,12 @@ import io.fabric8.kubernetes.api.model.Volume;
 import io.fabric8.kubernetes.api.model.VolumeBuilder;
 import io.fabric8.kubernetes.api.model.VolumeMount;
 import io.fabric8.kubernetes.api.model.VolumeMountBuilder;
-import io.kvorum.operator.api.KvorumCluster;
-import io.kvorum.operator.api.KvorumClusterSpec;
 import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.api.KvorumMemberStatus;
 import io.kvorum.operator.api.StartMode;
 import io.kvorum.operator.api.TlsSpec;
+import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.desired.Names.Plane;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -91,6 +91,7 @@ public final class MemberPod {
         .withName(name)
         .withNamespace(cluster.getMetadata().getNamespace())
         .withLabels(labels(cluster, member, start.serving()))
+        .addToLabels(start.restore().map(one -> one.storage().podLabels()).orElse(Map.of()))
         .withAnnotations(annotations(cluster, member, defaults, start.beginning()))
         .withOwnerReferences(owner)
         .endMetadata()

@@ -11,11 +11,11 @@ import io.fabric8.kubernetes.api.model.networking.v1.NetworkPolicyIngressRule;
 import io.fabric8.kubernetes.api.model.networking.v1.NetworkPolicyPeer;
 import io.fabric8.kubernetes.api.model.networking.v1.NetworkPolicyPort;
 import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.BackupSpec;
-import io.kvorum.operator.api.BootstrapSpec;
 import io.kvorum.operator.api.InjectionSpec;
-import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.NetworkPolicySpec;
+import io.kvorum.operator.crd.BackupSpec;
+import io.kvorum.operator.crd.BootstrapSpec;
+import io.kvorum.operator.crd.KvorumCluster;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -118,11 +118,7 @@ public final class NetworkPolicies {
 
   /** Where a pod without static credentials gets a token. */
   private static Stream<NetworkPolicyEgressRule> identityEndpoints(BackupSpec.Destination bucket) {
-    String secret =
-        bucket.s3() == null
-            ? bucket.gcs().credentialsSecretRef()
-            : bucket.s3().credentialsSecretRef();
-    if (!secret.isEmpty()) {
+    if (!bucket.credentialsSecretRef().isEmpty()) {
       return Stream.empty();
     }
     if (bucket.gcs() != null) {
@@ -130,8 +126,10 @@ public final class NetworkPolicies {
       return Stream.of(
           to(tcp(HTTP, 8080), "169.254.169.254/32"), to(tcp(987, 988), "169.254.169.252/32"));
     }
-    // AWS STS has no fixed addresses, but the EKS Pod Identity agent has.
-    return Stream.of(to(tcp(HTTPS)), to(tcp(HTTP), "169.254.170.23/32", "fd00:ec2::23/128"));
+    // AWS STS and Microsoft Entra ID have no fixed addresses, but the EKS Pod Identity agent has.
+    return bucket.s3() == null
+        ? Stream.of(to(tcp(HTTPS)))
+        : Stream.of(to(tcp(HTTPS)), to(tcp(HTTP), "169.254.170.23/32", "fd00:ec2::23/128"));
   }
 
   private static NetworkPolicyEgressRule to(List<NetworkPolicyPort> ports, String... networks) {
@@ -147,7 +145,7 @@ public final class NetworkPolicies {
   /** A policy cannot name a host, so it opens a bucket's port to every address. */
   private static List<NetworkPolicyPort> bucketPorts(KvorumCluster cluster) {
     return buckets(cluster)
-        .map(bucket -> port("TCP", bucket.s3() == null ? HTTPS : portOf(bucket.s3().endpoint())))
+        .map(bucket -> port("TCP", portOf(bucket.endpoint())))
         .distinct()
         .toList();
   }

@@ -29,6 +29,11 @@ public record SeedRestore(BackupStorage storage, String id, Optional<Long> revis
     this(storage, id, revision, time, revisionBump, markCompacted, Format.BACKUP);
   }
 
+  /** The same, from the versions that the bucket had at that time; empty for the current ones. */
+  public SeedRestore asOf(String moment) {
+    return new SeedRestore(new BackupStorage(storage.destination(), storage.encryptionKeySecretRef(), moment), id, revision, time, revisionBump, markCompacted, format);
+  }
+
   /** The command that makes the data directory of this member; one that is complete already stays as it is. */
   List<String> arguments(String member, MemberConfig.Beginning beginning, String peerUrl) {
     if (format != Format.BACKUP) {

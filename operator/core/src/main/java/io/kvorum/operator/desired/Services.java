@@ -4,9 +4,10 @@ import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.ServiceBuilder;
 import io.fabric8.kubernetes.api.model.ServicePort;
 import io.fabric8.kubernetes.api.model.ServicePortBuilder;
-import io.kvorum.operator.api.KvorumCluster;
-import io.kvorum.operator.api.ServicesSpec;
-import io.kvorum.operator.api.ServicesSpec.ServiceSpec;
+import io.kvorum.operator.api.Api;
+import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.ServicesSpec;
+import io.kvorum.operator.crd.ServicesSpec.ServiceSpec;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -48,11 +49,22 @@ public final class Services {
               case NODE_PORT -> "NodePort";
               case LOAD_BALANCER -> "LoadBalancer";
             })
+        .withLoadBalancerClass(wanted.loadBalancerClass())
+        .withLoadBalancerSourceRanges(wanted.loadBalancerSourceRanges())
+        .withExternalTrafficPolicy(word(wanted.externalTrafficPolicy()))
+        .withInternalTrafficPolicy(word(wanted.internalTrafficPolicy()))
+        .withIpFamilyPolicy(word(wanted.ipFamilyPolicy()))
+        .withIpFamilies(wanted.ipFamilies().stream().map(family -> family == ServicesSpec.IpFamily.IPV4 ? "IPv4" : "IPv6").toList())
         .withSelector(selector)
         .withPorts(clientPort(cluster))
         .endSpec()
         .build();
     return new SpecMetadata(wanted.labels(), wanted.annotations()).addTo(service);
+  }
+
+  /** An absent field is not applied, so that a value which someone has set on the Service itself stays. */
+  private static String word(Enum<?> constant) {
+    return constant == null ? null : Api.word(constant);
   }
 
   /** All members, each by its own name, ready or not: a member finds its peers before it is ready. */

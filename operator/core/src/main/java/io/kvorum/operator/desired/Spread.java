@@ -2,7 +2,7 @@ package io.kvorum.operator.desired;
 
 import io.fabric8.kubernetes.api.model.TopologySpreadConstraint;
 import io.fabric8.kubernetes.api.model.TopologySpreadConstraintBuilder;
-import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.crd.KvorumCluster;
 import java.util.List;
 import java.util.Map;
 

@@ -1,7 +1,7 @@
 package io.kvorum.operator.inject;
 
 import io.fabric8.kubernetes.api.model.LimitRange;
-import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.kvorum.operator.workload.Workload;

@@ -1,16 +1,16 @@
 package io.kvorum.operator.plan;
 
 import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.BackupSpec;
 import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.KvorumBackup;
-import io.kvorum.operator.api.KvorumBackupSchedule;
-import io.kvorum.operator.api.KvorumBackupStatus;
-import io.kvorum.operator.api.KvorumBackupStatus.Phase;
 import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.backup.BackupOwnership;
 import io.kvorum.operator.backup.Chains;
 import io.kvorum.operator.backup.JobResult;
+import io.kvorum.operator.crd.BackupSpec;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupSchedule;
+import io.kvorum.operator.crd.KvorumBackupStatus;
+import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.schedule.Cron;
 import java.time.Duration;
 import java.time.Instant;

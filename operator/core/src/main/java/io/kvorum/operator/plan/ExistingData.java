@@ -1,7 +1,7 @@
 package io.kvorum.operator.plan;
 
 import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.BootstrapSpec;
+import io.kvorum.operator.crd.BootstrapSpec;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.observe.Inventory.BootstrapMatch;
 import io.kvorum.operator.observe.Inventory.State;

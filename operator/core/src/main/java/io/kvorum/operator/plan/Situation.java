@@ -5,12 +5,12 @@ import static java.util.stream.Collectors.toMap;
 
 import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.KvorumBackup;
-import io.kvorum.operator.api.KvorumBackupStatus;
-import io.kvorum.operator.api.KvorumCluster;
-import io.kvorum.operator.api.KvorumClusterSpec;
 import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.backup.Chains;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupStatus;
+import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.Observation.ClaimState;
 import io.kvorum.operator.observe.Observation.NodeState;

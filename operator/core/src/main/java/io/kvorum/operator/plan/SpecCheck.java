@@ -1,6 +1,6 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.KvorumClusterSpec;
+import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.desired.ConfigOptions;
 import java.util.List;
 import java.util.Optional;

@@ -1,12 +1,12 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.KvorumBackup;
-import io.kvorum.operator.api.KvorumBackupSpec;
-import io.kvorum.operator.api.KvorumBackupSpec.DeletionPolicy;
-import io.kvorum.operator.api.KvorumBackupSpec.Type;
-import io.kvorum.operator.api.KvorumBackupStatus;
-import io.kvorum.operator.api.KvorumBackupStatus.Phase;
 import io.kvorum.operator.backup.BackupAction;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupSpec;
+import io.kvorum.operator.crd.KvorumBackupSpec.DeletionPolicy;
+import io.kvorum.operator.crd.KvorumBackupSpec.Type;
+import io.kvorum.operator.crd.KvorumBackupStatus;
+import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.desired.Names;
 import java.time.Instant;
 import java.time.ZoneOffset;

@@ -2,8 +2,8 @@ package io.kvorum.operator.users;
 
 import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.Condition.Status;
-import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.StandbyStatus;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.observe.CredentialsReport.Reason;
 import io.kvorum.operator.workload.Account;

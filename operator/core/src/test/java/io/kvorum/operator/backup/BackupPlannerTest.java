@@ -3,9 +3,9 @@ package io.kvorum.operator.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.KvorumBackupSpec.Type;
-import io.kvorum.operator.api.KvorumBackupStatus;
-import io.kvorum.operator.api.KvorumBackupStatus.Phase;
+import io.kvorum.operator.crd.KvorumBackupSpec.Type;
+import io.kvorum.operator.crd.KvorumBackupStatus;
+import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.desired.BackupJob.Kind;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.EventReason;

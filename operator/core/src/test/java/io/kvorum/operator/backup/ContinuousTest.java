@@ -2,8 +2,8 @@ package io.kvorum.operator.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.KvorumBackup;
-import io.kvorum.operator.api.KvorumBackupSpec.Type;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupSpec.Type;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.model.Specs;
 import java.time.Duration;

@@ -3,9 +3,9 @@ package io.kvorum.operator.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
-import io.kvorum.operator.api.KvorumBackup;
-import io.kvorum.operator.api.KvorumBackupStatus;
-import io.kvorum.operator.api.KvorumBackupStatus.Phase;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupStatus;
+import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.desired.BackupJob.Kind;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.EventReason;
@@ -363,6 +363,56 @@ class RecreatedObjectsTest {
     repositoryHolds("monday-0000000a c1");
     world.listing = world.listing.replace("\"type\"", "\"deferred\":true,\"type\"");
     assertThat(begin("monday").phase()).isEqualTo(Phase.RUNNING);
+  }
+
+  @Test
+  void theServiceAccountIsRecordedButNotTakenFromTheAnnotation() {
+    setBackupSpec("serviceAccountName", "cloud");
+    take("x", NIGHTLY, "");
+    assertThat(world.status("x").jobServiceAccount()).isEqualTo("cloud");
+    restore("x");
+    assertThat(world.pass("x").status().jobServiceAccount()).isEmpty();
+  }
+
+  private static Map<String, Object> cloud(String kind, String endpoint) {
+    return Map.of(
+        kind,
+        kind.equals("gcs")
+            ? Map.of("bucket", "safe", "endpoint", endpoint)
+            : Map.of("account", "shop", "container", "safe", "endpoint", endpoint));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"gcs", "azure"})
+  void aBackupCannotSendTheTokenToAnEndpointOfItsOwn(String kind) {
+    setBackupSpec("destination", cloud(kind, "https://private.example"));
+    create("x", Map.of("destination", cloud(kind, "https://other.example")));
+    assertThat(world.later(Duration.ofSeconds(3)).pass("x").status().reason())
+        .isEqualTo("DestinationNotAllowed");
+    assertThat(world.actions).isEmpty();
+
+    for (String endpoint : List.of("https://private.example", "")) {
+      create("y", Map.of("destination", cloud(kind, endpoint)));
+      assertThat(world.later(Duration.ofSeconds(3)).pass("y").status().phase())
+          .isEqualTo(Phase.RUNNING);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"https://private.example", "https://other.example"})
+  void onlyTheClusterConfirmsTheEndpointInAnAnnotation(String endpointOfCluster) {
+    setBackupSpec("destination", cloud("azure", "https://private.example"));
+    take("x", NIGHTLY, "");
+    restore("x");
+    world.clusterExists = false;
+    assertThat(world.pass("x").status().destination()).isNull();
+    assertThat(world.later(Duration.ofHours(2)).pass("x").status().message())
+        .contains("confirms the endpoint");
+
+    world.clusterExists = true;
+    setBackupSpec("destination", cloud("azure", endpointOfCluster));
+    assertThat(world.pass("x").status().usable()).isEqualTo(endpointOfCluster.contains("private"));
+    assertThat(world.actions).isEmpty();
   }
 
   @Test

@@ -3,10 +3,10 @@ package io.kvorum.operator.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.KvorumBackup;
-import io.kvorum.operator.api.KvorumBackupSpec;
-import io.kvorum.operator.api.KvorumBackupStatus;
-import io.kvorum.operator.api.KvorumBackupStatus.Phase;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupSpec;
+import io.kvorum.operator.crd.KvorumBackupStatus;
+import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.model.Specs;
 import java.time.Duration;

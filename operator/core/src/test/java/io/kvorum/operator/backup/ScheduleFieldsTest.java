@@ -3,9 +3,9 @@ package io.kvorum.operator.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.kvorum.operator.api.KvorumBackup;
-import io.kvorum.operator.api.KvorumBackupSchedule;
-import io.kvorum.operator.api.KvorumBackupScheduleSpec;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupSchedule;
+import io.kvorum.operator.crd.KvorumBackupScheduleSpec;
 import io.kvorum.operator.fields.FieldChange;
 import io.kvorum.operator.fields.FieldChanges;
 import io.kvorum.operator.model.Specs;
@@ -50,6 +50,14 @@ class ScheduleFieldsTest {
 
   private void finishAndPrune() {
     for (KvorumBackup backup : pending()) {
+      if (DestinationRules.sendsTokenToCustomEndpoint(backup.getSpec().destination())) {
+        // The cluster must name such an endpoint too, as RecreatedObjectsTest shows.
+        world.cluster.setSpec(
+            Specs.with(
+                world.cluster.getSpec(),
+                "backup",
+                Map.of("destination", backup.getSpec().destination())));
+      }
       world.complete(backup.getMetadata().getName(), "full", ++revision, "");
       for (int i = world.backups.size(); i > 0; i--) {
         world.passSchedule("s", false);

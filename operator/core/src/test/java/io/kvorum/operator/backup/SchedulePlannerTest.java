@@ -2,10 +2,10 @@ package io.kvorum.operator.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.KvorumBackup;
 import io.kvorum.operator.api.KvorumBackupScheduleStatus;
-import io.kvorum.operator.api.KvorumBackupSpec.DeletionPolicy;
-import io.kvorum.operator.api.KvorumBackupStatus.Phase;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupSpec.DeletionPolicy;
+import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.schedule.Cron;
 import java.time.Duration;

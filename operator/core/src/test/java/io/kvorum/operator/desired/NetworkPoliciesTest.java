@@ -2,7 +2,7 @@ package io.kvorum.operator.desired;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.crd.KvorumCluster;
 import org.junit.jupiter.api.Test;
 
 class NetworkPoliciesTest {

@@ -40,10 +40,18 @@ class FieldCoverageTest {
   @Test
   void theOperatorCanReadTheExtremeValuesOfEveryField() throws Exception {
     for (var kind : FieldChanges.schemas().entrySet()) {
-      Class<?> type = Class.forName("io.kvorum.operator.api." + kind.getKey() + "Spec");
+      Class<?> type = specType(kind.getKey());
       assertThatCode(() -> JSON.convertValue(extreme(kind.getValue()), type))
           .as("a field of %s needs a bound, such as @Max", kind.getKey())
           .doesNotThrowAnyException();
+    }
+  }
+
+  private static Class<?> specType(String kind) throws ClassNotFoundException {
+    try {
+      return Class.forName("io.kvorum.operator.crd." + kind + "Spec");
+    } catch (ClassNotFoundException unchangedSinceItWasPublished) {
+      return Class.forName("io.kvorum.operator.api." + kind + "Spec");
     }
   }
 

@@ -2,7 +2,7 @@ package io.kvorum.operator.model;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.kvorum.operator.api.KvorumClusterSpec;
+import io.kvorum.operator.crd.KvorumClusterSpec;
 import java.util.HashMap;
 import java.util.Map;
 

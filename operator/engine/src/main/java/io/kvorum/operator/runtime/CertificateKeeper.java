@@ -1,7 +1,6 @@
 package io.kvorum.operator.runtime;
 
 import io.fabric8.kubernetes.api.model.Secret;
-import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.api.TlsSpec;
 import io.kvorum.operator.certificates.Authority;
@@ -9,6 +8,7 @@ import io.kvorum.operator.certificates.Bundle;
 import io.kvorum.operator.certificates.Issuer;
 import io.kvorum.operator.certificates.KeyPairPem;
 import io.kvorum.operator.certificates.Leaf;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.MemberPod;
 import io.kvorum.operator.desired.Names;

@@ -2,7 +2,7 @@ package io.kvorum.operator.runtime;
 
 import io.fabric8.kubernetes.api.model.OwnerReference;
 import io.fabric8.kubernetes.api.model.Secret;
-import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.crd.KvorumCluster;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -2,9 +2,9 @@ package io.kvorum.operator.runtime;
 
 import io.fabric8.kubernetes.api.model.OwnerReferenceBuilder;
 import io.fabric8.kubernetes.api.model.Secret;
-import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.certificates.Bundle;
 import io.kvorum.operator.certificates.KeyPairPem;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.observe.Observation.Certificates.Phase;
 import java.time.Instant;

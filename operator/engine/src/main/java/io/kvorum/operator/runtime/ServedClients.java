@@ -2,8 +2,8 @@ package io.kvorum.operator.runtime;
 
 import io.fabric8.kubernetes.api.model.Secret;
 import io.kvorum.client.x509.CertificateChains.Purpose;
-import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.certificates.Bundle;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.workload.AgentSecret;
 import java.time.Instant;

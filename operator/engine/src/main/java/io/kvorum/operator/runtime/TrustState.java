@@ -1,8 +1,8 @@
 package io.kvorum.operator.runtime;
 
 import io.fabric8.kubernetes.api.model.Secret;
-import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.certificates.Bundle;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Names.Plane;
 import io.kvorum.operator.desired.Secrets;

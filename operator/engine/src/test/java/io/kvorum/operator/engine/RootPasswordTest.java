@@ -3,7 +3,7 @@ package io.kvorum.operator.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.StoreState;

@@ -3,7 +3,7 @@ package io.kvorum.operator.model;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.kvorum.operator.api.KvorumClusterSpec;
+import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.fields.FieldChange;
 import io.kvorum.operator.fields.FieldChanges;
 import java.io.IOException;

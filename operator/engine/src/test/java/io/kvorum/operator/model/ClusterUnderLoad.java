@@ -1,6 +1,6 @@
 package io.kvorum.operator.model;
 
-import io.kvorum.operator.api.KvorumClusterSpec;
+import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.MemberConfig;
 import io.kvorum.operator.desired.TemplateHash;

@@ -1,9 +1,9 @@
 package io.kvorum.operator.model;
 
 import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.KvorumBackup;
-import io.kvorum.operator.api.KvorumBackupStatus;
-import io.kvorum.operator.api.KvorumBackupStatusBuilder;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupStatus;
+import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
 import io.kvorum.operator.desired.Names;
 import java.util.HashMap;
 import java.util.List;

@@ -4,13 +4,13 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.BackupSpec;
-import io.kvorum.operator.api.BootstrapSpec;
-import io.kvorum.operator.api.KvorumBackup;
-import io.kvorum.operator.api.KvorumBackupSpec;
-import io.kvorum.operator.api.KvorumBackupStatus;
-import io.kvorum.operator.api.KvorumBackupStatus.Phase;
-import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.crd.BackupSpec;
+import io.kvorum.operator.crd.BootstrapSpec;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupSpec;
+import io.kvorum.operator.crd.KvorumBackupStatus;
+import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.status.TextTable;
 import java.io.PrintWriter;
@@ -48,7 +48,7 @@ final class BackupCommands {
     if (cluster.getSpec().backup() == null || cluster.getSpec().backup().destination() == null) {
       objects.refuseBackups();
       throw new PluginException(
-          "cluster " + cluster.getMetadata().getName() + " has no backup destination; set spec.backup.destination to one of s3, gcs and pvc");
+          "cluster " + cluster.getMetadata().getName() + " has no backup destination; set spec.backup.destination to one of s3, gcs, azure and pvc");
     }
     KvorumBackup backup = new KvorumBackup();
     String name = cluster.getMetadata().getName() + "-" + UUID.randomUUID().toString().substring(0, 8);

@@ -2,14 +2,14 @@ package io.kvorum.operator.plugin;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.kvorum.operator.api.BootstrapSpec;
-import io.kvorum.operator.api.KvorumBackupSpec;
-import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.api.KvorumOperationSpec;
 import io.kvorum.operator.api.KvorumOperationSpecBuilder;
 import io.kvorum.operator.api.KvorumOperationStatus;
 import io.kvorum.operator.api.StandbyStatus;
+import io.kvorum.operator.crd.BootstrapSpec;
+import io.kvorum.operator.crd.KvorumBackupSpec;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.runtime.OperatorVersion;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;

@@ -1,8 +1,8 @@
 package io.kvorum.operator.runtime.kubernetes;
 
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
-import io.kvorum.operator.api.KvorumBackup;
-import io.kvorum.operator.api.KvorumBackupSchedule;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupSchedule;
 import java.util.List;
 
 /** What informers have seen of backups, possibly a moment ago; statuses are written against the version that was read, and runs have names that only one can have. */

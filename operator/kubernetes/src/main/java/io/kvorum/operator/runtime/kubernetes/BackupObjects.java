@@ -7,8 +7,8 @@ import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.KvorumBackup;
 import io.kvorum.operator.backup.BackupAction;
+import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.desired.Names;
 import java.util.Map;
 

@@ -2,7 +2,7 @@ package io.kvorum.operator.runtime.kubernetes;
 
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.kvorum.operator.api.KvorumCluster;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.workload.AgentSecret;
 import io.kvorum.operator.workload.Declaration;
 import io.kvorum.operator.workload.Declaration.ClusterRef;

@@ -2,11 +2,11 @@ package io.kvorum.operator.runtime.kubernetes;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.kvorum.operator.api.KvorumBackup;
-import io.kvorum.operator.api.KvorumBackupStatus.Artefact;
-import io.kvorum.operator.api.KvorumCluster;
-import io.kvorum.operator.api.KvorumClusterSpec;
 import io.kvorum.operator.backup.BackupObservation;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupStatus.Artefact;
+import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumClusterSpec;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -38,7 +38,8 @@ final class StandIn {
     KvorumCluster cluster = new KvorumCluster();
     cluster.setMetadata(new ObjectMetaBuilder().withName(backup.getSpec().clusterRef()).withNamespace(backup.getMetadata().getNamespace()).build());
     cluster.setSpec(Serialization.jsonMapper().convertValue(
-        Map.of("version", version, "storage", Map.of("size", Long.toString(bytes))), KvorumClusterSpec.class));
+        Map.of("version", version, "storage", Map.of("size", Long.toString(bytes)), "backup", Map.of("serviceAccountName", backup.known().jobServiceAccount())),
+        KvorumClusterSpec.class));
     return cluster;
   }
 }

@@ -1,7 +1,7 @@
 package io.kvorum.operator.runtime.kubernetes;
 
-import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.certificates.Issuer;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.runtime.CertificateKeeper;
 import io.kvorum.operator.store.StoreAccess;
 

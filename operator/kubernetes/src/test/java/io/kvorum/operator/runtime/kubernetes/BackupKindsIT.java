@@ -54,8 +54,8 @@ class BackupKindsIT extends ApiServerFixture {
   void aDestinationIsOneAndAKeyGoesWithIt() {
     passes(BACKUP, fresh(), "clusterRef: c, encryptionKeySecretRef: k, destination: {pvc: {claimName: v}}");
     refused(BACKUP, fresh(), "clusterRef: c, encryptionKeySecretRef: k", "encryptionKeySecretRef requires a destination");
-    refused(BACKUP, fresh(), "clusterRef: c, destination: {s3: {bucket: safe}, gcs: {bucket: safe}}", "exactly one of s3, gcs and pvc");
-    refused(BACKUP, fresh(), "clusterRef: c, destination: {}", "exactly one of s3, gcs and pvc");
+    refused(BACKUP, fresh(), "clusterRef: c, destination: {s3: {bucket: safe}, gcs: {bucket: safe}}", "exactly one of s3, gcs, azure and pvc");
+    refused(BACKUP, fresh(), "clusterRef: c, destination: {}", "exactly one of s3, gcs, azure and pvc");
     passes(SCHEDULE, fresh(), DAILY + "retention: {keepLast: 1}, template: {encryptionKeySecretRef: k, destination: {gcs: {bucket: safe}}}");
     refused(SCHEDULE, fresh(), DAILY + "retention: {keepLast: 1}, template: {encryptionKeySecretRef: k}", "encryptionKeySecretRef requires a destination");
   }

@@ -187,7 +187,15 @@ class SpecChangesIT extends ApiServerFixture {
 
   @Test
   void aServiceGoesFromEachTypeToEachOtherAndKeepsItsAddress() {
-    List<String> variants = List.of("type: ClusterIP", "type: NodePort", "type: LoadBalancer");
+    String balancer = "type: LoadBalancer, loadBalancerClass: example.com/a";
+    List<String> variants =
+        List.of(
+            "type: ClusterIP",
+            "type: ClusterIP, internalTrafficPolicy: Local, ipFamilyPolicy: SingleStack",
+            "type: NodePort, ipFamilyPolicy: RequireDualStack, ipFamilies: [IPv4, IPv6]",
+            "type: NodePort, externalTrafficPolicy: Local, ipFamilyPolicy: PreferDualStack",
+            balancer + ", ipFamilyPolicy: SingleStack, ipFamilies: [IPv4]",
+            balancer + ", externalTrafficPolicy: Local, loadBalancerSourceRanges: [192.0.2.0/24]");
     String address = external(variants.getFirst()).path("clusterIP").asText();
     for (String from : variants) {
       for (String to : variants) {
@@ -199,9 +207,24 @@ class SpecChangesIT extends ApiServerFixture {
         }
       }
     }
+    external("type: ClusterIP");
+    external("type: LoadBalancer, loadBalancerClass: example.com/b");
   }
 
-  /** Sets the fields of the external Service, checks them, and returns its spec. */
+  @Test
+  void aServiceIsNotReplacedForAnotherIpFamily() {
+    String address = external("ipFamilies: [IPv6]").path("clusterIP").asText();
+    external("type: ClusterIP");
+    edit("services: {external: {ipFamilies: [IPv4]}}");
+    assertThat(runtime.refusals())
+        .singleElement()
+        .satisfies(refusal -> assertThat(refusal.text()).contains("Service kv-external"));
+    assertThat(service("external").getSpec().getClusterIP()).isEqualTo(address).contains(":");
+  }
+
+  /**
+   * Sets the fields of the external Service, checks that it has no others, and returns its spec.
+   */
   private JsonNode external(String fields) {
     edit("services: {external: {" + fields + "}}");
     assertThat(runtime.refusals()).as(fields).isEmpty();
@@ -211,6 +234,13 @@ class SpecChangesIT extends ApiServerFixture {
             .getKubernetesSerialization()
             .convertValue(service("external").getSpec(), JsonNode.class);
     assertThat(found.properties()).containsAll(wanted.properties());
+    for (String field : List.of("loadBalancerClass", "loadBalancerSourceRanges")) {
+      assertThat(found.has(field)).as("%s with %s", field, fields).isEqualTo(wanted.has(field));
+    }
+    for (String field : List.of("externalTrafficPolicy", "internalTrafficPolicy")) {
+      assertThat(found.path(field).asText("Cluster"))
+          .isEqualTo(wanted.path(field).asText("Cluster"));
+    }
     return found;
   }
 }

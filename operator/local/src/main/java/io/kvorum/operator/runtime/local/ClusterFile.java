@@ -2,11 +2,11 @@ package io.kvorum.operator.runtime.local;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.kvorum.operator.api.BootstrapSpec;
-import io.kvorum.operator.api.KvorumCluster;
-import io.kvorum.operator.api.KvorumClusterSpec;
 import io.kvorum.operator.api.StandbySpec;
 import io.kvorum.operator.api.TlsSpec;
+import io.kvorum.operator.crd.BootstrapSpec;
+import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumClusterSpec;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringWriter;

@@ -1,7 +1,7 @@
 package io.kvorum.operator.runtime.local;
 
-import io.kvorum.operator.api.KvorumClusterSpec;
 import io.kvorum.operator.api.TlsSpec;
+import io.kvorum.operator.crd.KvorumClusterSpec;
 import java.nio.file.Path;
 
 /**

@@ -1,7 +1,7 @@
 package io.kvorum.operator.runtime.local;
 
-import io.kvorum.operator.api.KvorumCluster;
 import io.kvorum.operator.api.KvorumOperation;
+import io.kvorum.operator.crd.KvorumCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

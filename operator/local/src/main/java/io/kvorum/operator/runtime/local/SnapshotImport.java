@@ -1,6 +1,6 @@
 package io.kvorum.operator.runtime.local;
 
-import io.kvorum.operator.api.KvorumClusterSpec;
+import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.desired.MemberConfig;
 import io.kvorum.operator.plan.Action;
 import java.io.IOException;

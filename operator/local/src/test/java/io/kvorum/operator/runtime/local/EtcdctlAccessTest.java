@@ -2,7 +2,7 @@ package io.kvorum.operator.runtime.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.KvorumClusterSpec;
+import io.kvorum.operator.crd.KvorumClusterSpec;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,4 +1,4 @@
-package io.kvorum.operator.api;
+package io.kvorum.operator.crd;
 
 import com.fasterxml.jackson.annotation.JsonClassDescription;
 import io.fabric8.crd.generator.annotation.AdditionalPrinterColumn;
@@ -10,6 +10,9 @@ import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceDefinition
 import io.fabric8.kubernetes.api.model.apiextensions.v1.JSONSchemaProps;
 import io.fabric8.kubernetes.client.CustomResource;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.api.KvorumMember;
+import io.kvorum.operator.api.KvorumOperation;
+import io.kvorum.operator.api.KvorumUser;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,4 +1,4 @@
-package io.kvorum.operator.api;
+package io.kvorum.operator.crd;
 
 import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceDefinition;
 import io.fabric8.kubernetes.api.model.apiextensions.v1.JSONSchemaProps;

@@ -1,4 +1,4 @@
-package io.kvorum.operator.api;
+package io.kvorum.operator.crd;
 
 import io.fabric8.kubernetes.api.model.apiextensions.v1.JSONSchemaProps;
 import java.util.Collections;
@@ -59,6 +59,12 @@ final class ChangeRules {
           ifChanged(size, "isQuantity(string(self." + size + "))"),
           size + " must be a quantity such as 64Mi");
     }
+    String policy = "services.client.internalTrafficPolicy";
+    add(
+        spec,
+        ifChanged(policy, "self." + policy + " != 'Local'"),
+        "the internalTrafficPolicy Local would cut off the clients on nodes without a member; set"
+            + " it on services.external");
   }
 
   /** The status has the sizes rounded down by up to a tenth. */

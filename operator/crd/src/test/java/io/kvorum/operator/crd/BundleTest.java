@@ -1,4 +1,4 @@
-package io.kvorum.operator.api;
+package io.kvorum.operator.crd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
