@@ -24,6 +24,13 @@ spec:
         severity: critical
       annotations:
         summary: {{ `Cluster {{ $labels.namespace }}/{{ $labels.cluster }} has lost its quorum and cannot accept writes. See its QuorumAvailable condition.` | quote }}
+    - alert: KvorumClusterUnobservable
+      expr: kvorum_operator_cluster_condition{condition="QuorumAvailable"} == -1
+      for: 5m
+      labels:
+        severity: critical
+      annotations:
+        summary: {{ `The operator cannot tell whether cluster {{ $labels.namespace }}/{{ $labels.cluster }} has a quorum, and cannot repair it. See its QuorumAvailable condition.` | quote }}
     - alert: KvorumClusterDataInconsistent
       expr: kvorum_operator_cluster_condition{condition="DataConsistent"} == 0
       labels:

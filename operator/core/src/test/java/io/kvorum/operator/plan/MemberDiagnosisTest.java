@@ -93,6 +93,27 @@ class MemberDiagnosisTest {
   }
 
   @Test
+  void nodesThatDoNotReportProveNoLossOfQuorum() {
+    for (boolean membersRespond : List.of(true, false)) {
+      Scene scene = Scene.of(3);
+      for (int ordinal : List.of(0, 1)) {
+        var answer = scene.member(ordinal).answer;
+        scene.dead(ordinal, "");
+        scene.nodes.compute(scene.member(ordinal).pod.node(), (_, node) -> Change.down(node));
+        scene.member(ordinal).answer = membersRespond ? answer : null;
+      }
+      scene.listKnown = membersRespond;
+      assertThat(condition(scene, "Ready").reason()).isEqualTo("Unobservable");
+
+      scene.member(0).answer = null;
+      scene.member(1).answer = null;
+      scene.listKnown = false;
+      scene.answer(2, answer -> Change.leader(answer, 0, answer.term()));
+      assertThat(condition(scene, "Ready").reason()).isEqualTo("QuorumLost");
+    }
+  }
+
+  @Test
   void aLearnerThatDoesNotAnswerIsNamed() {
     Scene scene = Scene.of(1).spec("replicas", 3);
     scene.add(1, true).answer = null;

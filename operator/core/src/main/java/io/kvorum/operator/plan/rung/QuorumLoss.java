@@ -42,7 +42,7 @@ public final class QuorumLoss implements Rung {
     TRANSIENT,
     /** A majority has lost its volume or its data, for longer than members are given to come back. */
     PERMANENT,
-    /** The pods look well, and too few of them answer to tell. */
+    /** The pods are ready or their nodes do not report, and too few of them answer to tell. */
     UNOBSERVABLE
   }
 
@@ -160,19 +160,21 @@ public final class QuorumLoss implements Rung {
       Duration lost = situation.since(situation.status().memory().quorumLostSince());
       return lost.compareTo(situation.spec().healing().untilReplace()) >= 0 ? Kind.PERMANENT : Kind.TRANSIENT;
     }
-    long ready = voters.stream().filter(MemberView::podReady).count();
+    // Kubernetes marks the pods of a node that does not report as unready, although they may still serve.
+    boolean leaderless = voters.stream().flatMap(voter -> voter.answer().stream()).anyMatch(answer -> answer.leaderId() == 0);
+    List<MemberView> ready = voters.stream().filter(voter -> voter.podReady() || (voter.unreachable() && !leaderless)).toList();
+    int quorum = Situation.quorum(Math.max(1, voters.size()));
     long answering = voters.stream().filter(voter -> voter.answer().isPresent()).count();
-    if (answering >= Situation.quorum(Math.max(1, voters.size())) && !followReadyLeader(voters)) {
+    if (answering >= quorum && !followReadyLeader(ready, quorum)) {
       return Kind.ELECTING;
     }
-    return ready >= Situation.quorum(Math.max(1, voters.size())) ? Kind.UNOBSERVABLE : Kind.TRANSIENT;
+    return ready.size() >= quorum ? Kind.UNOBSERVABLE : Kind.TRANSIENT;
   }
 
   /** Whether a majority is ready, and is silent or follows the same ready leader. Then only the operator's view is incomplete. */
-  private static boolean followReadyLeader(List<MemberView> voters) {
-    List<MemberView> ready = voters.stream().filter(MemberView::podReady).toList();
+  private static boolean followReadyLeader(List<MemberView> ready, int quorum) {
     return ready.stream().filter(leader -> follows(leader, leader))
-        .anyMatch(leader -> ready.stream().filter(voter -> follows(voter, leader)).count() >= Situation.quorum(voters.size()));
+        .anyMatch(leader -> ready.stream().filter(voter -> follows(voter, leader)).count() >= quorum);
   }
 
   private static boolean follows(MemberView voter, MemberView leader) {
