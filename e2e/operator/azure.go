@@ -48,11 +48,13 @@ func backupAzure(w *world) error {
 	return inTurn(
 		kubectl("create", "secret", "generic", "azure", "--from-file=ca.crt="+b.values["EMULATOR_CA_FILE"], "--from-literal=AZURE_STORAGE_KEY="+b.values["AZURITE_KEY"]),
 		kubectl("create", "serviceaccount", "cloud"),
-		func() error { return old.patch(`{"backup": {"serviceAccountName": "cloud"}}`) },
+		// Only the cluster may name the endpoint.
+		func() error { return old.take("too-early", "destination: "+storage) },
+		kubectl("wait", "kvb/too-early", "--for=jsonpath={.status.reason}=DestinationNotAllowed", "--timeout=50s"),
+		kubectl("patch", "kvc", old.name, "--type=json", "-p",
+			"[{op: replace, path: /spec/backup/destination, value: "+storage+"}, {op: add, path: /spec/backup/serviceAccountName, value: cloud}]"),
 		func() error { return old.fill("old", 20) },
-		func() error {
-			return old.take("in-azure", "deletionPolicy: Delete, encryptionKeySecretRef: backup-key, destination: "+storage)
-		},
+		func() error { return old.take("in-azure", "deletionPolicy: Delete") },
 		func() (err error) { taken, err = old.backupPhase("in-azure", 3*time.Minute, "Completed"); return err },
 		func() error {
 			recovery := fmt.Sprintf("bootstrap: {recovery: {location: '%s', source: %s}}", taken.text("status", "artefact", "uri"), storage)

@@ -60,6 +60,9 @@ func behindALoadBalancer(w *world) error {
 	if err := d.hasPoliciesAndLabelledClaims(0, 0); err != nil {
 		return err
 	}
+	if err := d.underWrites("options", 0, func(*ledger) error { return d.changeServiceOptions() }); err != nil {
+		return err
+	}
 	after, err := d.uids()
 	if err != nil {
 		return err
@@ -68,6 +71,37 @@ func behindALoadBalancer(w *world) error {
 		return fmt.Errorf("the member was restarted: its pod was %v and is %v", before, after)
 	}
 	return w.tool("kubectl", "delete", "namespace", d.namespace, "--timeout=4m")
+}
+
+// changeServiceOptions sets, changes and removes the options of the client Service, which must keep its address.
+func (d deployed) changeServiceOptions() error {
+	fields := "--output=jsonpath={.spec.clusterIP} {.spec.type} {.spec.loadBalancerClass} {.spec.loadBalancerSourceRanges[*]} {.spec.externalTrafficPolicy}"
+	service, err := d.kube.get("-n", d.namespace, "service", d.name+"-client")
+	if err != nil {
+		return err
+	}
+	for _, step := range []struct{ options, want string }{
+		{`{"type": "LoadBalancer", "loadBalancerClass": "example.com/lb", "loadBalancerSourceRanges": ["203.0.113.0/24"], "externalTrafficPolicy": "Local",
+			"ipFamilyPolicy": "PreferDualStack", "ipFamilies": ["IPv4"]}`, "LoadBalancer example.com/lb 203.0.113.0/24 Local"},
+		{`{"loadBalancerSourceRanges": ["198.51.100.0/24"], "externalTrafficPolicy": null}`, "LoadBalancer example.com/lb 198.51.100.0/24 Cluster"},
+		{`null`, "ClusterIP"},
+	} {
+		if err := d.patch(`{"services": {"client": ` + step.options + `}}`); err != nil {
+			return err
+		}
+		want := service.text("spec", "clusterIP") + " " + step.want
+		err := await("the client Service is "+want, time.Minute, func() error {
+			have, err := d.ctl("-n", d.namespace, "get", "service", d.name+"-client", fields)
+			if err == nil && strings.TrimSpace(string(have)) != want {
+				err = fmt.Errorf("it is %s", have)
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // servesAs connects to the first member's pod and verifies its certificate for this name.
