@@ -113,6 +113,9 @@ spec:
                     description: "Maximum rate at which a backup reads from its member, in bytes per second, for example 20Mi. Default: unlimited."
                     minLength: 1
                     x-kubernetes-int-or-string: true
+                  compress:
+                    description: "Compresses backups with zstd, from version 0.4.0 on. The repository then stays compressed, and earlier versions cannot use it, so set this only when you no longer plan to roll back. Default: false."
+                    type: "boolean"
                   delta:
                     description: "Continuous incremental backups (deltas). A delta contains the writes since the previous backup."
                     properties:
@@ -309,6 +312,11 @@ spec:
                         description: "See kubectl explain pod.spec.containers.resources.requests"
                         type: "object"
                     type: "object"
+                  scratchStorageClassName:
+                    description: "The StorageClass of a temporary PVC into which a verification restores the backup. Default: it uses the node's ephemeral storage."
+                    maxLength: 253
+                    pattern: "^([a-z0-9]([-a-z0-9.]*[a-z0-9])?)?$"
+                    type: "string"
                   serviceAccountName:
                     description: "Name of the ServiceAccount of the backup Jobs, for example one with a cloud identity for the bucket. Default: the ServiceAccount named default."
                     maxLength: 253

@@ -53,9 +53,10 @@ func backupAzure(w *world) error {
 		kubectl("wait", "kvb/too-early", "--for=jsonpath={.status.reason}=DestinationNotAllowed", "--timeout=50s"),
 		kubectl("patch", "kvc", old.name, "--type=json", "-p",
 			"[{op: replace, path: /spec/backup/destination, value: "+storage+"}, {op: add, path: /spec/backup/serviceAccountName, value: cloud}]"),
+		func() error { return old.patch(`{"backup": {"compress": true, "scratchStorageClassName": "local"}}`) },
 		func() error { return old.fill("old", 20) },
-		func() error { return old.take("in-azure", "deletionPolicy: Delete") },
-		func() (err error) { taken, err = old.backupPhase("in-azure", 3*time.Minute, "Completed"); return err },
+		func() error { return old.take("in-azure", "deletionPolicy: Delete, verify: true") },
+		func() (err error) { taken, err = old.backupPhase("in-azure", 3*time.Minute, "Verified"); return err },
 		func() error {
 			recovery := fmt.Sprintf("bootstrap: {recovery: {location: '%s', source: %s}}", taken.text("status", "artefact", "uri"), storage)
 			return w.apply(shopCluster(fresh.namespace, fresh.name, fresh.name, recovery))

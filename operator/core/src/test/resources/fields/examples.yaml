@@ -124,8 +124,8 @@ KvorumCluster:
   - {backup: {destination: {s3: {bucket: one}}, delta: {enabled: true, interval: 1m, maxBytes: 1Mi}}, deletion: {finalBackup: true}}
   - {backup: {delta: {enabled: false, interval: 2m, maxBytes: 2Mi}}, deletion: {finalBackup: false}}
   backup:
-  - backup: {encryptionKeySecretRef: a, bytesPerSecond: 1Mi, resources: {limits: {cpu: 1}}, serviceAccountName: a, allowedDestinations: Own, allowSharedRepository: true}
-  - backup: {encryptionKeySecretRef: b, bytesPerSecond: 2Mi, resources: {limits: {cpu: 2}}, serviceAccountName: b, allowedDestinations: Any, allowSharedRepository: false}
+  - backup: {encryptionKeySecretRef: a, bytesPerSecond: 1Mi, resources: {limits: {cpu: 1}}, serviceAccountName: a, allowedDestinations: Own, allowSharedRepository: true, compress: true, scratchStorageClassName: a}
+  - backup: {encryptionKeySecretRef: b, bytesPerSecond: 2Mi, resources: {limits: {cpu: 2}}, serviceAccountName: b, allowedDestinations: Any, allowSharedRepository: false, compress: false, scratchStorageClassName: b}
   protection: [{deletion: {protect: true}}, {deletion: {protect: false}}]
   empty: [{bootstrap: {empty: true}}, {bootstrap: {empty: false}}]
   claim: [{bootstrap: {volumeClaim: data-c-0-aa}}, {bootstrap: {volumeClaim: data-c-1-bb}}]

@@ -68,6 +68,7 @@ spec:
             memory: "2Gi"
           requests:
             cpu: "1"
+            ephemeral-storage: "200Mi"
             memory: "2Gi"
         securityContext:
           allowPrivilegeEscalation: false
@@ -107,7 +108,7 @@ spec:
         value: "kvorum"
       volumes:
       - emptyDir:
-          sizeLimit: "17179869184"
+          sizeLimit: "16384Mi"
         name: "scratch"
       - emptyDir:
           sizeLimit: "64Mi"

@@ -76,6 +76,13 @@ public final class Chains {
     return List.of();
   }
 
+  /** Returns the bytes that a restore of this backup reads, as far as the KvorumBackups of its chain still exist. */
+  public long restoredBytes(KvorumBackup backup) {
+    List<KvorumBackup> chain = groups().stream().filter(group -> group.stream().anyMatch(one -> one.getMetadata().getName().equals(backup.getMetadata().getName())))
+        .findFirst().orElse(List.of());
+    return chain.stream().filter(one -> revision(one) <= revision(backup)).mapToLong(one -> one.known().artefact().sizeBytes()).sum();
+  }
+
   /** Those that build directly on this one, those that are being deleted too. */
   public List<KvorumBackup> dependents(KvorumBackup backup) {
     Artefact artefact = backup.known().artefact();

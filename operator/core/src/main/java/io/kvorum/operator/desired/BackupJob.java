@@ -110,7 +110,7 @@ public final class BackupJob {
     access(cluster, arguments, volumes, mounts);
     arguments.add("--type=" + type.name().toLowerCase(Locale.ROOT));
     arguments.add("--scratch=" + SCRATCH_MOUNT);
-    volumes.add(scratch(new Quantity(SEGMENT_ROOM)));
+    volumes.add(ScratchSpace.emptyDir(new Quantity(SEGMENT_ROOM)));
     mounts.add(scratchMount());
     if (bytesPerSecond > 0) {
       arguments.add("--throttle=" + bytesPerSecond);
@@ -118,21 +118,21 @@ public final class BackupJob {
     return job(cluster, defaults, run, new Work(Kind.BACKUP, arguments, volumes, mounts, true, null));
   }
 
-  /** Restores a backup into a scratch folder and compares. What is fetched is there twice until it is taken over: twice the room of a member. */
-  public static Job verify(KvorumCluster cluster, Defaults defaults, Run run) {
-    Quantity room = new Quantity(Long.toString(2 * cluster.getSpec().storage().bytes()));
+  /**
+   * Restores a backup into a scratch folder and compares.
+   *
+   * @param bytes the size of the backup and of those that it builds on, before compression
+   */
+  public static Job verify(KvorumCluster cluster, Defaults defaults, Run run, long bytes) {
+    ScratchSpace scratch = new ScratchSpace(cluster.getSpec(), bytes);
     // It opens what a member opens: it gets what a member gets.
-    ResourceRequirements resources = MemberPod.resources(cluster.getSpec().resources());
+    ResourceRequirements resources = scratch.addTo(MemberPod.resources(cluster.getSpec().resources()));
     return job(
-        cluster, defaults, run, new Work(Kind.VERIFY, List.of("verify", "--scratch=" + SCRATCH_MOUNT), List.of(scratch(room)), List.of(scratchMount()), false, resources));
-  }
-
-  private static Volume scratch(Quantity room) {
-    return new VolumeBuilder().withName("scratch").withNewEmptyDir().withSizeLimit(room).endEmptyDir().build();
+        cluster, defaults, run, new Work(Kind.VERIFY, List.of("verify", "--scratch=" + SCRATCH_MOUNT), List.of(scratch.volume()), List.of(scratchMount()), false, resources));
   }
 
   private static VolumeMount scratchMount() {
-    return new VolumeMountBuilder().withName("scratch").withMountPath(SCRATCH_MOUNT).build();
+    return new VolumeMountBuilder().withName(ScratchSpace.VOLUME).withMountPath(SCRATCH_MOUNT).build();
   }
 
   /** Deletes a backup and what only it needed. */
@@ -237,6 +237,10 @@ public final class BackupJob {
     // Options of the runtime are made for the memory of a member.
     List<EnvVar> environment = new ArrayList<>(work.resources() == null ? cluster.getSpec().podTemplate().extraEnv() : MemberPod.environment(cluster.getSpec()));
     environment.addAll(run.storage().environment());
+    if (work.kind() == Kind.BACKUP && cluster.getSpec().backup() != null && cluster.getSpec().backup().wantsCompression()) {
+      // Older images would refuse the option.
+      environment.add(new EnvVar("KVORUM_BACKUP_COMPRESS", "true", null));
+    }
     return new ContainerBuilder()
         .withName(CONTAINER)
         .withImage(MemberPod.image(cluster, defaults))

@@ -374,6 +374,21 @@ class RecreatedObjectsTest {
     assertThat(world.pass("x").status().jobServiceAccount()).isEmpty();
   }
 
+  @Test
+  void aRestoreReadsTheChainUpToItsBackup() {
+    take("full", NIGHTLY, "");
+    take("first", DELTA, "full");
+    take("second", DELTA, "first");
+    take("other", NIGHTLY, "");
+    long each = world.status("full").artefact().sizeBytes();
+
+    assertThat(each).isPositive();
+    assertThat(
+            new Chains(List.copyOf(world.backups.values()))
+                .restoredBytes(world.backups.get("first")))
+        .isEqualTo(each + world.status("first").artefact().sizeBytes());
+  }
+
   private static Map<String, Object> cloud(String kind, String endpoint) {
     return Map.of(
         kind,

@@ -80,16 +80,42 @@ class BackupJobTest {
 
   @Test
   void aVerificationHasTheRoomAndTheMemoryOfAMember() {
-    Golden.matches("job-verify", BackupJob.verify(Examples.cluster(SECURED), Examples.DEFAULTS, run(BackupJob.Kind.VERIFY, storage(S3))));
+    Golden.matches("job-verify", BackupJob.verify(Examples.cluster(SECURED), Examples.DEFAULTS, run(BackupJob.Kind.VERIFY, storage(S3)), 100 << 20));
   }
 
   @Test
   void aVerificationCannotChangeTheClaimNorReachTheCluster() {
-    Container container = container(BackupJob.verify(Examples.cluster(SECURED), Examples.DEFAULTS, run(BackupJob.Kind.VERIFY, storage(PVC))));
+    Container container = container(BackupJob.verify(Examples.cluster(SECURED), Examples.DEFAULTS, run(BackupJob.Kind.VERIFY, storage(PVC)), 100 << 20));
 
     assertThat(container.getVolumeMounts()).filteredOn(mount -> mount.getMountPath().equals("/backup")).singleElement().extracting(VolumeMount::getReadOnly)
         .isEqualTo(true);
     assertThat(container.getVolumeMounts()).extracting(VolumeMount::getName).doesNotContain("client", "credentials");
+  }
+
+  @Test
+  void aVerificationOfALargeBackupAsksForItsScratchSpace() {
+    BackupJob.Run run = run(BackupJob.Kind.VERIFY, storage(S3));
+    String limited = "  resources: {limits: {ephemeral-storage: 1Gi}}\n";
+
+    Job onNode = BackupJob.verify(Examples.cluster(limited), Examples.DEFAULTS, run, 20L << 30);
+    assertThat(container(onNode).getResources().getRequests()).containsEntry("ephemeral-storage", new Quantity("40Gi"));
+    assertThat(container(onNode).getResources().getLimits()).containsEntry("ephemeral-storage", new Quantity("82Gi"));
+    assertThat(onNode.getSpec().getTemplate().getSpec().getVolumes().getFirst().getEmptyDir().getSizeLimit()).isEqualTo(new Quantity("81Gi"));
+
+    Job onClaim = BackupJob.verify(Examples.cluster(limited + "  backup: {scratchStorageClassName: cheap}\n"), Examples.DEFAULTS, run, 20L << 30);
+    var claim = onClaim.getSpec().getTemplate().getSpec().getVolumes().getFirst().getEphemeral().getVolumeClaimTemplate().getSpec();
+    assertThat(claim.getStorageClassName()).isEqualTo("cheap");
+    assertThat(claim.getResources().getRequests()).containsEntry("storage", new Quantity("81Gi"));
+    assertThat(container(onClaim).getResources().getRequests()).isEmpty();
+  }
+
+  @Test
+  void compressionIsAskedForWithAVariableThatOlderImagesIgnore() {
+    for (boolean compress : List.of(true, false)) {
+      Job job = backup(Examples.cluster("  backup: {compress: " + compress + "}\n"), storage(PVC), KvorumBackupSpec.Type.FULL, 0);
+      assertThat(container(job).getEnv().stream().map(variable -> variable.getName() + "=" + variable.getValue()))
+          .isEqualTo(compress ? List.of("KVORUM_BACKUP_COMPRESS=true") : List.of());
+    }
   }
 
   @Test

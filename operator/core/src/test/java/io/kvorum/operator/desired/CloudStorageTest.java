@@ -34,7 +34,7 @@ class CloudStorageTest {
     return Stream.of(
             BackupJob.backup(
                 cluster, Examples.DEFAULTS, run, "kv-4", KvorumBackupSpec.Type.FULL, 0),
-            BackupJob.verify(cluster, Examples.DEFAULTS, run),
+            BackupJob.verify(cluster, Examples.DEFAULTS, run, 1),
             BackupJob.list(cluster, Examples.DEFAULTS, run),
             BackupJob.delete(cluster, Examples.DEFAULTS, run))
         .map(job -> job.getSpec().getTemplate())

@@ -53,8 +53,20 @@ public record BackupSpec(
                 + " backups. If false, such a backup fails with ForeignRepository, unless this"
                 + " cluster was restored from that repository.")
         @Default("false")
-        Boolean allowSharedRepository) {
+        Boolean allowSharedRepository,
+    @JsonPropertyDescription(
+            "Compresses backups with zstd, from version 0.4.0 on. The repository then stays"
+                + " compressed, and earlier versions cannot use it, so set this only when you no"
+                + " longer plan to roll back. Default: false.")
+        Boolean compress,
+    @JsonPropertyDescription(
+            "The StorageClass of a temporary PVC into which a verification restores the backup."
+                + " Default: it uses the node's ephemeral storage.")
+        @Size(max = Api.NAME)
+        @Pattern("^([a-z0-9]([-a-z0-9.]*[a-z0-9])?)?$")
+        String scratchStorageClassName) {
   public BackupSpec {
+    scratchStorageClassName = Api.orEmpty(scratchStorageClassName);
     allowSharedRepository = allowSharedRepository != null && allowSharedRepository;
     allowedDestinations =
         allowedDestinations == null ? AllowedDestinations.ANY : allowedDestinations;
@@ -69,6 +81,11 @@ public record BackupSpec(
     /** The cluster's own. */
     @JsonProperty("Own")
     OWN
+  }
+
+  /** The field stays absent unless the user sets it, because older libraries cannot read it. */
+  public boolean wantsCompression() {
+    return Boolean.TRUE.equals(compress);
   }
 
   /** Deltas are taken by themselves. */

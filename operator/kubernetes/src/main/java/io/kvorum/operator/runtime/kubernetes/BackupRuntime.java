@@ -12,6 +12,7 @@ import io.fabric8.kubernetes.client.RequestConfigBuilder;
 import io.kvorum.operator.api.KvorumBackupScheduleStatus;
 import io.kvorum.operator.backup.BackupAction;
 import io.kvorum.operator.backup.BackupObservation;
+import io.kvorum.operator.backup.Chains;
 import io.kvorum.operator.backup.JobState;
 import io.kvorum.operator.backup.ScheduleObservation;
 import io.kvorum.operator.backup.StoredStatus;
@@ -241,7 +242,7 @@ public final class BackupRuntime {
     Defaults images = images(cluster);
     return switch (create.kind()) {
       case BACKUP -> BackupJob.backup(cluster, images, run, create.source(), create.type(), create.bytesPerSecond());
-      case VERIFY -> BackupJob.verify(cluster, images, run);
+      case VERIFY -> BackupJob.verify(cluster, images, run, new Chains(seen.backups()).restoredBytes(backup));
       case DELETE -> BackupJob.delete(cluster, images, run);
       case LIST -> BackupJob.list(cluster, images, run);
     };
