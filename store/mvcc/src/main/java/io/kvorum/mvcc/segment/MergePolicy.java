@@ -10,12 +10,15 @@ import java.util.List;
  * <p>Reclaiming: the segments that {@link ReclaimPolicy} chose, together with neighbours that are small beside them. Merging: tiers of factor
  * {@link #FACTOR}; a run of segments of one tier or below that holds {@link #FACTOR} of exactly that tier becomes one of the next, so that a record is written about
  * once per tier that it passes through. Segments above {@link #SMALL_BYTES} stay as they are: a reader finds its segment by bisection, and a merge would take the
- * processor from requests and keep compactions waiting. Beyond {@link #SEGMENTS_MAX} the cheapest neighbours are merged, whatever their tiers.
+ * processor from requests and keep compactions waiting. Beyond {@link #SEGMENTS_MAX} the cheapest neighbours are merged, whatever their tiers, as long as
+ * any fit into {@link #MERGED_BYTES_MAX}.
  */
 final class MergePolicy {
   static final int FACTOR = 8;
   static final int SEGMENTS_MAX = 512;
-  static final long MERGED_BYTES_MAX = 1L << 30;
+
+  /** A backup spools one segment at a time, and an interrupted transfer repeats one. */
+  static final long MERGED_BYTES_MAX = 256L << 20;
 
   private static final long SMALL_BYTES = 4 << 20;
   private static final long TIER_BYTES = 64 << 10;
@@ -83,7 +86,13 @@ final class MergePolicy {
         from = Math.max(from, to - 1);
       }
     }
-    return parts.size() > SEGMENTS_MAX ? cheapest(parts) : List.of();
+    for (int count = FACTOR; count > 1 && parts.size() > SEGMENTS_MAX; count /= 2) {
+      List<Group> cheapest = cheapest(parts, count);
+      if (!cheapest.isEmpty()) {
+        return cheapest;
+      }
+    }
+    return List.of();
   }
 
   private static int endOfRun(List<Part> parts, int from, int tier) {
@@ -98,17 +107,17 @@ final class MergePolicy {
     return to;
   }
 
-  private static List<Group> cheapest(List<Part> parts) {
+  private static List<Group> cheapest(List<Part> parts, int count) {
     int best = -1;
     long bestBytes = MERGED_BYTES_MAX;
-    for (int from = 0; from + FACTOR <= parts.size(); from++) {
-      long bytes = parts.subList(from, from + FACTOR).stream().mapToLong(Part::bytes).sum();
-      if (bytes < bestBytes && spans(parts.get(from), parts.get(from + FACTOR - 1))) {
+    for (int from = 0; from + count <= parts.size(); from++) {
+      long bytes = parts.subList(from, from + count).stream().mapToLong(Part::bytes).sum();
+      if (bytes < bestBytes && spans(parts.get(from), parts.get(from + count - 1))) {
         best = from;
         bestBytes = bytes;
       }
     }
-    return best < 0 ? List.of() : List.of(new Group(best, best + FACTOR));
+    return best < 0 ? List.of() : List.of(new Group(best, best + count));
   }
 
   static int tier(long bytes) {

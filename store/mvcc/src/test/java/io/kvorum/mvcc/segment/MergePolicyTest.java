@@ -75,7 +75,7 @@ class MergePolicyTest {
       parts.add(part(200 * MIB, 150 * MIB));
     }
     List<Group> groups = MergePolicy.reclaim(parts, chosen(0, 40));
-    assertThat(groups).hasSize(2);
+    assertThat(groups).hasSize(8);
     for (Group group : groups) {
       assertThat((group.to() - group.from()) * 50 * MIB).isLessThanOrEqualTo(MergePolicy.MERGED_BYTES_MAX);
     }
@@ -85,6 +85,12 @@ class MergePolicyTest {
   void largeSegmentsAreNotWrittenAgainWhileTheyAreFew() {
     assertThat(MergePolicy.merge(Collections.nCopies(MergePolicy.SEGMENTS_MAX, part(5 * MIB, 0)))).isEmpty();
     assertThat(MergePolicy.merge(Collections.nCopies(MergePolicy.SEGMENTS_MAX + 1, part(5 * MIB, 0)))).containsExactly(new Group(0, 8));
+  }
+
+  @Test
+  void tooManySegmentsAreMergedOnlyUpToHalfOfABackupJobsScratchSpace() {
+    assertThat(MergePolicy.merge(Collections.nCopies(600, part(100 * MIB, 0)))).containsExactly(new Group(0, 2));
+    assertThat(MergePolicy.merge(Collections.nCopies(600, part(129 * MIB, 0)))).isEmpty();
   }
 
   /** Seals of all sizes, a merge after each: a bounded number of segments, and each byte is written less than twice. */
