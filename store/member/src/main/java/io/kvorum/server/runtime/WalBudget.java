@@ -7,7 +7,7 @@ import io.kvorum.raft.log.LogVolume;
 import io.kvorum.raft.log.SegmentedLog;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 
 /**
  * Opens the WAL with a file size that suits its volume. On a nearly full volume, old WAL files are
@@ -16,6 +16,11 @@ import java.util.function.BooleanSupplier;
 final class WalBudget {
   /** More than the WAL and the store together allocate between two checkpoints. */
   private static final int HEADROOM_FILES = 8;
+
+  /**
+   * The index of a WAL file takes about a 300th of its size, so this bounds it to 5% of the heap.
+   */
+  private static final int HELD_BYTES_PER_HEAP_BYTE = 16;
 
   private WalBudget() {}
 
@@ -27,13 +32,22 @@ final class WalBudget {
     // Two volumes of exactly the same size are treated as one, which only deletes WAL files
     // earlier.
     boolean shared = volume.equals(VolumeBudget.of(storeDir));
-    BooleanSupplier nearlyFull =
+    LongSupplier freeBytes =
         () ->
-            (shared && store.diskSpace().headroomBytes() < headroom)
-                || walDir.toFile().getUsableSpace() < headroom;
+            Math.min(
+                shared ? store.diskSpace().headroomBytes() : Long.MAX_VALUE,
+                walDir.toFile().getUsableSpace());
+    // Held files may take as much space as remains free, which is half of what there would be
+    // without them.
+    long indexedBytesMax = HELD_BYTES_PER_HEAP_BYTE * Runtime.getRuntime().maxMemory();
+    LongSupplier heldBytesMax = () -> Math.min(freeBytes.getAsLong(), indexedBytesMax);
     return SegmentedLog.open(
         walDir,
         options.withSegmentBytes(options.firstSegmentBytes(), volume.fileBytes()),
-        new LogVolume(volume.fileBytes(), nearlyFull, store::checkpointIndex));
+        new LogVolume(
+            volume.fileBytes(),
+            () -> freeBytes.getAsLong() < headroom,
+            store::checkpointIndex,
+            heldBytesMax));
   }
 }

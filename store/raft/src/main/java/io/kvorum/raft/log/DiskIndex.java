@@ -28,6 +28,10 @@ final class DiskIndex {
   private record Sample(Segment segment, long offset, boolean continues) {}
 
   private final TreeMap<Long, Sample> samples = new TreeMap<>();
+
+  /** The index of the first sample of each file, by its sequence number. Holds can keep hundreds of files, so cutting must not walk all samples. */
+  private final TreeMap<Long, Long> firstIndexes = new TreeMap<>();
+
   private boolean needsSample = true;
   private long lastSampleOffset;
   private Segment lastSegment;
@@ -36,6 +40,7 @@ final class DiskIndex {
   void wrote(Segment segment, long offset, long firstIndex) {
     if (needsSample || segment != lastSegment || offset - lastSampleOffset >= SAMPLE_BYTES) {
       samples.put(firstIndex, new Sample(segment, offset, !needsSample && segment == lastSegment));
+      firstIndexes.putIfAbsent(segment.sequence(), firstIndex);
       needsSample = false;
       lastSegment = segment;
       lastSampleOffset = offset;
@@ -45,28 +50,27 @@ final class DiskIndex {
   /** Everything behind {@code index} became void. */
   void truncated(long index) {
     samples.tailMap(index, false).clear();
+    firstIndexes.values().removeIf(first -> first > index);
     needsSample = true;
   }
 
   void clear() {
     samples.clear();
+    firstIndexes.clear();
     needsSample = true;
     lastSegment = null;
   }
 
   /** Last index that counts in any file up to {@code sequence}, or {@code lastIndex} if no later file holds entries that count. */
   long lastIndexUpTo(long sequence, long lastIndex) {
-    for (Map.Entry<Long, Sample> sample : samples.entrySet()) {
-      if (sample.getValue().segment.sequence() > sequence) {
-        return sample.getKey() - 1;
-      }
-    }
-    return lastIndex;
+    Map.Entry<Long, Long> later = firstIndexes.higherEntry(sequence);
+    return later == null ? lastIndex : later.getValue() - 1;
   }
 
   /** Files up to {@code sequence} are gone. */
   void dropUpTo(long sequence) {
-    samples.values().removeIf(sample -> sample.segment.sequence() <= sequence);
+    samples.headMap(lastIndexUpTo(sequence, Long.MAX_VALUE), true).clear();
+    firstIndexes.headMap(sequence, true).clear();
   }
 
   /** Stretches of files to read for some entries. */

@@ -4,7 +4,7 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Who still wants entries that a checkpoint covers. What is held is kept within {@link LogOptions#heldFiles}, and not while the disk is full: a hold is a wish, and its reader has to expect
+ * Who still wants entries that a checkpoint covers. What is held is kept within {@link LogVolume#heldBytesMax}, and not while the disk is full: a hold is a wish, and its reader has to expect
  * that an entry is gone. What was cut before stays away. Any thread.
  */
 public final class LogHolds {

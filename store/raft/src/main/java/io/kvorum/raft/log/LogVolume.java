@@ -11,8 +11,13 @@ import java.util.function.LongSupplier;
  * @param nearlyFull whether files that a checkpoint covers must be deleted although the options or
  *     a hold would keep them; must be cheap
  * @param checkpointIndex the index of the newest checkpoint that is durable
+ * @param heldBytesMax how many bytes of files behind a checkpoint the {@link LogHolds} may keep now
  */
 public record LogVolume(
-    long checkpointBytes, BooleanSupplier nearlyFull, LongSupplier checkpointIndex) {
-  public static final LogVolume UNLIMITED = new LogVolume(Long.MAX_VALUE, () -> false, () -> 0);
+    long checkpointBytes,
+    BooleanSupplier nearlyFull,
+    LongSupplier checkpointIndex,
+    LongSupplier heldBytesMax) {
+  public static final LogVolume UNLIMITED =
+      new LogVolume(Long.MAX_VALUE, () -> false, () -> 0, () -> Long.MAX_VALUE);
 }

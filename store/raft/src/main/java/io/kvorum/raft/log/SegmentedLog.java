@@ -276,10 +276,10 @@ public final class SegmentedLog implements LogView, AutoCloseable {
    * @throws IllegalArgumentException above {@link #durableIndex}
    */
   public void cut(long checkpointIndex) {
-    cut(checkpointIndex, nearlyFull());
+    cut(checkpointIndex, nearlyFull(), volume.heldBytesMax().getAsLong() / options.segmentBytes());
   }
 
-  private synchronized void cut(long checkpointIndex, boolean nearlyFull) {
+  private synchronized void cut(long checkpointIndex, boolean nearlyFull, long heldFilesMax) {
     if (checkpointIndex > durableIndex) {
       throw new IllegalArgumentException("a checkpoint at " + checkpointIndex + " is ahead of the durable log, which ends at " + durableIndex);
     }
@@ -290,7 +290,7 @@ public final class SegmentedLog implements LogView, AutoCloseable {
     // Whoever retains a single file wants the WAL to be small.
     spares.keepSurplus(kept > 1);
     while (kept > 0 && covered > kept) {
-      if (covered <= options.heldFiles() && index.lastIndexUpTo(segments.getFirst().sequence(), Long.MAX_VALUE) >= held) {
+      if (covered <= heldFilesMax && index.lastIndexUpTo(segments.getFirst().sequence(), Long.MAX_VALUE) >= held) {
         break;
       }
       retireOldest();

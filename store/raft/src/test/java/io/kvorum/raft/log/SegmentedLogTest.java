@@ -219,7 +219,7 @@ class SegmentedLogTest {
   void aNearlyFullVolumeTakesBackEveryFileBehindTheDurableCheckpoint() throws Exception {
     AtomicBoolean nearlyFull = new AtomicBoolean();
     LogOptions keepAll = SMALL.withRetention(0, 1_000);
-    try (SegmentedLog log = SegmentedLog.open(directory, keepAll, new LogVolume(Long.MAX_VALUE, nearlyFull::get, () -> 300));
+    try (SegmentedLog log = SegmentedLog.open(directory, keepAll, new LogVolume(Long.MAX_VALUE, nearlyFull::get, () -> 300, () -> Long.MAX_VALUE));
         LogHolds.Hold _ = log.holds().hold(1)) {
       for (int i = 1; i <= 400; i += 10) {
         log.append(new HardState(1, 0, i - 1), entries(1, i, i + 9, 300));
@@ -268,8 +268,9 @@ class SegmentedLogTest {
 
   @Test
   void whatIsHeldStaysReadableWithinTheBound() throws Exception {
-    LogOptions options = SMALL.withRetention(2, 20).withHeldFiles(6);
-    try (SegmentedLog log = SegmentedLog.open(directory, options);
+    LogOptions options = SMALL.withRetention(2, 20);
+    LogVolume volume = new LogVolume(Long.MAX_VALUE, () -> false, () -> 0, () -> 6L * options.segmentBytes());
+    try (SegmentedLog log = SegmentedLog.open(directory, options, volume);
         LogHolds.Hold hold = log.holds().hold(31)) {
       write(log, 1, 90);
       log.cut(90);
@@ -284,6 +285,21 @@ class SegmentedLogTest {
       log.cut(600);
       assertThat(log.firstIndex()).isEqualTo(581);
       assertThat(log.files()).hasSizeLessThan(5);
+    }
+  }
+
+  @Test
+  void aHoldKeepsAnyNumberOfFilesOnALargeVolume() throws Exception {
+    try (SegmentedLog log = SegmentedLog.open(directory, SMALL.withRetention(2, 20));
+        LogHolds.Hold _ = log.holds().hold(31)) {
+      for (int i = 1; i <= 1_500; i += 10) {
+        log.append(new HardState(1, 0, i - 1), entries(1, i, i + 9, 300));
+        log.sync();
+        log.cut(i + 9);
+      }
+      assertThat(log.firstIndex()).isEqualTo(31);
+      assertThat(log.files()).hasSizeGreaterThan(20);
+      assertThat(all(log)).hasSize(1_470);
     }
   }
 

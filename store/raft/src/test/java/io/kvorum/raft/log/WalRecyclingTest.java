@@ -28,7 +28,8 @@ class WalRecyclingTest {
 
   @TempDir Path directory;
   private final AtomicBoolean nearlyFull = new AtomicBoolean();
-  private final LogVolume volume = new LogVolume(Long.MAX_VALUE, nearlyFull::get, () -> 0);
+  private final LogVolume volume =
+      new LogVolume(Long.MAX_VALUE, nearlyFull::get, () -> 0, () -> Long.MAX_VALUE);
   private long last;
 
   @Test
