@@ -11,6 +11,9 @@ import io.kvorum.raft.RaftStatus;
  *   <li>SNAPSHOT: the follower needs entries that were cut; nothing is sent until the transfer is reported or the follower turns out to
  *       have caught up.
  * </ol>
+ *
+ * <p>From the start of a snapshot until the follower has caught up, the leader keeps the entries that it will need next ({@link #firstNeeded}).
+ * Otherwise steady writes could make it need one snapshot after another.
  */
 final class Progress {
   enum State {
@@ -19,12 +22,18 @@ final class Progress {
     SNAPSHOT
   }
 
+  /** A follower that is catching up keeps its entries through this many election timeouts of silence. */
+  static final int SILENT_CHECKS_MAX = 60;
+
   final long id;
   private final Window window;
   private State state = State.PROBE;
   private long match;
   private long next;
   private long pendingSnapshot;
+  /** The index of the snapshot that the follower is catching up from, 0 for none. */
+  private long catchesUpFrom;
+  private int silentChecks;
   private boolean probeSent;
   private RaftStatus.FollowerProgress picture;
   boolean recentlyActive;
@@ -142,6 +151,7 @@ final class Progress {
   void toSnapshot(long index) {
     state = State.SNAPSHOT;
     pendingSnapshot = index;
+    catchesUpFrom = index;
     window.clear();
     picture = null;
   }
@@ -149,8 +159,22 @@ final class Progress {
   /** The transfer ended; what comes next waits for the follower's answer or the next heartbeat. */
   void snapshotEnded(boolean installed) {
     if (state == State.SNAPSHOT) {
+      catchesUpFrom = installed ? catchesUpFrom : 0;
       toProbe(installed ? Math.max(match, pendingSnapshot) + 1 : match + 1);
       probeSent = true;
+    }
+  }
+
+  /** The first entry that the leader should keep for this follower, {@link Long#MAX_VALUE} unless it is catching up. */
+  long firstNeeded() {
+    return catchesUpFrom == 0 ? Long.MAX_VALUE : Math.max(match, catchesUpFrom) + 1;
+  }
+
+  /** Called once per election timeout. Catching up ends when the follower has all committed entries, or seems to be gone. */
+  void checkCatchUp(long commit) {
+    silentChecks = recentlyActive || state == State.SNAPSHOT ? 0 : silentChecks + 1;
+    if (match >= commit || silentChecks > SILENT_CHECKS_MAX) {
+      catchesUpFrom = 0;
     }
   }
 

@@ -263,6 +263,11 @@ public final class RaftCore {
     }
   }
 
+  /** The first entry that a follower needs to catch up after a snapshot, {@link Long#MAX_VALUE} for none. The log should not be cut beyond it. */
+  public long firstNeeded() {
+    return parts.replication.firstNeeded();
+  }
+
   public boolean hasReady() {
     flush();
     return install != null

@@ -313,10 +313,15 @@ final class Replication {
       if (p.recentlyActive && membership.isVoter(p.id)) {
         active++;
       }
+      p.checkCatchUp(parts.log.commit());
       p.recentlyActive = false;
     }
     picturesStale = true;
     return active >= membership.quorum();
+  }
+
+  long firstNeeded() {
+    return Arrays.stream(followers).mapToLong(Progress::firstNeeded).min().orElse(Long.MAX_VALUE);
   }
 
   void unreachable(long id) {

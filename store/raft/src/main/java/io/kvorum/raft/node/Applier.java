@@ -7,6 +7,7 @@ import io.kvorum.raft.MembershipChange;
 import io.kvorum.raft.SnapshotMeta;
 import io.kvorum.raft.Stall.Operation;
 import io.kvorum.raft.core.RaftCore;
+import io.kvorum.raft.log.LogHolds;
 import io.kvorum.raft.log.SegmentedLog;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -39,6 +40,7 @@ final class Applier {
   private final CheckpointTimer timer;
   private final CoreLock lock;
   private final OperationTracker activity;
+  private final LogHolds.Hold catchUp;
   private List<Entry> queued = List.of();
 
   /** The queue is a copy that may be added to; usually it is the core's own list. */
@@ -76,6 +78,7 @@ final class Applier {
     this.id = id;
     this.core = core;
     this.log = log;
+    this.catchUp = log.holds().hold(Long.MAX_VALUE);
     this.machine = machine;
     this.time = time;
     this.failPoint = failPoint;
@@ -232,6 +235,7 @@ final class Applier {
     bytesSinceCut = 0;
     if (snapshots.newest.index() > cut) {
       cut = snapshots.newest.index();
+      catchUp.moveTo(core.firstNeeded());
       log.cut(cut);
     }
   }

@@ -24,6 +24,40 @@ class ProgressTest {
   }
 
   @Test
+  void entriesAreKeptFromTheStartOfASnapshotUntilTheFollowerHasCaughtUp() {
+    Progress p = replicating(3, 1_000);
+    assertThat(p.firstNeeded()).isEqualTo(Long.MAX_VALUE);
+    p.toSnapshot(100);
+    for (int i = 0; i < 2 * Progress.SILENT_CHECKS_MAX; i++) {
+      p.checkCatchUp(500);
+    }
+    p.snapshotEnded(true);
+    assertThat(p.firstNeeded()).as("a follower is silent while it installs").isEqualTo(101);
+    p.matched(300, 101);
+    p.checkCatchUp(500);
+    assertThat(p.firstNeeded()).isEqualTo(301);
+    p.matched(500, 101);
+    p.checkCatchUp(500);
+    assertThat(p.firstNeeded()).isEqualTo(Long.MAX_VALUE);
+  }
+
+  @Test
+  void noEntriesAreKeptAfterAFailedTransferOrForAFollowerThatIsGone() {
+    Progress p = replicating(3, 1_000);
+    p.toSnapshot(100);
+    p.snapshotEnded(false);
+    assertThat(p.firstNeeded()).isEqualTo(Long.MAX_VALUE);
+    p.toSnapshot(200);
+    p.snapshotEnded(true);
+    for (int i = 0; i < Progress.SILENT_CHECKS_MAX; i++) {
+      p.checkCatchUp(500);
+    }
+    assertThat(p.firstNeeded()).isEqualTo(201);
+    p.checkCatchUp(500);
+    assertThat(p.firstNeeded()).isEqualTo(Long.MAX_VALUE);
+  }
+
+  @Test
   void theWindowIsBoundedInMessagesAndBytes() {
     Progress p = replicating(3, 1_000);
     p.sent(1, 1, 10);
