@@ -267,7 +267,7 @@ func (w *world) round(f fault, only string) (string, error) {
 
 // atInstall tells the points that are only met by a member that receives a snapshot.
 func atInstall(point string) bool {
-	for _, part := range []string{"install", "after-reset", "chunk-written", "offer-received", "before-sync"} {
+	for _, part := range []string{"install", "after-reset", "chunk-written", "offer-received", "receipt", "before-sync"} {
 		if strings.Contains(point, part) && point != "raft.log.before-sync" {
 			return true
 		}

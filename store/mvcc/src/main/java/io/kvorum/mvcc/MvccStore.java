@@ -124,11 +124,11 @@ public interface MvccStore extends AutoCloseable {
   /** The newest checkpoint's files, pinned until closed. Any thread. */
   SnapshotFiles snapshot();
 
-  /** Names among the offered ones whose content this store does not have. Any thread. */
-  List<String> missing(List<SnapshotFiles.Entry> offered);
+  /** Begins an attempt to receive a snapshot. The previous attempt must be closed, and its install must not be pending. Any thread. */
+  IncomingSnapshot receive(List<SnapshotFiles.Entry> offered);
 
   /**
-   * Replaces the whole state by a received snapshot: the directory holds its manifest and the files that {@link #missing} named. Durable when it
+   * Replaces the whole state by a snapshot: the directory holds all its files, or what {@link IncomingSnapshot#finish} has written. Durable when it
    * returns; a crash before leaves the old state whole, one after it the new. Publishes. Apply thread only.
    *
    * @throws StoreCorruptException if a file does not match its checksum; the old state stays

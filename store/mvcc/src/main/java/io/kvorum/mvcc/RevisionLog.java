@@ -169,8 +169,8 @@ public interface RevisionLog extends AutoCloseable {
   /** The newest checkpoint's files, pinned until closed; its checkpoint is that manifest. Any thread. */
   SnapshotFiles snapshot();
 
-  /** Names among the offered ones whose content this log does not have. What it has stays until the next call, for the install that follows. Any thread. */
-  List<String> missing(List<SnapshotFiles.Entry> offered);
+  /** Begins an attempt to receive a snapshot. The previous attempt must be closed, and its install must not be pending. Any thread. */
+  IncomingSnapshot receive(List<SnapshotFiles.Entry> offered);
 
   /**
    * Replaces all segments and the manifest by a received snapshot, durably and atomically; afterwards {@link #manifest} and {@link #view} show it. Views

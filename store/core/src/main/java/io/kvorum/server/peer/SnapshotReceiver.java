@@ -7,9 +7,11 @@ import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.mvcc.IncomingSnapshot;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.SnapshotFiles;
 import io.kvorum.mvcc.WorkStep;
+import io.kvorum.mvcc.segment.NoSpaceException;
 import io.kvorum.protocol.internal.PeerGrpc;
 import io.kvorum.protocol.internal.SnapshotChunk;
 import io.kvorum.protocol.internal.SnapshotFile;
@@ -19,35 +21,41 @@ import io.kvorum.protocol.internal.SnapshotReply;
 import io.kvorum.raft.FailPoint;
 import io.kvorum.raft.Message;
 import io.kvorum.raft.node.RaftNode;
+import io.kvorum.server.base.FileTrees;
 import io.kvorum.server.base.WorkProgress;
 import io.kvorum.server.base.WorkProgress.Activity;
 import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.logging.Log;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Receives snapshots, one at a time: a new offer ends the transfer before it (the sender has given up, or there is a new leader). All disk work is
  * done on one thread; eight chunks at most are on their way to it.
  *
  * <ol>
- *   <li>Offer: ask the store which files it lacks, keep what an interrupted transfer left complete, answer with the rest.
- *   <li>Chunks: written in order; each finished file is checked against its checksum and forced.
- *   <li>Done: force the directory, hand it to consensus, which installs or deletes it; answer with the outcome.
+ *   <li>Offer: answer with the files that the store still needs. While an earlier snapshot is being installed, the offer is refused.
+ *   <li>Chunks: the store turns them into segments, which it keeps for later attempts, also across a restart.
+ *   <li>Done: the store describes the new state in a directory. Hand that to consensus, which installs or deletes it; answer with the outcome.
  * </ol>
  *
- * <p>A crash before the installation leaves a directory that the next start deletes.
+ * <p>A refusal that an immediate retry would only repeat, such as a full disk, has the status RESOURCE_EXHAUSTED.
  */
 public final class SnapshotReceiver implements AutoCloseable {
   private static final Log LOG = Log.of(SnapshotReceiver.class);
   private static final int CHUNKS_AHEAD = 8;
+  private static final long CLOSE_SECONDS = 5;
+  private static final String DIRECTORY_PREFIX = "incoming-";
 
   private final Path memberDirectory;
   private final MvccStore store;
@@ -59,7 +67,7 @@ public final class SnapshotReceiver implements AutoCloseable {
 
   // Used by the disk thread alone.
   private Transfer current;
-  private IncomingFiles kept;
+  private boolean installing;
   private long directories;
 
   /** The most bytes that were here in this leader's term, since the last installation. A transfer that fails and starts over advances only beyond them. */
@@ -78,7 +86,11 @@ public final class SnapshotReceiver implements AutoCloseable {
     this.store = store;
     this.node = node;
     this.failPoint = failPoint;
-    IncomingFiles.deleteLeftovers(memberDirectory);
+    try (Stream<Path> entries = Files.list(memberDirectory)) {
+      for (Path leftover : entries.filter(path -> path.getFileName().toString().startsWith(DIRECTORY_PREFIX)).toList()) {
+        FileTrees.delete(leftover);
+      }
+    }
   }
 
   /**
@@ -140,10 +152,17 @@ public final class SnapshotReceiver implements AutoCloseable {
     }
   }
 
-  /** Ends what is under way. */
+  /** Ends what is under way and waits for it, five seconds at most; to be called before the store is closed. */
   @Override
   public void close() {
     disk.shutdownNow();
+    try {
+      if (disk.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS) && current != null) {
+        current.end(Status.CANCELLED);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   private final class Transfer implements StreamObserver<SnapshotPart> {
@@ -152,6 +171,8 @@ public final class SnapshotReceiver implements AutoCloseable {
     private final PeerMeter.Transfers transfers;
     private final long began;
     private Message message;
+    private IncomingSnapshot incoming;
+    private Map<String, Long> lengths = Map.of();
     private boolean ended;
     private long presentBytes;
 
@@ -188,14 +209,23 @@ public final class SnapshotReceiver implements AutoCloseable {
           case DONE -> done();
           case PART_NOT_SET -> throw new IOException("unknown part of a snapshot");
         }
-        out.request(1);
+        if (!ended) {
+          out.request(1);
+        }
       } catch (IOException | RuntimeException e) {
         LOG.warn("failed to receive database snapshot", "remote-peer-id", MemberIds.hex(from), "error", String.valueOf(e.getMessage()));
-        end(Status.ABORTED.withDescription(String.valueOf(e.getMessage())));
+        end((e instanceof NoSpaceException ? Status.RESOURCE_EXHAUSTED : Status.ABORTED).withDescription(String.valueOf(e.getMessage())));
       }
     }
 
     private void offer(SnapshotOffer offer) throws IOException {
+      if (installing) {
+        end(Status.RESOURCE_EXHAUSTED.withDescription("the member is still installing the previous snapshot"));
+        return;
+      }
+      if (current == this) {
+        throw new IOException("received a second offer in one transfer");
+      }
       if (current != null) {
         current.end(Status.ABORTED.withDescription("the sender has started another snapshot"));
       }
@@ -206,12 +236,10 @@ public final class SnapshotReceiver implements AutoCloseable {
       failPoint.reached("peer.snapshot.offer-received");
       current = this;
       progress.enter(Activity.RECEIVING_SNAPSHOT);
-      if (kept == null) {
-        kept = new IncomingFiles(memberDirectory.resolve("incoming-" + ++directories), failPoint);
-      }
       List<SnapshotFiles.Entry> offered = offer.getFilesList().stream().map(Transfer::entry).toList();
-      var missing = store.missing(offered).stream().collect(Collectors.toSet());
-      List<SnapshotFiles.Entry> wanted = kept.expect(offered.stream().filter(e -> missing.contains(e.name())).toList());
+      incoming = store.receive(offered);
+      List<SnapshotFiles.Entry> wanted = incoming.wanted();
+      lengths = wanted.stream().collect(Collectors.toMap(SnapshotFiles.Entry::name, SnapshotFiles.Entry::length));
       if (message.term() != mostBytesTerm) {
         mostBytesTerm = message.term();
         mostBytes = 0;
@@ -237,10 +265,14 @@ public final class SnapshotReceiver implements AutoCloseable {
     }
 
     private void chunk(SnapshotChunk chunk) throws IOException {
-      if (current != this) {
-        throw new IOException("received a chunk before the offer");
+      if (incoming == null) {
+        throw new IOException("received a chunk before the offer or after the end");
       }
-      kept.write(chunk.getName(), chunk.getOffset(), chunk.getData().asReadOnlyByteBuffer());
+      if (chunk.getOffset() + chunk.getData().size() == lengths.getOrDefault(chunk.getName(), -1L)) {
+        failPoint.reached("peer.snapshot.before-sync");
+      }
+      incoming.write(chunk.getName(), chunk.getOffset(), chunk.getData().asReadOnlyByteBuffer());
+      failPoint.reached("peer.snapshot.chunk-written");
       presentBytes += chunk.getData().size();
       if (presentBytes > mostBytes) {
         progress.advance(WorkStep.DOWNLOAD, presentBytes - mostBytes);
@@ -249,16 +281,20 @@ public final class SnapshotReceiver implements AutoCloseable {
     }
 
     private void done() throws IOException {
-      if (current != this) {
-        throw new IOException("received the end of the snapshot before the offer");
+      if (incoming == null) {
+        throw new IOException("received the end of the snapshot before the offer or twice");
       }
-      if (!kept.seal()) {
-        throw new IOException("received the end of the snapshot, but files are missing");
+      Path directory = Files.createDirectory(memberDirectory.resolve(DIRECTORY_PREFIX + ++directories));
+      try {
+        incoming.finish(directory);
+      } catch (IOException | RuntimeException e) {
+        FileTrees.delete(directory);
+        throw e;
       }
-      Path directory = kept.directory();
       // From here on the directory belongs to consensus.
-      kept = null;
+      closeIncoming();
       failPoint.reached("peer.snapshot.before-install");
+      installing = true;
       progress.enter(Activity.INSTALLING_SNAPSHOT);
       node.receiveSnapshot(message, directory).whenComplete((installed, failure) -> run(() -> answer(failure == null && installed)));
       endWhenStuck();
@@ -274,6 +310,7 @@ public final class SnapshotReceiver implements AutoCloseable {
     }
 
     private void answer(boolean installed) {
+      installing = false;
       progress.leave(Activity.INSTALLING_SNAPSHOT);
       if (installed) {
         mostBytes = 0;
@@ -303,13 +340,14 @@ public final class SnapshotReceiver implements AutoCloseable {
       if (current == this) {
         current = null;
         progress.leave(Activity.RECEIVING_SNAPSHOT);
-        try {
-          if (kept != null) {
-            kept.closeFile();
-          }
-        } catch (IOException e) {
-          LOG.warn("failed to close a received file", "error", e.getMessage());
-        }
+      }
+      closeIncoming();
+    }
+
+    private void closeIncoming() {
+      if (incoming != null) {
+        incoming.close();
+        incoming = null;
       }
     }
   }

@@ -7,6 +7,7 @@ import io.grpc.CallOptions;
 import io.grpc.ClientInterceptors;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
@@ -40,6 +41,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
@@ -63,6 +65,9 @@ public final class SnapshotSender implements Consumer<Message>, AutoCloseable {
 
   /** A receiver ends an installation that does not advance. This rate only bounds the wait for one that cannot, such as an older release. */
   private static final long INSTALL_BYTES_PER_SECOND_MIN = 256 << 10;
+
+  /** The pause after a member has refused a snapshot for a lasting reason, such as a full disk. */
+  private static final long REFUSED_PAUSE_MILLIS = 2_000;
 
   private static final long CLOSE_MILLIS = 2_000;
 
@@ -125,6 +130,9 @@ public final class SnapshotSender implements Consumer<Message>, AutoCloseable {
       installed = transfer(message);
     } catch (IOException | StatusException | StatusRuntimeException e) {
       LOG.warn("failed to send database snapshot", "remote-peer-id", MemberIds.hex(message.to()), "error", String.valueOf(e.getMessage()));
+      if (Status.fromThrowable(e).getCode() == Status.Code.RESOURCE_EXHAUSTED) {
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(REFUSED_PAUSE_MILLIS));
+      }
     } catch (TimeoutException e) {
       LOG.warn("failed to send database snapshot", "remote-peer-id", MemberIds.hex(message.to()), "error", "the member stopped responding during the transfer; check its log and its disk");
     } catch (InterruptedException e) {

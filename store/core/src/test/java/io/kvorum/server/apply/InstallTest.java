@@ -64,14 +64,11 @@ class InstallTest {
     }
   }
 
-  private Path receive(MvccStore from, MvccStore to) throws IOException {
+  private Path receive(MvccStore from) throws IOException {
     Path received = Files.createDirectories(directory.resolve("received"));
     try (SnapshotFiles files = from.snapshot()) {
-      List<String> missing = to.missing(files.entries());
       for (SnapshotFiles.Entry entry : files.entries()) {
-        if (missing.contains(entry.name())) {
-          copy(files, entry, received.resolve(entry.name()));
-        }
+        copy(files, entry, received.resolve(entry.name()));
       }
     }
     return received;
@@ -108,7 +105,7 @@ class InstallTest {
       sender.machine.checkpoint(meta);
       DirectLog receiver = member(behind);
       run(receiver, 8, 100);
-      receiver.machine.install(meta, receive(ahead, behind));
+      receiver.machine.install(meta, receive(ahead));
       assertThat(replaced).containsExactly(ahead.revision());
       assertThat(receiver.machine.appliedIndex()).isEqualTo(meta.index());
       assertThat(receiver.machine.state()).isEqualTo(sender.machine.state());
@@ -140,7 +137,7 @@ class InstallTest {
             }
           });
 
-      receiver.machine.install(meta, receive(ahead, behind));
+      receiver.machine.install(meta, receive(ahead));
 
       assertThat(readableAtTheChange).containsExactly(1L);
       assertThat(behind.revision()).isEqualTo(2);
@@ -155,7 +152,7 @@ class InstallTest {
       sender.call(log(put("a", "1")));
       sender.machine.checkpoint(new SnapshotMeta(1, 1, Membership.EMPTY));
       DirectLog receiver = member(behind);
-      Path received = receive(ahead, behind);
+      Path received = receive(ahead);
       assertThatThrownBy(() -> receiver.machine.install(new SnapshotMeta(2, 1, Membership.EMPTY), received)).isInstanceOf(IllegalStateException.class);
     }
   }

@@ -1,6 +1,7 @@
 package io.kvorum.server.apply;
 
 import io.kvorum.mvcc.Change;
+import io.kvorum.mvcc.IncomingSnapshot;
 import io.kvorum.mvcc.KeySizes;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.RangeQuery;
@@ -146,7 +147,7 @@ public final class ModelStore implements MvccStore {
   }
 
   @Override
-  public List<String> missing(List<SnapshotFiles.Entry> offered) {
+  public IncomingSnapshot receive(List<SnapshotFiles.Entry> offered) {
     throw new UnsupportedOperationException();
   }
 

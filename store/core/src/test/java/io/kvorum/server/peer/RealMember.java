@@ -7,6 +7,7 @@ import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.store.VersionedStore;
+import io.kvorum.protocol.etcdserverpb.CompactionRequest;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.internal.LogRequest;
@@ -65,15 +66,21 @@ final class RealMember implements AutoCloseable {
   final AtomicInteger removals = new AtomicInteger();
   private final EventLoopGroup loop = new NioEventLoopGroup(1);
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().daemon().factory());
+  private final WorkProgress progress = new WorkProgress(System::nanoTime, point -> {});
   private final SnapshotReceiver receiver;
   private final SnapshotSender sender;
   private final Server server;
 
   RealMember(Genesis genesis, int port, Path directory) throws IOException {
+    this(genesis, port, directory, FailPoint.NONE);
+  }
+
+  /** @param failPoint is reached by the store and by the receiver of snapshots */
+  RealMember(Genesis genesis, int port, Path directory, FailPoint failPoint) throws IOException {
     this.id = genesis.memberId();
     Limits limits = new Limits(1_572_864, 128, 50, 500, 0, 600_000);
     Files.createDirectories(directory);
-    store = VersionedStore.open(directory.resolve("store"), new MvccOptions(0, false, MvccOptions.DEFAULT.failPoint()));
+    store = VersionedStore.open(directory.resolve("store"), new MvccOptions(0, false, failPoint::reached));
     SegmentedLog log = SegmentedLog.open(directory.resolve("log"), LogOptions.defaults().withSegmentBytes(32 << 10, 64 << 10).withRetention(1, 10));
     members = new Members(genesis);
     PendingCalls calls = new PendingCalls(id, System.currentTimeMillis(), System::nanoTime, limits);
@@ -88,7 +95,7 @@ final class RealMember implements AutoCloseable {
             RaftConfig.defaults(id), DriverOptions.of(100, 1_000), log, start, checkpointingOften(machine), transport, TimeSource.SYSTEM,
             bound -> ThreadLocalRandom.current().nextInt(bound), FailPoint.NONE);
     proposals = new LogProposals(id, node, calls, new SpaceQuota(new WalBacklog(() -> false, System::nanoTime), id, store, store::spaceLow, alarms, limits::quotaBytes, lease -> 0), limits, timer).start();
-    receiver = new SnapshotReceiver(directory, store, node, FailPoint.NONE, new WorkProgress(System::nanoTime, point -> {}));
+    receiver = new SnapshotReceiver(directory, store, node, failPoint, progress);
     PeerService service = new PeerService(self, members, transport, node, receiver, null, null, null, (chain, index) -> {});
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", port))
@@ -133,6 +140,17 @@ final class RealMember implements AutoCloseable {
                     .setValue(com.google.protobuf.ByteString.copyFrom(value))),
         completing(done));
     return done;
+  }
+
+  CompletableFuture<Object> compact() {
+    CompletableFuture<Object> done = new CompletableFuture<>();
+    proposals.propose(LogRequest.newBuilder().setCompaction(CompactionRequest.newBuilder().setRevision(store.revision())), completing(done));
+    return done;
+  }
+
+  /** The bytes of snapshots that have arrived since the start. */
+  long downloadedBytes() {
+    return progress.sample().workBytes();
   }
 
   CompletableFuture<Object> change(MembershipChange.Kind kind, long member, String... urls) {

@@ -5,6 +5,7 @@ import static io.kvorum.server.peer.TestPeer.await;
 import static io.kvorum.server.peer.TestPeer.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.mvcc.WorkStep;
 import io.kvorum.raft.FailPoint;
 import io.kvorum.raft.Membership;
 import io.kvorum.raft.Message;
@@ -129,44 +130,6 @@ class SnapshotTransferTest {
   }
 
   @Test
-  void anInterruptedTransferGoesOnWithTheFilesThatAreMissingStill() throws Exception {
-    source.files.put("a-first", random(1, 2 * MEBIBYTE));
-    source.files.put("b-second", random(2, 2 * MEBIBYTE));
-    start();
-    AtomicInteger chunks = new AtomicInteger();
-    senderPoint.set(
-        point -> {
-          if (point.equals("peer.snapshot.chunk-sent") && chunks.incrementAndGet() == 10) {
-            throw new IllegalStateException("the sender dies");
-          }
-        });
-    announce();
-    awaitReports(1);
-    assertThat(one.node.snapshotReports).containsExactly(false);
-    assertThat(two.node.snapshotMessages).isEmpty();
-
-    senderPoint.set(FailPoint.NONE);
-    AtomicInteger again = new AtomicInteger();
-    receiverPoint.set(
-        point -> {
-          // Chunks of the first transfer may still be written before the second offer.
-          switch (point) {
-            case "peer.snapshot.offer-received" -> again.set(0);
-            case "peer.snapshot.chunk-written" -> again.incrementAndGet();
-            default -> {}
-          }
-        });
-    announce();
-    awaitReports(2);
-
-    assertThat(one.node.snapshotReports).containsExactly(false, true);
-    assertThat(again).as("only the second file is sent again").hasValue(2 * MEBIBYTE / SnapshotSender.CHUNK_BYTES);
-    Path received = two.node.snapshotDirectories.getFirst();
-    assertThat(Files.readAllBytes(received.resolve("a-first"))).isEqualTo(source.files.get("a-first"));
-    assertThat(Files.readAllBytes(received.resolve("b-second"))).isEqualTo(source.files.get("b-second"));
-  }
-
-  @Test
   void aTransferThatAlwaysFailsAtTheSamePlaceAdvancesOnlyOnce() throws Exception {
     source.files.put("a", random(1, 2 * MEBIBYTE));
     start();
@@ -208,6 +171,28 @@ class SnapshotTransferTest {
     assertThat(one.node.snapshotReports).containsExactly(false);
   }
 
+  @Test
+  void aNewOfferDoesNotDisturbAPendingInstallation() throws Exception {
+    source.files.put("a", random(1, 10));
+    start();
+    two.node.installation = new CompletableFuture<>();
+    announce();
+    await("handed to consensus", () -> two.node.snapshotMessages.size() == 1);
+    two.progress.sample();
+    two.nanos.addAndGet(WorkProgress.STUCK_AFTER.toNanos());
+    awaitReports(1);
+    two.progress.advance(WorkStep.INDEX, 1);
+
+    announce();
+    awaitReports(2);
+    assertThat(target.chunks).hasValue(1);
+
+    two.node.installation.complete(true);
+    announce();
+    awaitReports(3);
+    assertThat(one.node.snapshotReports).containsExactly(false, false, true);
+  }
+
   private static FailPoint afterTheFirstChunk(CountDownLatch until) {
     return point -> {
       if (point.equals("peer.snapshot.chunk-sent")) {
@@ -227,7 +212,7 @@ class SnapshotTransferTest {
     CountDownLatch gone = new CountDownLatch(1);
     senderPoint.set(afterTheFirstChunk(gone));
     announce();
-    await("under way", () -> Files.exists(directory.resolve("two/incoming-1/a")));
+    await("under way", () -> target.chunks.get() > 0);
 
     two.stopServing();
     gone.countDown();
@@ -252,6 +237,8 @@ class SnapshotTransferTest {
 
     assertThat(one.node.snapshotReports).containsExactly(false);
     assertThat(two.node.snapshotMessages).isEmpty();
+    assertThat(namesIn(directory.resolve("two"))).isEmpty();
+    await("the attempt is closed", () -> target.open.get() == 0);
     source.damaged = false;
     announce();
     awaitReports(2);
@@ -288,19 +275,6 @@ class SnapshotTransferTest {
   }
 
   @Test
-  void filesCannotLeaveTheirDirectory() throws Exception {
-    source.files.put("../escaped", random(1, 10));
-    start();
-
-    announce();
-    awaitReports(1);
-
-    assertThat(one.node.snapshotReports).containsExactly(false);
-    assertThat(directory.resolve("two/escaped")).doesNotExist();
-    assertThat(directory.resolve("escaped")).doesNotExist();
-  }
-
-  @Test
   void oneTransferAtATime() throws Exception {
     source.files.put("a", random(1, 2 * MEBIBYTE));
     start();
@@ -325,7 +299,7 @@ class SnapshotTransferTest {
     start();
     senderPoint.set(afterTheFirstChunk(new CountDownLatch(1)));
     announce();
-    await("under way", () -> Files.exists(directory.resolve("two/incoming-1/a")));
+    await("under way", () -> target.chunks.get() > 0);
 
     one.close();
 

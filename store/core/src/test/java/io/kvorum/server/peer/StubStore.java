@@ -1,5 +1,6 @@
 package io.kvorum.server.peer;
 
+import io.kvorum.mvcc.IncomingSnapshot;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.SnapshotFiles;
 import io.kvorum.protocol.internal.MachineState;
@@ -7,7 +8,7 @@ import io.kvorum.protocol.internal.StoredMember;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
+import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +22,7 @@ final class StubStore {
   final Map<String, byte[]> files = new TreeMap<>();
   final Set<String> present = new HashSet<>();
   final AtomicInteger open = new AtomicInteger();
+  final AtomicInteger chunks = new AtomicInteger();
   volatile long index = 7;
   volatile boolean damaged;
 
@@ -36,20 +38,47 @@ final class StubStore {
                     open.incrementAndGet();
                     yield new Files();
                   }
-                  case "missing" -> missing(arguments[0]);
+                  case "receive" -> new Incoming((List<?>) arguments[0]);
                   default -> throw new UnsupportedOperationException(method.getName());
                 });
   }
 
-  private List<String> missing(Object offered) {
-    List<String> names = new ArrayList<>();
-    for (Object entry : (List<?>) offered) {
-      String name = ((SnapshotFiles.Entry) entry).name();
-      if (!present.contains(name)) {
-        names.add(name);
+  /** Collects the files that are not present, and writes them out at the end. */
+  private final class Incoming implements IncomingSnapshot {
+    private final List<SnapshotFiles.Entry> wanted;
+    private final Map<String, ByteBuffer> arrived = new TreeMap<>();
+
+    Incoming(List<?> offered) {
+      wanted = offered.stream().map(SnapshotFiles.Entry.class::cast).filter(entry -> !present.contains(entry.name())).toList();
+      wanted.forEach(entry -> arrived.put(entry.name(), ByteBuffer.allocate((int) entry.length())));
+      open.incrementAndGet();
+    }
+
+    @Override
+    public List<SnapshotFiles.Entry> wanted() {
+      return wanted;
+    }
+
+    @Override
+    public void write(String name, long offset, ByteBuffer data) {
+      arrived.get(name).position((int) offset).put(data);
+      chunks.incrementAndGet();
+    }
+
+    @Override
+    public void finish(Path directory) throws IOException {
+      for (SnapshotFiles.Entry entry : wanted) {
+        if (crc(arrived.get(entry.name()).array()) != entry.crc32c()) {
+          throw new IOException("checksum mismatch");
+        }
+        java.nio.file.Files.write(directory.resolve(entry.name()), arrived.get(entry.name()).array());
       }
     }
-    return names;
+
+    @Override
+    public void close() {
+      open.decrementAndGet();
+    }
   }
 
   private static StoredMember member(long id, boolean learner) {

@@ -31,7 +31,13 @@ public final class FailPoints {
   /** Readers use the rewritten segment, the durable manifest names the old ones. */
   public static final String REWRITE_AFTER_SWAP = "mvcc.rewrite.after-swap";
 
-  /** A received segment is rebuilt and sealed; called once for each. */
+  /** A stream of a snapshot has arrived, and its segment is sealed. It has no receipt yet. */
+  public static final String RECEIVE_BEFORE_RECEIPT = "mvcc.receive.before-receipt";
+
+  /** The stream has its receipt, so a restart keeps it. */
+  public static final String RECEIVE_AFTER_RECEIPT = "mvcc.receive.after-receipt";
+
+  /** A segment of the snapshot is here and sealed; called once for each. */
   public static final String INSTALL_SEGMENT = "mvcc.install.segment";
 
   /** All received segments are rebuilt, the old manifest rules. */
@@ -40,6 +46,7 @@ public final class FailPoints {
   /** The new manifest rules, memory still shows the old state. */
   public static final String INSTALL_AFTER_MANIFEST = "mvcc.install.after-manifest";
 
+  /** All but the two of receiving, where a failure does not affect the store's own state. */
   public static final List<String> ALL =
       List.of(
           SEAL_BEFORE_FORCE,

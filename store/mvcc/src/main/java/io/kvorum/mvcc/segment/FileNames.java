@@ -12,6 +12,9 @@ final class FileNames {
 
   static final String SHIPPED_MANIFEST = "manifest-";
 
+  /** The manifest of a received snapshot, in terms of local segments. */
+  static final String PREPARED_MANIFEST = SHIPPED_MANIFEST + "prepared";
+
   private FileNames() {}
 
   static boolean isOurs(String name) {

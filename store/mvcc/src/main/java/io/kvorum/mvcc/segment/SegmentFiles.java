@@ -83,17 +83,30 @@ final class SegmentFiles {
    * @param between called between the steps of long work, to rest
    */
   Segment seal(ActiveSegment active, Runnable between) throws IOException {
+    endWriting(active);
+    // First, because it verifies the records: a damaged one must not become durable while the Raft log still has the original.
+    return store(active, new RecordStream(active.segment()).identity(between));
+  }
+
+  /** Seals records that were verified against this identity as they arrived. */
+  Segment sealReceived(ActiveSegment active, RecordStream.Identity identity) throws IOException {
+    endWriting(active);
+    return store(active, identity);
+  }
+
+  private void endWriting(ActiveSegment active) {
     failPoint.reached(FailPoints.SEAL_BEFORE_FORCE);
     if (compareWithChronicle) {
       active.compareWithChronicle();
     }
     active.closeMap();
+  }
+
+  private Segment store(ActiveSegment active, RecordStream.Identity identity) throws IOException {
     Segment unsealed = active.segment();
     Path data = active.file().path();
     Path side = directory.resolve("active-" + active.number() + FileNames.SIDE + FileNames.TEMPORARY);
     long dataBytes = active.usedBytes();
-    // First, because it verifies the records: a damaged one must not become durable while the Raft log still has the original.
-    RecordStream.Identity identity = new RecordStream(unsealed).identity(between);
     SideFileWriter.Written written = new SideFileWriter(active.table(), unsealed.bytes()).write(side, active.size(), active.mapBytes());
     truncateAndForce(data, dataBytes);
     failPoint.reached(FailPoints.SEAL_AFTER_FORCE);
@@ -156,6 +169,26 @@ final class SegmentFiles {
     }
   }
 
+  /** Whether both files of a segment that is not in use match their checksums. A mismatch is no damage of the store. */
+  boolean isIntact(SegmentInfo info) throws IOException {
+    Path data = directory.resolve(info.dataName());
+    Path side = directory.resolve(info.sideName());
+    try (Arena arena = Arena.ofShared()) {
+      MemorySegment sideBytes = map(side, info.sideBytes(), arena);
+      SegmentChecksums checksums = new SegmentChecksums(data, new SegmentChecksums.SideChecksum(side, sideBytes, info.sideCrc()), _ -> {});
+      checksums.verifySideFile();
+      SideFile table = new SideFile(sideBytes, side);
+      MemorySegment bytes = map(data, info.dataBytes(), arena);
+      for (int i = 0; i < table.count(); i++) {
+        checksums.verifyRecord(table, bytes, i);
+      }
+      return true;
+    } catch (StoreCorruptException | NewerFormatException unusable) {
+      LOG.log(System.Logger.Level.WARNING, "a part of a received snapshot will be fetched again: " + unusable.getMessage());
+      return false;
+    }
+  }
+
   private static MemorySegment map(Path path, long bytes, Arena arena) throws IOException {
     if (!Files.exists(path)) {
       throw new StoreCorruptException(path, "the manifest names this file and it is missing");
@@ -193,7 +226,7 @@ final class SegmentFiles {
     }
   }
 
-  private static void delete(Path path) {
+  static void delete(Path path) {
     try {
       Files.deleteIfExists(path);
     } catch (IOException e) {

@@ -69,7 +69,7 @@ final class SegmentSet {
   }
 
   /** The last segment that begins at or before a revision, -1 if there is none. One transaction may reach over a cut, so sub-revisions count. */
-  private int placeOf(long main, int sub) {
+  int placeOf(long main, int sub) {
     int low = 0;
     int high = segments.size() - 1;
     while (low <= high) {

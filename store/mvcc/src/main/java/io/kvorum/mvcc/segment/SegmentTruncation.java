@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Cuts a chain of sealed segments off at a revision. At most one segment has to be copied. */
+/** Cuts sealed segments off at a revision. At most one segment has to be copied. */
 final class SegmentTruncation {
   private SegmentTruncation() {}
 
@@ -18,7 +18,7 @@ final class SegmentTruncation {
         int count = segment.table().lowerBound(main + 1, 0);
         if (count > 0) {
           kept.add(
-              count == segment.table().count() ? segment.retain() : copy(segment, count, files));
+              count == segment.table().count() ? segment.retain() : copy(segment, 0, count, files));
         }
       }
       return kept;
@@ -30,14 +30,20 @@ final class SegmentTruncation {
     }
   }
 
-  private static Segment copy(Segment segment, int count, SegmentFiles files) throws IOException {
+  /** Returns a new segment with the records above a main revision, of which there are some. */
+  static Segment above(long main, Segment segment, SegmentFiles files) throws IOException {
+    return copy(segment, segment.table().lowerBound(main + 1, 0), segment.table().count(), files);
+  }
+
+  private static Segment copy(Segment segment, int from, int to, SegmentFiles files)
+      throws IOException {
     OffsetTable table = segment.table();
     long chunks =
-        IntStream.range(0, count).mapToLong(i -> ChunkBudget.chunksOf(table.length(i))).sum();
-    ActiveSegment target = files.create(SegmentSize.exact(chunks, count));
+        IntStream.range(from, to).mapToLong(i -> ChunkBudget.chunksOf(table.length(i))).sum();
+    ActiveSegment target = files.create(SegmentSize.exact(chunks, to - from));
     try {
       RecordCheck check = new RecordCheck();
-      for (int i = 0; i < count; i++) {
+      for (int i = from; i < to; i++) {
         byte[] encoded = check.read(segment, i, files.directory());
         target.append(
             table.main(i),

@@ -1,6 +1,7 @@
 package io.kvorum.mvcc.segment;
 
 import io.kvorum.mvcc.DiskSpace;
+import io.kvorum.mvcc.IncomingSnapshot;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.SnapshotFiles;
@@ -15,7 +16,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,11 +25,12 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * The revision log as a chain of segment files under one manifest.
  *
- * <p>Start: the manifest is read, its segments are mapped, every other file is deleted, and the caller applies its log again from the manifest's index on. There is no
+ * <p>Start: the manifest is read, its segments are mapped, every other file but the {@link ReceivedFiles} is deleted, and the caller applies its log again from the manifest's index on. There is no
  * other recovery: an active segment is never opened again.
  *
  * <p>Threads: the caller's appending thread; one that seals and writes manifests; one that allocates files and unmaps them; one that rewrites. Readers use none of
@@ -66,6 +67,7 @@ public final class SegmentedRevisionLog implements RevisionLog {
   private final ExecutorService fileThread;
   private final ExecutorService rewriteThread;
   private final Rewriter rewriter;
+  private final ReceivedFiles received;
   private volatile Manifest manifest;
 
   /** Guards the rest: a rewrite of everything may cut the active segment from its own thread. Uncontended otherwise. */
@@ -80,21 +82,21 @@ public final class SegmentedRevisionLog implements RevisionLog {
   private double chunksPerRecord = SegmentSize.CHUNKS_PER_RECORD_GUESS;
   private boolean prepared;
 
-  /** What the last {@link #missing} found here, pinned for the install that follows. Guarded by itself. */
-  private final List<Segment> promised = new ArrayList<>();
-
   private SegmentedRevisionLog(Path directory, MvccOptions options, ManifestFile found) throws IOException {
     this.durableThread = thread("kvorum-segment-seal");
     this.fileThread = thread("kvorum-segment-files");
     this.rewriteThread = thread("kvorum-segment-rewrite");
-    long firstNumber = found.segments().stream().mapToLong(SegmentInfo::number).max().orElse(0) + 1;
+    List<Receipt> receipts = Receipt.readAll(directory);
+    Stream<SegmentInfo> known = Stream.concat(found.segments().stream(), receipts.stream().flatMap(receipt -> receipt.segment().stream()));
+    long firstNumber = known.mapToLong(SegmentInfo::number).max().orElse(0) + 1;
     this.files = new SegmentFiles(directory, options.failPoint(), options.verify(), firstNumber, fileThread);
+    this.received = new ReceivedFiles(files);
     this.work = options.work();
     this.volume = VolumeBudget.of(directory);
     this.space = new SpaceWatch(directory, Math.min(options.reserveBytes(), volume.reserveBytes()), System::nanoTime);
     this.spares = new Spares(files, space, fileThread, System::nanoTime);
     this.manifest = found.isEmpty() ? null : found.facts();
-    List<Segment> segments = openAll(found);
+    List<Segment> segments = openAll(found, receipts);
     segments.forEach(segment -> chain.add(segment.retain()));
     continueAfter(segments);
     this.checkpointer = new Checkpointer(files, chain, durableThread, new Checkpointer.Durable(found, segments), System::nanoTime);
@@ -128,7 +130,7 @@ public final class SegmentedRevisionLog implements RevisionLog {
     return Executors.newSingleThreadExecutor(Thread.ofPlatform().name(name).daemon(true).factory());
   }
 
-  private List<Segment> openAll(ManifestFile found) throws IOException {
+  private List<Segment> openAll(ManifestFile found, List<Receipt> receipts) throws IOException {
     Set<String> named = new HashSet<>();
     List<Segment> segments = new ArrayList<>();
     boolean opened = false;
@@ -140,6 +142,7 @@ public final class SegmentedRevisionLog implements RevisionLog {
         segments.add(files.open(info));
         work.advance(WorkStep.OPEN, info.sideBytes());
       }
+      named.addAll(received.recover(receipts, found, work));
       files.deleteRubbish(named);
       opened = true;
       return segments;
@@ -147,6 +150,7 @@ public final class SegmentedRevisionLog implements RevisionLog {
       if (!opened) {
         files.keepFiles();
         segments.forEach(Segment::release);
+        received.close();
         durableThread.shutdown();
         fileThread.shutdown();
         rewriteThread.shutdown();
@@ -292,6 +296,7 @@ public final class SegmentedRevisionLog implements RevisionLog {
     }
     await(durable);
     manifest = facts;
+    received.checkpointed(facts.index());
     rewriter.merge();
   }
 
@@ -336,49 +341,30 @@ public final class SegmentedRevisionLog implements RevisionLog {
   }
 
   @Override
-  public List<String> missing(List<SnapshotFiles.Entry> offered) {
-    Set<String> names = new LinkedHashSet<>();
-    offered.forEach(entry -> names.add(entry.name()));
-    SegmentSet set = chain.pin();
-    try {
-      synchronized (promised) {
-        forgetPromised();
-        for (Segment segment : set.segments()) {
-          if (segment.sealed() && names.remove(segment.info().streamName())) {
-            promised.add(segment.retain());
-          }
-        }
-      }
-    } finally {
-      set.release();
-    }
-    return List.copyOf(names);
-  }
-
-  private void forgetPromised() {
-    synchronized (promised) {
-      promised.forEach(Segment::release);
-      promised.clear();
-    }
+  public IncomingSnapshot receive(List<SnapshotFiles.Entry> offered) {
+    IncomingSnapshot incoming = new SnapshotReception(new SnapshotReception.Store(files, received, space, durableThread, work), checkpointer.pin(), offered);
+    // What earlier attempts left in vain must be deleted before this one measures the free space.
+    CompletableFuture.runAsync(() -> {}, fileThread).join();
+    return incoming;
   }
 
   @Override
   public void install(Path receivedDirectory) throws IOException {
     synchronized (appending) {
       SegmentSet set = chain.pin();
+      List<Segment> expected = received.retainPrepared();
       try {
-        synchronized (promised) {
-          Map<String, Segment> here = new HashMap<>();
-          set.segments().stream().filter(Segment::sealed).forEach(segment -> here.put(segment.info().content(), segment));
-          promised.forEach(segment -> here.put(segment.info().content(), segment));
-          SnapshotInstaller installer = new SnapshotInstaller(files, work);
-          Checkpointer.Durable installed = await(checkpointer.install(() -> installer.install(receivedDirectory, here)));
-          dropActive();
-          continueAfter(installed.segments());
-          manifest = installed.manifest().facts();
-          forgetPromised();
-        }
+        Map<String, Segment> here = new HashMap<>();
+        set.segments().stream().filter(Segment::sealed).forEach(segment -> here.put(segment.info().content(), segment));
+        expected.forEach(segment -> here.put(segment.info().content(), segment));
+        SnapshotInstaller installer = new SnapshotInstaller(files, work);
+        Checkpointer.Durable installed = await(checkpointer.install(() -> installer.install(receivedDirectory, here)));
+        dropActive();
+        continueAfter(installed.segments());
+        manifest = installed.manifest().facts();
+        received.clear();
       } finally {
+        expected.forEach(Segment::release);
         set.release();
       }
     }
@@ -447,7 +433,7 @@ public final class SegmentedRevisionLog implements RevisionLog {
       spares.close();
       dropActive();
       files.keepFiles();
-      forgetPromised();
+      received.close();
       chain.reset(List.of());
       checkpointer.close();
       stop(fileThread);

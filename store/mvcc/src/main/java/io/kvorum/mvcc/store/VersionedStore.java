@@ -2,6 +2,7 @@ package io.kvorum.mvcc.store;
 
 import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.DiskSpace;
+import io.kvorum.mvcc.IncomingSnapshot;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.ReadView;
@@ -605,8 +606,8 @@ public final class VersionedStore implements MvccStore {
   }
 
   @Override
-  public List<String> missing(List<SnapshotFiles.Entry> offered) {
-    return log.missing(offered);
+  public IncomingSnapshot receive(List<SnapshotFiles.Entry> offered) {
+    return log.receive(offered);
   }
 
   @Override

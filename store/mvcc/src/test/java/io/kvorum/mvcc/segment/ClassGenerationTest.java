@@ -6,6 +6,7 @@ import io.kvorum.mvcc.FailPoint;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.SnapshotFiles;
+import io.kvorum.mvcc.store.Transfers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -44,7 +45,7 @@ class ClassGenerationTest {
         log.verify(true);
         Path sent = Files.createDirectories(directory.resolve("sent"));
         try (SnapshotFiles snapshot = log.snapshot()) {
-          SnapshotTest.ship(snapshot, other, sent);
+          Transfers.complete(snapshot, other.receive(snapshot.entries()), sent);
         }
         other.install(sent);
       }

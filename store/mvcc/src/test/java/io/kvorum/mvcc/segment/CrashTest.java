@@ -88,7 +88,7 @@ class CrashTest {
       log.checkpoint(SegmentedRevisionLogTest.facts(history));
       before = history.prefix(history.rows().size());
       history.mixed(log, 500, 300);
-      Path sent = IN_INSTALL.contains(point) ? snapshotOf(other, log) : null;
+      Path sent = IN_INSTALL.contains(point) ? snapshotOf(other) : null;
       crash.armed = true;
       if (sent != null) {
         assertThatThrownBy(() -> log.install(sent)).hasMessageContaining(point);
@@ -109,7 +109,7 @@ class CrashTest {
     assertFound(live, expected);
   }
 
-  private Path snapshotOf(History history, RevisionLog receiver) throws IOException {
+  private Path snapshotOf(History history) throws IOException {
     Path sent = Files.createDirectories(directory.resolve("sent"));
     try (RevisionLog leader = SegmentedRevisionLog.open(directory.resolve("leader"), MvccOptions.DEFAULT)) {
       history.mixed(leader, 500, 300);
@@ -117,7 +117,7 @@ class CrashTest {
       history.mixed(leader, 500, 300);
       leader.checkpoint(SegmentedRevisionLogTest.facts(history));
       try (SnapshotFiles snapshot = leader.snapshot()) {
-        SnapshotTest.ship(snapshot, receiver, sent);
+        SnapshotTest.ship(snapshot, sent);
       }
     }
     return sent;

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.mvcc.FailPoint;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.RevisionLog;
+import io.kvorum.mvcc.SnapshotFiles;
+import io.kvorum.mvcc.store.Transfers;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -132,6 +134,36 @@ class FullDiskTest {
     }
     try (RevisionLog log = open()) {
       history.prefix(durable).assertHeldBy(log);
+    }
+  }
+
+  @Test
+  void aSnapshotThatDoesNotFitIsRefusedBeforeItFillsTheDiskAndFitsOnceThereIsSpace() throws Exception {
+    History own = new History(3);
+    History leaders = new History(4);
+    Files.write(disk.resolve("filler"), new byte[14 << 20]);
+    try (RevisionLog log = open();
+        RevisionLog leader = SegmentedRevisionLog.open(directory.resolve("leader"), MvccOptions.DEFAULT)) {
+      own.mixed(log, 10, 300);
+      for (int i = 0; i < 100; i++) {
+        leaders.put(leader, "key" + i, 100_000, 0);
+      }
+      leader.checkpoint(SegmentedRevisionLogTest.facts(leaders));
+      try (SnapshotFiles snapshot = leader.snapshot()) {
+        assertThatThrownBy(() -> Transfers.complete(snapshot, log.receive(snapshot.entries()), disk.resolve("incoming")))
+            .isInstanceOf(NoSpaceException.class)
+            .hasMessageContaining("the rest of the snapshot needs")
+            .hasMessageContaining("enlarge the volume");
+        assertThat(disk.toFile().getUsableSpace()).isGreaterThan(8 << 20);
+        own.mixed(log, 10, 300);
+        own.assertHeldBy(log);
+
+        // Then it fits once, but not twice.
+        Files.write(disk.resolve("filler"), new byte[8 << 20]);
+        Transfers.complete(snapshot, log.receive(snapshot.entries()), disk.resolve("incoming"));
+      }
+      log.install(disk.resolve("incoming"));
+      leaders.assertHeldBy(log);
     }
   }
 

@@ -4,17 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.mvcc.FailPoint;
+import io.kvorum.mvcc.IncomingSnapshot;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.SnapshotFiles;
 import io.kvorum.mvcc.StoreCorruptException;
+import io.kvorum.mvcc.store.Transfers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeEach;
@@ -36,15 +37,11 @@ class SnapshotTest {
     followerDirectory = directory.resolve("follower");
   }
 
-  /** Ships what is missing, in odd steps and checking each file's promised length and checksum. */
-  static List<String> ship(SnapshotFiles snapshot, RevisionLog to, Path into) throws IOException {
-    List<String> missing = to.missing(snapshot.entries());
+  /** Copies all files, as a restore does, in odd steps and checking each file's promised length and checksum. */
+  static void ship(SnapshotFiles snapshot, Path into) throws IOException {
     for (SnapshotFiles.Entry entry : snapshot.entries()) {
-      if (missing.contains(entry.name())) {
-        ship(snapshot, entry, into);
-      }
+      ship(snapshot, entry, into);
     }
-    return missing;
   }
 
   private static void ship(SnapshotFiles snapshot, SnapshotFiles.Entry entry, Path into) throws IOException {
@@ -81,13 +78,15 @@ class SnapshotTest {
           RevisionLog.View old = follower.view()) {
         assertThat(snapshot.checkpoint().index()).isEqualTo(leaders.lastMain() * 3);
         leaders.prefix(leaders.rows().size());
-        ship(snapshot, follower, sent);
+        ship(snapshot, sent);
         follower.install(sent);
         leaders.assertHeldBy(follower);
         followers.assertHeldBy(old);
         assertThat(follower.manifest().index()).isEqualTo(leaders.lastMain() * 3);
         assertThat(follower.manifest().machineState()).asString().isEqualTo("machine");
-        assertThat(follower.missing(snapshot.entries())).as("equal content has equal names").hasSize(1).allMatch(name -> name.startsWith("manifest-"));
+        try (IncomingSnapshot again = follower.receive(snapshot.entries())) {
+          assertThat(again.wanted()).as("equal content has equal names").hasSize(1).allMatch(entry -> entry.name().startsWith("manifest-"));
+        }
       }
     }
     try (RevisionLog follower = SegmentedRevisionLog.open(followerDirectory, OPTIONS)) {
@@ -105,17 +104,17 @@ class SnapshotTest {
       history.mixed(leader, 2_000, 500);
       leader.checkpoint(SegmentedRevisionLogTest.facts(history));
       try (SnapshotFiles snapshot = leader.snapshot()) {
-        assertThat(ship(snapshot, follower, sent)).hasSameSizeAs(snapshot.entries());
+        assertThat(Transfers.complete(snapshot, follower.receive(snapshot.entries()), sent)).hasSameSizeAs(snapshot.entries());
         follower.install(sent);
       }
       history.mixed(leader, 100, 100);
       leader.checkpoint(SegmentedRevisionLogTest.facts(history));
       Path second = Files.createDirectories(directory.resolve("second"));
       try (SnapshotFiles snapshot = leader.snapshot()) {
-        assertThat(ship(snapshot, follower, second)).hasSize(2);
+        assertThat(Transfers.complete(snapshot, follower.receive(snapshot.entries()), second)).hasSize(2);
         // What was promised not to be missing survives a rewrite that drops it meanwhile.
         follower.rewrite((key, main, sub) -> main % 2 == 0, true).get(30, TimeUnit.SECONDS);
-        follower.checkpoint(SegmentedRevisionLogTest.facts(history));
+        follower.checkpoint(follower.manifest());
         follower.install(second);
       }
       history.assertHeldBy(follower);
@@ -132,7 +131,7 @@ class SnapshotTest {
       try (SnapshotFiles snapshot = leader.snapshot()) {
         leader.rewrite((key, main, sub) -> false, true).get(30, TimeUnit.SECONDS);
         leader.checkpoint(SegmentedRevisionLogTest.facts(history));
-        ship(snapshot, follower, sent);
+        ship(snapshot, sent);
       }
       follower.install(sent);
       history.assertHeldBy(follower);
@@ -147,7 +146,7 @@ class SnapshotTest {
       leader.checkpoint(new RevisionLog.Manifest(3, 1, 1, -1, new byte[] {1}));
       followers.mixed(follower, 100, 100);
       try (SnapshotFiles snapshot = leader.snapshot()) {
-        ship(snapshot, follower, sent);
+        ship(snapshot, sent);
       }
       follower.install(sent);
       new History(0).assertHeldBy(follower);
@@ -167,7 +166,7 @@ class SnapshotTest {
       leader.checkpoint(SegmentedRevisionLogTest.facts(leaders));
       followers.mixed(follower, 100, 100);
       try (SnapshotFiles snapshot = leader.snapshot()) {
-        ship(snapshot, follower, sent);
+        ship(snapshot, sent);
       }
       Path stream;
       try (var files = Files.list(sent)) {

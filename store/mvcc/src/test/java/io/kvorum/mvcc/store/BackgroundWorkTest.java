@@ -76,7 +76,7 @@ class BackgroundWorkTest {
         leader.checkpoint(round, 1, new byte[0]);
         Path sent = directory.resolve("sent" + round);
         try (SnapshotFiles snapshot = leader.snapshot()) {
-          ship(snapshot, follower, sent);
+          ship(snapshot, sent);
         }
         work(follower, random, round, background);
         LockSupport.parkNanos(random.nextInt(3_000_000)); // Varies what the install meets.

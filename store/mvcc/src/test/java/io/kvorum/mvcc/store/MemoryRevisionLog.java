@@ -1,6 +1,7 @@
 package io.kvorum.mvcc.store;
 
 import io.kvorum.mvcc.EncodedRecord;
+import io.kvorum.mvcc.IncomingSnapshot;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.Record;
 import io.kvorum.mvcc.RevisionLog;
@@ -218,8 +219,8 @@ final class MemoryRevisionLog implements RevisionLog {
   }
 
   @Override
-  public List<String> missing(List<SnapshotFiles.Entry> offered) {
-    return offered.stream().map(SnapshotFiles.Entry::name).toList();
+  public IncomingSnapshot receive(List<SnapshotFiles.Entry> offered) {
+    throw new UnsupportedOperationException();
   }
 
   /** The next install brings this state, whatever directory it names. */

@@ -48,10 +48,10 @@ class StoreSnapshotTest {
     store.publish();
   }
 
-  static void ship(SnapshotFiles snapshot, MvccStore to, Path into) throws IOException {
+  static void ship(SnapshotFiles snapshot, Path into) throws IOException {
     Files.createDirectories(into);
-    List<String> missing = to.missing(snapshot.entries());
-    for (String name : missing) {
+    for (SnapshotFiles.Entry entry : snapshot.entries()) {
+      String name = entry.name();
       try (FileChannel out = FileChannel.open(into.resolve(name), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
         ByteBuffer part = ByteBuffer.allocate(8192);
         for (long at = 0; snapshot.read(name, at, part.clear()) >= 0; at += part.limit()) {
@@ -100,7 +100,7 @@ class StoreSnapshotTest {
           String before = old.range(ALL).toString();
           int oldHash = old.hash(0).hash();
           long oldRevision = old.revision();
-          ship(snapshot, b, directory.resolve("sent"));
+          ship(snapshot, directory.resolve("sent"));
           b.install(directory.resolve("sent"));
           assertThat(old.revision()).isEqualTo(oldRevision);
           assertThat(old.hash(0).hash()).as("a view that was open before stays as it was: %s", before).isEqualTo(oldHash);

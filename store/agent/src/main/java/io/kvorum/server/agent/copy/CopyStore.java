@@ -1,6 +1,7 @@
 package io.kvorum.server.agent.copy;
 
 import io.kvorum.mvcc.Change;
+import io.kvorum.mvcc.IncomingSnapshot;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.SnapshotFiles;
@@ -167,7 +168,7 @@ final class CopyStore implements MvccStore {
   }
 
   @Override
-  public List<String> missing(List<SnapshotFiles.Entry> offered) {
+  public IncomingSnapshot receive(List<SnapshotFiles.Entry> offered) {
     throw readOnly();
   }
 
