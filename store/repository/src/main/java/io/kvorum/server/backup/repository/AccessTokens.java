@@ -47,6 +47,15 @@ final class AccessTokens implements RestClient.Signer {
     request.header("Authorization", "Bearer " + token);
   }
 
+  /** A token can be revoked, or expire early by the server's clock. */
+  @Override
+  public synchronized boolean discard(RestRequest refused) {
+    if (("Bearer " + token).equals(refused.headers.get("authorization"))) {
+      renewAt = Instant.MIN;
+    }
+    return true;
+  }
+
   private void renew() throws IOException {
     Instant asked = clock.instant();
     RestResponse response =

@@ -13,12 +13,14 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /** Chooses how requests to Azure are signed: by account key, SAS token or workload identity. */
 final class AzureCredentials {
   private static final String HMAC = "HmacSHA256";
+  private static final Pattern BROKEN_ESCAPE = Pattern.compile("%(?!\\p{XDigit}{2})");
 
   /** The standard headers of a Shared Key signature, in its order. */
   private static final List<String> SIGNED_HEADERS =
@@ -38,7 +40,11 @@ final class AzureCredentials {
   private AzureCredentials() {}
 
   static RestClient.Signer of(
-      String account, S3Options options, RateLimit.Sleeper sleeper, InstantSource clock)
+      String account,
+      String endpoint,
+      S3Options options,
+      RateLimit.Sleeper sleeper,
+      InstantSource clock)
       throws BackupException {
     String key = options.variable("AZURE_STORAGE_KEY");
     if (!key.isEmpty()) {
@@ -47,8 +53,15 @@ final class AzureCredentials {
           request.header(
               "Authorization", "SharedKey " + account + ":" + signature(account, decoded, request));
     }
+    Proxies proxies = new Proxies(options.environment());
+    proxies.requireConfidential("--azure-endpoint", endpoint);
     String sas = options.variable("AZURE_STORAGE_SAS_TOKEN").replaceFirst("^\\?", "");
     if (!sas.isEmpty()) {
+      if (BROKEN_ESCAPE.matcher(sas).find()) {
+        throw new BackupException(
+            Reason.DESTINATION_UNAVAILABLE,
+            "AZURE_STORAGE_SAS_TOKEN is not a URL query; set it to the token as Azure shows it");
+      }
       return request -> request.query(sas);
     }
     for (String name :
@@ -71,8 +84,9 @@ final class AzureCredentials {
             + "/"
             + RestRequest.encode(options.variable("AZURE_TENANT_ID"))
             + "/oauth2/v2.0/token";
+    proxies.requireConfidential("AZURE_AUTHORITY_HOST", url);
     return new AccessTokens(
-        new RestClient(new Proxies(options.environment()), sleeper),
+        new RestClient(proxies, sleeper),
         () -> tokenRequest(url, options),
         "check that client "
             + options.variable("AZURE_CLIENT_ID")

@@ -68,7 +68,7 @@ final class AzureStore implements Bucket {
         new RestClient(
             new Proxies(options.environment()),
             StorageTrust.of(options),
-            AzureCredentials.of(account, options, sleeper, clock),
+            AzureCredentials.of(account, containerUrl, options, sleeper, clock),
             sleeper);
   }
 

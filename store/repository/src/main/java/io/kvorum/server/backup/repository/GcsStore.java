@@ -54,12 +54,10 @@ final class GcsStore implements Bucket {
             options.endpoint().map(URI::toString).orElse("https://storage.googleapis.com"));
     this.bucket = bucket;
     this.prefix = prefix;
+    Proxies proxies = new Proxies(options.environment());
+    proxies.requireConfidential("--gcs-endpoint", endpoint);
     this.client =
-        new RestClient(
-            new Proxies(options.environment()),
-            StorageTrust.of(options),
-            tokens(options, sleeper, clock),
-            sleeper);
+        new RestClient(proxies, StorageTrust.of(options), tokens(options, sleeper, clock), sleeper);
   }
 
   private static AccessTokens tokens(

@@ -83,6 +83,24 @@ final class Proxies extends ProxySelector {
         .map(login -> "Basic " + Base64.getEncoder().encodeToString(login.getBytes(UTF_8)));
   }
 
+  /**
+   * Refuses a URL to which a token would travel in plain text. Whoever reads a token can use it.
+   *
+   * @param setting the option or variable that gave the URL
+   */
+  void requireConfidential(String setting, String url) {
+    URI target = URI.create(url);
+    String host = String.valueOf(target.getHost());
+    boolean loopback =
+        host.equals("localhost") || isInNetwork(host, "127.0.0.0/8") || isInNetwork(host, "::1");
+    if (!target.getScheme().equals("https") && !(loopback && proxyFor(target).isEmpty())) {
+      throw new IllegalArgumentException(
+          setting
+              + " must begin with https://, because its requests carry a token; http:// is allowed"
+              + " only for a loopback address without a proxy");
+    }
+  }
+
   HttpURLConnection open(URI target) {
     try {
       HttpURLConnection connection =

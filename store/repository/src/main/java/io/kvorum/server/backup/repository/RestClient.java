@@ -21,6 +21,7 @@ import javax.net.ssl.TrustManager;
 final class RestClient implements AutoCloseable {
   static final int ATTEMPTS_MAX = 6;
 
+  private static final int UNAUTHORIZED = 401;
   private static final int RESPONSE_BYTES_MAX = 32 << 20;
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofMinutes(4);
@@ -35,6 +36,11 @@ final class RestClient implements AutoCloseable {
   @FunctionalInterface
   interface Signer extends AutoCloseable {
     void sign(RestRequest request) throws IOException;
+
+    /** The server has refused the request's credentials. Returns whether others can be had. */
+    default boolean discard(RestRequest refused) {
+      return false;
+    }
 
     @Override
     default void close() {}
@@ -71,11 +77,14 @@ final class RestClient implements AutoCloseable {
    */
   RestResponse send(String action, RestRequest request) throws IOException {
     long lastStart = System.nanoTime() + CALL_TIMEOUT.minus(ATTEMPT_TIMEOUT).toNanos();
+    boolean renewed = false;
     try {
       for (int attempt = 1; ; attempt++) {
         try {
           RestResponse response = new RestResponse(action, attempt(request));
-          if (!TEMPORARY.contains(response.status()) || isLast(attempt, lastStart)) {
+          if (response.status() == UNAUTHORIZED && !renewed && signer.discard(request)) {
+            renewed = true;
+          } else if (!TEMPORARY.contains(response.status()) || isLast(attempt, lastStart)) {
             return response;
           }
         } catch (ExecutionException | TimeoutException failed) {
@@ -95,7 +104,7 @@ final class RestClient implements AutoCloseable {
   }
 
   private static boolean isLast(int attempt, long lastStartNanos) {
-    return attempt == ATTEMPTS_MAX || System.nanoTime() - lastStartNanos > 0;
+    return attempt >= ATTEMPTS_MAX || System.nanoTime() - lastStartNanos > 0;
   }
 
   private HttpResponse<byte[]> attempt(RestRequest request)

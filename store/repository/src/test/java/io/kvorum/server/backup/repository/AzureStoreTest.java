@@ -7,11 +7,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -74,6 +76,59 @@ class AzureStoreTest {
     }
     assertThat(server.requests.getLast().line())
         .isEqualTo("DELETE /safe/p/a?sig=hunter2%2B%2B%3D&sp=rwdl");
+  }
+
+  @Test
+  void aNewTokenThatIsRefusedTooEndsTheRequest() {
+    server.then(401, "", "x-ms-error-code", "InvalidAuthenticationInfo");
+    assertThatThrownBy(() -> store.delete("a")).hasMessageContaining("InvalidAuthenticationInfo");
+    assertThat(server.headers("Authorization")).containsExactly("Bearer first", "Bearer second");
+  }
+
+  @Test
+  void tokensAreNotSentToAnotherMachineInPlainText() throws IOException {
+    Map<String, String> identity =
+        Map.of(
+            "AZURE_FEDERATED_TOKEN_FILE", tokenFile.toString(),
+            "AZURE_CLIENT_ID", "client",
+            "AZURE_TENANT_ID", "tenant");
+    Map<String, String> sas = Map.of("AZURE_STORAGE_SAS_TOKEN", "sig=hunter2");
+    String remote = "http://azure.invalid";
+    assertThatThrownBy(() -> create(remote, entra.url(), identity))
+        .hasMessageContainingAll("--azure-endpoint", "https://");
+    assertThatThrownBy(() -> create(remote, entra.url(), sas))
+        .hasMessageContaining("--azure-endpoint");
+    assertThatThrownBy(() -> create(server.url(), remote, identity))
+        .hasMessageContaining("AZURE_AUTHORITY_HOST");
+    Map<String, String> proxied = new HashMap<>(sas);
+    proxied.put("HTTP_PROXY", entra.url());
+    assertThatThrownBy(() -> create(server.url(), entra.url(), proxied))
+        .hasMessageContaining("--azure-endpoint");
+    // An account key only signs requests, and emulators need it.
+    create(remote, entra.url(), Map.of("AZURE_STORAGE_KEY", "a2V5"));
+  }
+
+  /** Only creates a store, which sends no request. */
+  private void create(String endpoint, String authority, Map<String, String> variables)
+      throws IOException {
+    Map<String, String> all = new HashMap<>(variables);
+    all.putAll(Map.of("AZURE_STORAGE_ACCOUNT", "shop", "AZURE_AUTHORITY_HOST", authority));
+    S3Options options =
+        new S3Options(
+            Optional.of(URI.create(endpoint)),
+            Optional.empty(),
+            true,
+            Optional.empty(),
+            Optional.empty(),
+            all);
+    new AzureStore("safe", "", options, _ -> {}, () -> now).close();
+  }
+
+  @Test
+  void aMalformedSasTokenIsNamedButNotQuoted() {
+    assertThatThrownBy(() -> store(Map.of("AZURE_STORAGE_SAS_TOKEN", "sig=a%zq")).delete("a"))
+        .hasMessageContaining("AZURE_STORAGE_SAS_TOKEN")
+        .hasMessageNotContaining("zq");
   }
 
   @Test

@@ -8,8 +8,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import java.io.IOException;
+import java.net.URI;
 import java.time.Instant;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -54,6 +56,27 @@ class GcsStoreTest {
     assertThatThrownBy(() -> store.delete("a"))
         .hasMessageContainingAll("403", "Workload Identity")
         .hasMessageNotContaining("hunter2");
+  }
+
+  @Test
+  void aTokenThatIsRefusedBeforeItExpiresIsReplacedOnce() throws IOException {
+    server.then(401, "").then(204, "");
+    store.delete("a");
+    assertThat(server.headers("Authorization")).containsExactly("Bearer first", "Bearer second");
+  }
+
+  @Test
+  void aTokenIsNotSentToAnotherMachineInPlainText() {
+    S3Options plain =
+        new S3Options(
+            Optional.of(URI.create("http://storage.invalid")),
+            Optional.empty(),
+            true,
+            Optional.empty(),
+            Optional.empty(),
+            Map.of("GCE_METADATA_HOST", metadata.host()));
+    assertThatThrownBy(() -> new GcsStore("safe", "", plain, _ -> {}, () -> now).close())
+        .hasMessageContainingAll("--gcs-endpoint", "https://");
   }
 
   @Test

@@ -14,7 +14,9 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -64,14 +66,21 @@ class ProxiesTest {
   @Test
   void googlesTokenDoesNotGoThroughTheProxy() throws IOException {
     try (ScriptedServer proxy = new ScriptedServer().then(204, "");
-        ScriptedServer server = new ScriptedServer().then(200, ScriptedServer.token("t"));
-        ObjectStore store =
-            Destination.parse(
-                "gs://safe",
-                server.options(
-                    Map.of("HTTP_PROXY", proxy.url(), "GCE_METADATA_HOST", server.host())))) {
-      store.delete("a");
-      assertThat(proxy.headers("Authorization")).containsExactly("Bearer t");
+        ScriptedServer metadata = new ScriptedServer().then(200, ScriptedServer.token("t"))) {
+      S3Options options =
+          new S3Options(
+              Optional.of(URI.create("https://" + proxy.host())),
+              Optional.empty(),
+              true,
+              Optional.empty(),
+              Optional.empty(),
+              Map.of("HTTP_PROXY", proxy.url(), "GCE_METADATA_HOST", metadata.host()));
+      try (GcsStore store = new GcsStore("safe", "", options, _ -> {}, Instant::now)) {
+        // This proxy opens no tunnel.
+        assertThatThrownBy(() -> store.delete("a")).hasMessageStartingWith("gs://safe/a: delete");
+      }
+      assertThat(metadata.headers("Metadata-Flavor")).containsExactly("Google");
+      assertThat(proxy.headers("Authorization")).doesNotContain("Bearer t");
     }
   }
 
