@@ -9,6 +9,7 @@ import io.kvorum.protocol.etcdserverpb.HashKVResponse;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.Kernel;
 import java.io.UncheckedIOException;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
@@ -38,9 +39,12 @@ public final class ContentHash {
 
   /** For clients: as in etcd, a recent compaction's revision keeps its hash. The newest revision is always read, so that comparing idle members finds damage. */
   void keptOrHash(long revision, Completion<HashKVResponse> completion) {
-    long newest = kernel.store().revision();
-    kernel.store().compactionHash(revision).filter(kept -> revision < newest)
-        .ifPresentOrElse(kept -> completion.done(answer(newest, kept)), () -> hash(revision, completion));
+    kept(revision).filter(kept -> revision < kept.getHeader().getRevision()).ifPresentOrElse(completion::done, () -> hash(revision, completion));
+  }
+
+  /** The hash that this member took while it compacted to a revision, if it still has it. */
+  Optional<HashKVResponse> kept(long revision) {
+    return kernel.store().compactionHash(revision).map(kept -> answer(kernel.store().revision(), kept));
   }
 
   private HashKVResponse answer(long newest, ReadView.HashResult result) {

@@ -6,20 +6,22 @@ import io.kvorum.protocol.etcdserverpb.AlarmRequest;
 import io.kvorum.protocol.etcdserverpb.AlarmType;
 import io.kvorum.protocol.etcdserverpb.HashKVResponse;
 import io.kvorum.protocol.internal.LogRequest;
-import io.kvorum.server.apply.Alarms;
 import io.kvorum.raft.RaftStatus;
+import io.kvorum.server.apply.Alarms;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.Kernel;
 import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.cluster.Members;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.maintenance.HashComparison.Answer;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -28,32 +30,49 @@ import java.util.function.Consumer;
  * <ol>
  *   <li>{@link #initial}: before a member that has data takes part again;
  *   <li>{@link #periodic}: on the leader, at the newest revision;
- *   <li>{@link #compaction}: on the leader, at the revision of the newest compaction, once for each.
+ *   <li>{@link #compaction}: on the leader, by the hashes that the members took while they compacted. It reads no data.
  * </ol>
  *
- * <p>Who differs from the majority gets a CORRUPT alarm through the log; while it is raised, no write is taken. Members that do not answer, lag, or have compacted
- * differently far are left to the next time. The calls block for as long as hashing takes, and a request's time limit for the other members' answers.
+ * <p>Who differs from the majority gets a CORRUPT alarm through the log; while it is raised, no write is taken. All members begin to hash at the same time, because
+ * a compaction between two of them would make their hashes incomparable. If members do not answer, lag, or have compacted differently far, the check is logged as
+ * undecided. The calls block until the slowest member has its hash, or until the time limit of {@link PeerHashes}.
  */
 public final class CorruptionCheck {
   private static final Log LOG = Log.of(CorruptionCheck.class);
+
+  /** A follower applies an entry a little later than the leader, so it is asked again. */
+  private static final int LAG_RETRIES_MAX = 20;
+
+  private static final long LAG_PAUSE_MILLIS = 100;
+
+  /** A member keeps the hashes of no more compactions. */
+  private static final int PENDING_COMPACTIONS_MAX = 10;
 
   private final Kernel kernel;
   private final Members members;
   private final Alarms alarms;
   private final ContentHash hash;
   private final PeerHashes peers;
+  private final PeerHashes compactions;
+
+  /** The compactions that are still to be compared, each with the number of attempts so far. */
+  private final NavigableMap<Long, Integer> pending = new TreeMap<>();
+
   private long checkTerm;
   private long compactionChecked;
 
   /**
    * @param kernel with proposals on the member's own account
+   * @param peers computes a hash on another member
+   * @param compactions fetches the hash that another member took during a compaction
    */
-  public CorruptionCheck(Kernel kernel, Members members, Alarms alarms, ContentHash hash, PeerHashes peers) {
+  public CorruptionCheck(Kernel kernel, Members members, Alarms alarms, ContentHash hash, PeerHashes peers, PeerHashes compactions) {
     this.kernel = kernel;
     this.members = members;
     this.alarms = alarms;
     this.hash = hash;
     this.peers = peers;
+    this.compactions = compactions;
   }
 
   /**
@@ -63,9 +82,12 @@ public final class CorruptionCheck {
    */
   public synchronized String initial() {
     LOG.info("starting initial corruption check", "local-member-id", MemberIds.hex(kernel.memberId()));
-    HashKVResponse own = own(0);
+    long revision = kernel.store().revision();
+    List<CompletableFuture<Answer>> asked = askOthers(peers, revision);
+    HashKVResponse own = own(revision);
+    List<Answer> answers = join(asked);
     int different = 0;
-    for (Answer answer : others(own.getHashRevision())) {
+    for (Answer answer : answers) {
       if (answer.response() == null) {
         LOG.warn("cannot fetch hash from remote peer", "remote-peer-id", MemberIds.hex(answer.member()), "error", answer.failure());
       } else if (!answer.isComparableTo(own)) {
@@ -78,7 +100,12 @@ public final class CorruptionCheck {
     if (different > 0) {
       return MemberIds.hex(kernel.memberId()) + " found data inconsistency with peers";
     }
-    LOG.info("initial corruption checking passed; no corruption", "local-member-id", MemberIds.hex(kernel.memberId()));
+    long compared = answers.stream().filter(answer -> answer.isComparableTo(own)).count();
+    if (compared == 0) {
+      undecided("the initial corruption check is undecided; this member starts although its data was compared with no other member", own, answers);
+    } else {
+      LOG.info("initial corruption checking passed; no corruption", "local-member-id", MemberIds.hex(kernel.memberId()), "number-of-peers-checked", compared);
+    }
     return null;
   }
 
@@ -87,23 +114,37 @@ public final class CorruptionCheck {
     if (!beginAsLeader()) {
       return;
     }
-    HashKVResponse before = own(0);
-    List<Answer> answers = others(before.getHashRevision());
+    long revision = kernel.store().revision();
+    List<CompletableFuture<Answer>> asked = askOthers(peers, revision);
+    HashKVResponse own = own(revision);
+    List<Answer> answers = join(asked);
     // What the others had applied when they answered, this member has applied after it.
     await(kernel.reads()::await);
-    HashKVResponse after = own(0);
-    if (after.getHashRevision() == before.getHashRevision() && after.getCompactRevision() == before.getCompactRevision() && after.getHash() != before.getHash()) {
-      LOG.warn("found hash mismatch", "local-member-id", MemberIds.hex(kernel.memberId()), "revision", after.getHashRevision());
-      raise(kernel.memberId());
-      return;
-    }
+    HashKVResponse now = own.toBuilder().setHeader(kernel.header()).setCompactRevision(kernel.store().compactRevision()).build();
     for (Answer answer : answers) {
-      if (isAhead(answer, after)) {
+      if (isAhead(answer, now)) {
         return;
       }
     }
-    raiseAll(before, answers, HashComparison.of(kernel.memberId(), before, answers));
-    LOG.info("finished peer corruption check", "number-of-peers-checked", answers.stream().filter(answer -> answer.response() != null).count());
+    HashComparison comparison = HashComparison.of(kernel.memberId(), own, answers);
+    raiseAll(own, answers, comparison);
+    if (comparison.isDecided()) {
+      LOG.info("finished peer corruption check", "number-of-peers-checked", answers.stream().filter(answer -> answer.isComparableTo(own)).count());
+    } else {
+      undecided("the periodic corruption check is undecided; the next one tries again", own, answers);
+    }
+  }
+
+  private static void undecided(String event, HashKVResponse own, List<Answer> answers) {
+    Map<String, String> reasons = new LinkedHashMap<>();
+    for (Answer answer : answers) {
+      if (!answer.isComparableTo(own)) {
+        reasons.put(
+            MemberIds.hex(answer.member()),
+            answer.response() == null ? answer.failure() : "it is compacted at " + answer.response().getCompactRevision() + " instead of " + own.getCompactRevision());
+      }
+    }
+    LOG.warn(event, "revision", own.getHashRevision(), "number-of-peers-checked", answers.size() - reasons.size(), "not-compared", reasons);
   }
 
   /** Whether this member leads. If so, the check that begins may raise alarms in this term only. */
@@ -130,25 +171,50 @@ public final class CorruptionCheck {
     return false;
   }
 
-  /** Does nothing while another member leads, and for a compaction that all members have been compared at. */
+  /**
+   * Compares the newest compaction whose hash this member has. In a large store that may not be the last one, which is still running. Does nothing while another member
+   * leads.
+   */
   public synchronized void compaction() {
     long floor = kernel.store().compactRevision();
-    if (!beginAsLeader() || floor <= 0 || floor == compactionChecked) {
+    if (floor > compactionChecked) {
+      pending.putIfAbsent(floor, 0);
+    }
+    if (pending.size() > PENDING_COMPACTIONS_MAX) {
+      pending.pollFirstEntry();
+    }
+    if (pending.isEmpty() || !beginAsLeader() || members.view().members().size() < 2) {
       return;
     }
-    LOG.info("starting compact hash check", "local-member-id", MemberIds.hex(kernel.memberId()), "revision", floor);
-    HashKVResponse own = own(floor);
-    if (own.getCompactRevision() != floor) {
-      // Compacted further meanwhile: the next time compares there.
-      return;
+    List<HashKVResponse> kept = pending.descendingKeySet().stream().flatMap(revision -> hash.kept(revision).stream()).toList();
+    if (kept.isEmpty() && isSecondAttempt(floor)) {
+      LOG.warn("the compaction hash check is undecided, because this member has not finished the compaction since its start", "revision", floor);
     }
-    List<Answer> answers = others(floor);
+    for (HashKVResponse own : kept) {
+      if (compareCompaction(own)) {
+        compactionChecked = own.getHashRevision();
+        pending.headMap(compactionChecked, true).clear();
+        return;
+      }
+    }
+  }
+
+  /** Returns whether the comparison is decided. */
+  private boolean compareCompaction(HashKVResponse own) {
+    List<Answer> answers = join(askOthers(compactions, own.getHashRevision()));
     HashComparison comparison = HashComparison.of(kernel.memberId(), own, answers);
-    if (comparison.complete() || !comparison.corrupt().isEmpty()) {
-      compactionChecked = floor;
-    }
     raiseAll(own, answers, comparison);
-    LOG.info("finished compaction hash check", "number-of-hashes-checked", comparison.complete() ? 1 : 0);
+    if (comparison.isDecided()) {
+      LOG.info("finished compaction hash check", "number-of-hashes-checked", 1, "revision", own.getHashRevision());
+    } else if (isSecondAttempt(own.getHashRevision())) {
+      undecided("the compaction hash check is undecided; the next one tries again", own, answers);
+    }
+    return comparison.isDecided();
+  }
+
+  /** Counts a failed attempt. Only the second one is logged, because members may still be compacting at the first. */
+  private boolean isSecondAttempt(long revision) {
+    return pending.merge(revision, 1, Integer::sum) == 2;
   }
 
   private void raiseAll(HashKVResponse own, List<Answer> answers, HashComparison comparison) {
@@ -193,14 +259,25 @@ public final class CorruptionCheck {
     return await(completion -> hash.hash(revision, completion));
   }
 
-  /** All others' hashes, asked for at the same time. */
-  private List<Answer> others(long revision) {
-    List<CompletableFuture<Answer>> asked = new ArrayList<>();
-    for (long member : members.view().members().keySet()) {
-      if (member != kernel.memberId()) {
-        asked.add(HashFuture.<HashKVResponse>of(completion -> peers.hash(member, revision, completion)).handle((response, failure) -> answer(member, response, failure)));
-      }
-    }
+  private List<CompletableFuture<Answer>> askOthers(PeerHashes source, long revision) {
+    return members.view().members().keySet().stream().filter(member -> member != kernel.memberId()).map(member -> ask(source, member, revision, LAG_RETRIES_MAX)).toList();
+  }
+
+  private static CompletableFuture<Answer> ask(PeerHashes source, long member, long revision, int retriesLeft) {
+    return HashFuture.<HashKVResponse>of(completion -> source.hash(member, revision, completion))
+        .handle((response, failure) -> answer(member, response, failure))
+        .thenCompose(
+            answer ->
+                retriesLeft > 0 && EtcdError.FUTURE_REVISION.text().equals(answer.failure())
+                    ? pause().thenCompose(_ -> ask(source, member, revision, retriesLeft - 1))
+                    : CompletableFuture.completedFuture(answer));
+  }
+
+  private static CompletableFuture<Void> pause() {
+    return new CompletableFuture<Void>().completeOnTimeout(null, LAG_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  private static List<Answer> join(List<CompletableFuture<Answer>> asked) {
     return asked.stream().map(CompletableFuture::join).toList();
   }
 
@@ -208,11 +285,7 @@ public final class CorruptionCheck {
     if (failure == null) {
       return new Answer(member, response, null);
     }
-    String reason = failure instanceof StatusRuntimeException refused ? String.valueOf(refused.getStatus().getDescription()) : String.valueOf(failure);
-    if (EtcdError.FUTURE_REVISION.text().equals(reason)) {
-      LOG.debug("cannot fetch hash from slow remote peer", "remote-peer-id", MemberIds.hex(member));
-    }
-    return new Answer(member, null, reason);
+    return new Answer(member, null, failure instanceof StatusRuntimeException refused ? String.valueOf(refused.getStatus().getDescription()) : String.valueOf(failure));
   }
 
   private static Object[] fields(HashKVResponse own, Answer answer) {

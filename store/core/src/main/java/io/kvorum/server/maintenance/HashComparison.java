@@ -16,6 +16,11 @@ record HashComparison(boolean complete, List<Long> corrupt) {
   /** In place of a member: contents differ, and whose is right cannot be known. */
   static final long ALL = 0;
 
+  /** Whether all members agree, or a difference was found. */
+  boolean isDecided() {
+    return complete || !corrupt.isEmpty();
+  }
+
   /**
    * What another member answered.
    *

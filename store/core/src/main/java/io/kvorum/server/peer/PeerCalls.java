@@ -24,6 +24,7 @@ import io.kvorum.protocol.internal.LeaseRenewals;
 import io.kvorum.protocol.internal.LeaseRenewed;
 import io.kvorum.protocol.internal.MemberLoad;
 import io.kvorum.protocol.internal.MemberLoadRequest;
+import io.kvorum.protocol.internal.PeerCompactionGrpc;
 import io.kvorum.protocol.internal.PeerGrpc;
 import io.kvorum.protocol.internal.PeerLoadGrpc;
 import io.kvorum.server.base.Completion;
@@ -33,12 +34,13 @@ import io.kvorum.server.lease.LeaseForwarder;
 import io.kvorum.server.maintenance.PeerHashes;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /**
  * Single calls to other members, over the connections of the transport. One attempt each, bounded by the request limit; answers come on the
  * transport's thread.
  */
-public final class PeerCalls implements LeaseForwarder, PromoteForwarder, PeerHashes {
+public final class PeerCalls implements LeaseForwarder, PromoteForwarder {
   private final PeerTransport transport;
   private final Limits limits;
   private final RenewalBatches renewals;
@@ -69,9 +71,18 @@ public final class PeerCalls implements LeaseForwarder, PromoteForwarder, PeerHa
     call(leader, PeerGrpc.getMemberPromoteMethod(), request, completion);
   }
 
-  @Override
-  public void hash(long member, long revision, Completion<HashKVResponse> completion) {
-    call(member, PeerGrpc.getHashKVMethod(), HashKVRequest.newBuilder().setRevision(revision).build(), completion);
+  /** Asks for content hashes, which have a time limit of their own, because a member reads all its data for one. */
+  public PeerHashes hashes(LongSupplier timeoutMillis) {
+    return (member, revision, completion) -> {
+      Single<HashKVResponse> answer = new Single<>(completion);
+      HashKVRequest request = HashKVRequest.newBuilder().setRevision(revision).build();
+      start(member, PeerGrpc.getHashKVMethod(), timeoutMillis.getAsLong(), answer, call -> ClientCalls.asyncUnaryCall(call, request, answer));
+    };
+  }
+
+  /** Asks a member for the hash that it took during a compaction. */
+  public void compactionHash(long member, long revision, Completion<HashKVResponse> completion) {
+    call(member, PeerCompactionGrpc.getHashMethod(), HashKVRequest.newBuilder().setRevision(revision).build(), completion);
   }
 
   /** Asks a member for its load. */
@@ -91,16 +102,16 @@ public final class PeerCalls implements LeaseForwarder, PromoteForwarder, PeerHa
 
   private <Q, A> void call(long member, MethodDescriptor<Q, A> method, Q request, Completion<A> completion) {
     Single<A> answer = new Single<>(completion);
-    start(member, method, answer, call -> ClientCalls.asyncUnaryCall(call, request, answer));
+    start(member, method, limits.requestMillis(), answer, call -> ClientCalls.asyncUnaryCall(call, request, answer));
   }
 
-  private <Q, A> void start(long member, MethodDescriptor<Q, A> method, StreamObserver<A> answers, Consumer<ClientCall<Q, A>> send) {
+  private <Q, A> void start(long member, MethodDescriptor<Q, A> method, long timeoutMillis, StreamObserver<A> answers, Consumer<ClientCall<Q, A>> send) {
     Channel channel = transport.channel(member);
     if (channel == null) {
       answers.onError(Status.UNAVAILABLE.withDescription("no connection to the member").asRuntimeException());
       return;
     }
-    send.accept(channel.newCall(method, CallOptions.DEFAULT.withDeadlineAfter(limits.requestMillis(), TimeUnit.MILLISECONDS)));
+    send.accept(channel.newCall(method, CallOptions.DEFAULT.withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS)));
   }
 
   private final class RenewalCalls implements RenewalBatches.Calls {
@@ -111,7 +122,7 @@ public final class PeerCalls implements LeaseForwarder, PromoteForwarder, PeerHa
 
     @Override
     public void many(long leader, LeaseRenewals request, StreamObserver<LeaseRenewed> answers) {
-      start(leader, PeerGrpc.getLeaseRenewManyMethod(), answers, call -> ClientCalls.asyncServerStreamingCall(call, request, answers));
+      start(leader, PeerGrpc.getLeaseRenewManyMethod(), limits.requestMillis(), answers, call -> ClientCalls.asyncServerStreamingCall(call, request, answers));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.kvorum.server.runtime;
 
+import io.grpc.ServerServiceDefinition;
 import io.kvorum.client.HistoryId;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
@@ -42,6 +43,7 @@ import io.kvorum.server.front.GrpcPort;
 import io.kvorum.server.front.HttpRoutes;
 import io.kvorum.server.front.PortTls;
 import io.kvorum.server.logging.Log;
+import io.kvorum.server.maintenance.CompactionHashService;
 import io.kvorum.server.maintenance.ConversionHashCheck;
 import io.kvorum.server.maintenance.CorruptionCheck;
 import io.kvorum.server.maintenance.DamageAlarm;
@@ -79,7 +81,7 @@ final class Member implements AutoCloseable {
   private static final int PEER_PING_MILLIS = 1_000;
 
   /** Hashing a large store takes longer than a request may. */
-  private static final long CONVERSION_HASH_MILLIS = 300_000;
+  private static final long HASH_MILLIS_MIN = 300_000;
 
   /** A peer reports no progress of its hash, so the time also grows with the size. */
   private static final long HASH_BYTES_PER_MILLI_MIN = 1_000;
@@ -298,10 +300,11 @@ final class Member implements AutoCloseable {
             .get("/version", request -> ClientPorts.version(replica.members().view().clusterVersion()))
             .route(HashEndpoint.PATH, new HashEndpoint(genesis.clusterId(), genesis.memberId(), (member, revision, completion) -> services.hash.hash(revision, completion)));
     GrpcPort.Bounds bounds = new GrpcPort.Bounds(PeerService.MESSAGE_BYTES_MAX, PEER_BODY_BYTES, Integer.MAX_VALUE, PEER_PING_MILLIS, true, 0, 0, false);
+    List<ServerServiceDefinition> served = List.of(peers.definition(), peers.guard(services.load.service().forPeers()), peers.guard(new CompactionHashService(services.hash).bindService()));
     List<String> urls = config.listen().peerUrls();
     for (String url : ServerTls.addresses(urls)) {
       PortTls tls = ServerTls.of(url, urls, network.tls().peer());
-      peerPorts.add(GrpcPort.open(Urls.bindAddress(url), network.loops(), List.of(peers.definition(), peers.guard(services.load.service().forPeers())), List.of(), http, tls, bounds));
+      peerPorts.add(GrpcPort.open(Urls.bindAddress(url), network.loops(), served, List.of(), http, tls, bounds));
     }
   }
 
@@ -314,7 +317,7 @@ final class Member implements AutoCloseable {
     if (newMember || !config.featureGates().get(CONTENT_COMPARED_FIRST)) {
       return;
     }
-    FirstCalls others = new FirstCalls(identity, network.channels(), replica.members(), config.limits().requestMillis());
+    FirstCalls others = new FirstCalls(identity, network.channels(), replica.members(), hashTimeoutMillis());
     progress.begin(WorkStep.HASH, replica.store().sizeBytes());
     String refusal = corruption(others).initial();
     progress.begin(WorkStep.APPLY, 0);
@@ -346,7 +349,7 @@ final class Member implements AutoCloseable {
   /** Completes when a majority has the same data as this member, which must have been published. If none can, the member fails. */
   CompletableFuture<Void> verifyConversion() {
     if (!isVerified()) {
-      FirstCalls others = new FirstCalls(identity, network.channels(), replica.members(), CONVERSION_HASH_MILLIS + replica.store().sizeBytes() / HASH_BYTES_PER_MILLI_MIN);
+      FirstCalls others = new FirstCalls(identity, network.channels(), replica.members(), hashTimeoutMillis());
       new ConversionHashCheck(kernel, replica.members().view().membership(), services.hash, others, CONVERSION_PATIENCE)
           .start(threads.programs())
           .thenAcceptAsync(difference -> difference.ifPresentOrElse(this::refuseConversion, this::acceptConversion), threads.programs());
@@ -372,7 +375,11 @@ final class Member implements AutoCloseable {
   }
 
   private CorruptionCheck corruption(PeerHashes others) {
-    return new CorruptionCheck(kernel.with(new OwnProposals(proposals)), replica.members(), replica.alarms(), services.hash, others);
+    return new CorruptionCheck(kernel.with(new OwnProposals(proposals)), replica.members(), replica.alarms(), services.hash, others, services.calls::compactionHash);
+  }
+
+  private long hashTimeoutMillis() {
+    return HASH_MILLIS_MIN + replica.store().sizeBytes() / HASH_BYTES_PER_MILLI_MIN;
   }
 
   /** Consensus, deliveries and connections begin. */
@@ -389,7 +396,7 @@ final class Member implements AutoCloseable {
     threads.timer().scheduleWithFixedDelay(duties, DUTIES_FIRST_MILLIS, DUTIES_MILLIS, TimeUnit.MILLISECONDS);
     HistoryIdAssigner history = new HistoryIdAssigner(replica.members(), node::status, proposals, new SecureRandom());
     threads.timer().scheduleWithFixedDelay(history, DUTIES_FIRST_MILLIS, DUTIES_MILLIS, TimeUnit.MILLISECONDS);
-    new PeriodicWork(current, kernel.with(new OwnProposals(telemetry.ofMember(proposals))), corruption(services.calls), threads, services.standby::isStandby).start();
+    new PeriodicWork(current, kernel.with(new OwnProposals(telemetry.ofMember(proposals))), corruption(services.calls.hashes(this::hashTimeoutMillis)), threads, services.standby::isStandby).start();
     services.standby.start();
   }
 
