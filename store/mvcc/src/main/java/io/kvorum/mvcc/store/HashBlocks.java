@@ -3,16 +3,18 @@ package io.kvorum.mvcc.store;
 import io.kvorum.mvcc.ReadView.HashResult;
 import io.kvorum.mvcc.Record;
 import io.kvorum.mvcc.RevisionSet;
+import io.kvorum.mvcc.index.RevisionCursor;
+import io.kvorum.mvcc.index.Scan;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 
 /**
- * Computes the hash that etcd takes while it compacts from an earlier floor to a new one: the rows
- * up to the earlier floor that are the newest of their keys, then every row between the two floors.
- *
- * <p>The first part is nearly the same in each compaction. Its checksums are kept in small blocks,
- * and only the blocks that have lost a row are read again. Compactor thread only.
+ * Computes a hash that covers nearly the same rows as the previous one. The checksums of the rows
+ * are kept in small blocks, and only the blocks that have lost a row are read again. An instance
+ * serves either {@link #hash} or {@link #hashNewest}, and one thread at a time.
  */
 final class HashBlocks {
   private static final int BLOCK_ROWS = 32;
@@ -46,31 +48,18 @@ final class HashBlocks {
   }
 
   /**
-   * Hashes a view whose floor is the new one.
+   * Computes the hash that etcd takes while it compacts from an earlier floor to the view's: the
+   * rows up to the earlier floor that are the newest of their keys, then every row between the two.
    *
    * @param earlierFloor not below that of the previous call
    * @param stopped once it is true, the result is meaningless and the blocks must be cleared
    */
   HashResult hash(StoreView view, long earlierFloor, BooleanSupplier stopped) {
-    List<Block> known = blocks;
-    blocks = new ArrayList<>(known.size());
     Hasher hasher = new Hasher(view);
-    long first = 0;
-    for (Block block : known) {
-      if (block.sum() == null) {
-        read(view, hasher, first, block.last(), stopped);
-      } else {
-        add(block);
-      }
-      first = block.last() + 1;
-    }
-    if (first <= earlierFloor) {
-      read(view, hasher, first, earlierFloor, stopped);
-    }
-    Crc32cSum sum = Hasher.bucketSum();
-    for (Block block : blocks) {
-      sum = sum.then(block.sum());
-    }
+    Crc32cSum sum =
+        update(
+            new BlockReader(view, hasher, record -> hasher.isNewest(record, view.floor()), stopped),
+            earlierFloor);
     view.log()
         .forEachVerified(
             earlierFloor + 1,
@@ -82,17 +71,64 @@ final class HashBlocks {
     return new HashResult(sum.then(hasher.takeSum()).crc(), earlierFloor, view.floor());
   }
 
-  private void read(StoreView view, Hasher hasher, long first, long last, BooleanSupplier stopped) {
-    BlockReader reader = new BlockReader(hasher, view.floor());
-    view.log()
-        .forEachVerified(
-            first,
-            last,
-            record -> {
-              reader.accept(record);
-              return !stopped.getAsBoolean();
-            });
-    reader.endBlock(last);
+  /**
+   * Computes HashKV at the view's revision, where {@link Hasher#isRegular} must hold. Neither the
+   * revision nor the floor may be lower than in the previous call.
+   */
+  HashResult hashNewest(StoreView view) {
+    if (blocks.isEmpty()) {
+      view.log().verifySideFiles();
+    } else if (view.floor() > 0) {
+      invalidateSuperseded(view);
+    }
+    Hasher hasher = new Hasher(view);
+    Predicate<Record> hashed =
+        record -> record.main() > view.floor() || hasher.isNewest(record, view.revision());
+    Crc32cSum sum = update(new BlockReader(view, hasher, hashed, () -> false), view.revision());
+    return new HashResult(sum.crc(), view.floor(), view.revision());
+  }
+
+  /**
+   * Finds the changed blocks from the index alone. A row that has left the hash never returns, and
+   * all live rows are in it. A block with as many rows as live keys is therefore unchanged.
+   */
+  private void invalidateSuperseded(StoreView view) {
+    long[] lasts = blocks.stream().mapToLong(Block::last).toArray();
+    int[] live = new int[lasts.length + 1];
+    Scan keys = view.index().scan(null, null);
+    RevisionCursor at = new RevisionCursor();
+    while (keys.nextLive(view.revision(), at)) {
+      int found = Arrays.binarySearch(lasts, at.main());
+      live[found < 0 ? -found - 1 : found]++;
+    }
+    for (int i = 0; i < lasts.length && (i == 0 || lasts[i - 1] < view.floor()); i++) {
+      if (live[i] != blocks.get(i).rows()) {
+        blocks.set(i, new Block(lasts[i], 0, 0, null));
+      }
+    }
+  }
+
+  /** Reads the invalid blocks and the new rows up to a revision, and returns the sum of all. */
+  private Crc32cSum update(BlockReader reader, long last) {
+    List<Block> known = blocks;
+    blocks = new ArrayList<>(known.size());
+    long first = 0;
+    for (Block block : known) {
+      if (block.sum() == null) {
+        reader.read(first, block.last());
+      } else {
+        add(block);
+      }
+      first = block.last() + 1;
+    }
+    if (first <= last) {
+      reader.read(first, last);
+    }
+    Crc32cSum sum = Hasher.bucketSum();
+    for (Block block : blocks) {
+      sum = sum.then(block.sum());
+    }
+    return sum;
   }
 
   /** Joins small neighbours, so that the number of blocks follows the number of live keys. */
@@ -116,30 +152,46 @@ final class HashBlocks {
 
   /** Cuts the surviving rows into blocks. The rows of one main revision stay together. */
   private final class BlockReader {
+    private final StoreView view;
     private final Hasher hasher;
-    private final long floor;
+    private final Predicate<Record> hashed;
+    private final BooleanSupplier stopped;
     private long main;
     private int rows;
     private long bytes;
 
-    BlockReader(Hasher hasher, long floor) {
+    BlockReader(StoreView view, Hasher hasher, Predicate<Record> hashed, BooleanSupplier stopped) {
+      this.view = view;
       this.hasher = hasher;
-      this.floor = floor;
+      this.hashed = hashed;
+      this.stopped = stopped;
     }
 
-    void accept(Record record) {
+    void read(long first, long last) {
+      view.log()
+          .forEachVerified(
+              first,
+              last,
+              record -> {
+                accept(record);
+                return !stopped.getAsBoolean();
+              });
+      endBlock(last);
+    }
+
+    private void accept(Record record) {
       if (record.main() != main && (rows >= BLOCK_ROWS || bytes >= BLOCK_BYTES)) {
         endBlock(main);
       }
       main = record.main();
-      if (hasher.isNewest(record, floor)) {
+      if (hashed.test(record)) {
         hasher.feed(record);
         rows++;
         bytes += record.length();
       }
     }
 
-    void endBlock(long last) {
+    private void endBlock(long last) {
       add(new Block(last, rows, bytes, hasher.takeSum()));
       rows = 0;
       bytes = 0;

@@ -61,6 +61,12 @@ final class Hasher {
     return new ReadView.HashResult((int) crc.getValue(), view.floor(), revision);
   }
 
+  /** Whether the hash at a revision has exactly the rows above the floor and the live rows, so that neither exception of etcd applies. */
+  boolean isRegular(long revision) {
+    int again = deletedAndPutAgain(revision).size();
+    return view.index().count(null, null, revision) != again && (again == 0 || revision > view.floor());
+  }
+
   /** The sum of what every hash begins with. */
   static Crc32cSum bucketSum() {
     CRC32C crc = new CRC32C();

@@ -81,7 +81,8 @@ final class Handle implements AutoCloseable {
     }
     ReadView.HashResult result = null;
     try {
-      result = frozen.view().hash(0);
+      // A full backup reads everything, so that a new chain depends on no checksum in memory.
+      result = frozen.view().hash(files != null);
       return result;
     } finally {
       synchronized (this) {

@@ -3,6 +3,7 @@ package io.kvorum.server.backup.service;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.mvcc.SnapshotFiles;
+import io.kvorum.mvcc.store.IncrementalHash;
 import io.kvorum.raft.log.LogHolds;
 import io.kvorum.server.logging.Log;
 import java.util.HexFormat;
@@ -25,6 +26,7 @@ public final class Handles implements AutoCloseable {
   private static final int ID_BYTES = 16;
 
   private final MemberState member;
+  private final IncrementalHash hashes;
   private final RandomGenerator random;
   private final LongSupplier nanoTime;
   private final Map<String, Handle> open = new LinkedHashMap<>();
@@ -33,6 +35,7 @@ public final class Handles implements AutoCloseable {
 
   Handles(MemberState member, RandomGenerator random, LongSupplier nanoTime) {
     this.member = member;
+    this.hashes = new IncrementalHash(member.store());
     this.random = random;
     this.nanoTime = nanoTime;
   }
@@ -111,7 +114,7 @@ public final class Handles implements AutoCloseable {
 
   private MemberState.Frozen frozen() throws InterruptedException {
     try {
-      return member.freeze().get();
+      return member.freeze(hashes).get();
     } catch (ExecutionException stopping) {
       throw io.kvorum.client.EtcdError.SERVER_STOPPED.exception();
     }

@@ -1,7 +1,7 @@
 package io.kvorum.server.backup.service;
 
 import io.kvorum.mvcc.MvccStore;
-import io.kvorum.mvcc.ReadView;
+import io.kvorum.mvcc.store.IncrementalHash;
 import io.kvorum.raft.LogView;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.raft.node.RaftNode;
@@ -20,11 +20,11 @@ public record MemberState(MvccStore store, RaftNode node, SegmentedLog log, byte
    * @param index of that entry
    * @param term of that entry
    */
-  record Frozen(ReadView view, long index, long term) {}
+  record Frozen(IncrementalHash.Pinned view, long index, long term) {}
 
   /** The newest state; fails with IllegalStateException while the member stops. */
-  CompletableFuture<Frozen> freeze() {
-    return node.atPosition(position -> new Frozen(store.view(), position.index(), position.term()));
+  CompletableFuture<Frozen> freeze(IncrementalHash hashes) {
+    return node.atPosition(position -> new Frozen(hashes.pin(), position.index(), position.term()));
   }
 
   /** The leader's clock in an entry, 0 when it has none or the log does not hold it. */
