@@ -96,6 +96,8 @@
     <record-builder.version>52</record-builder.version>
     <reactor.version>3.7.12</reactor.version>
     <chronicle-map.version>2026.1</chronicle-map.version>
+    <!-- Some later versions call zstd through java.lang.foreign, which would need metadata for the native executable. -->
+    <zstd-jni.version>1.5.7-15</zstd-jni.version>
     <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.5.0</archunit.version>
     <!-- Whether a failed training of an AOT cache fails the build. A release sets it. -->

@@ -58,6 +58,7 @@ type result struct {
 	Member         string
 	SizeBytes      int64
 	NewBytes       int64
+	Compressed     int64 `json:"compressedBytes"`
 	ToRevision     int64
 	ContentHash    int64
 	Compared       bool `json:"contentHashCompared"`
@@ -165,6 +166,7 @@ func (s *suite) steps() []step {
 	return []step{
 		{"backups under load", s.underLoad(s.backups), []string{inFolder, inObjectStorage}},
 		{"killed and run again", s.underLoad(s.killed), []string{inObjectStorage}},
+		{"compressed", s.underLoad(s.compressed), []string{inObjectStorage}},
 		{"restored as one member that another joins", func(p place) error { return s.restored(p, 1, true) }, []string{inObjectStorage}},
 		{"restored as three members", func(p place) error { return s.restored(p, 3, false) }, nil},
 		{"a corrupted object is found", s.corrupted, []string{inFolder}},
@@ -301,6 +303,26 @@ func (s *suite) backups(p place) error {
 		return fmt.Errorf("the delta goes on from %s, revisions %d to %d", delta.Previous, delta.FromRevision, delta.ToRevision)
 	}
 	return nil
+}
+
+// compressed: a destination stays compressed after its first such backup, and its chain restores.
+func (s *suite) compressed(p place) error {
+	p.location += "-compressed"
+	full, err := s.backup(p, "full", "full", "--compress")
+	if err != nil {
+		return err
+	}
+	if full.Compressed == 0 || full.NewBytes != full.Compressed {
+		return fmt.Errorf("the full backup is not compressed: %+v", full)
+	}
+	if _, err := s.backup(p, "delta", "delta"); err != nil {
+		return err
+	}
+	found, err := s.command(p, 0, "verify", "--id=delta", "--scratch="+s.dir)
+	if err == nil && !found.HashMatched {
+		err = fmt.Errorf("verify: %+v", found)
+	}
+	return err
 }
 
 // killed: what the killed run had sent is not sent again.

@@ -150,6 +150,12 @@
                       <patternset includes="META-INF/native/*.so"/>
                       <mapper type="flatten"/>
                     </unzip>
+                    <!-- The jar names the architectures as Java does. -->
+                    <unzip dest="${kvorum.native.dist}/lib">
+                      <fileset dir="${project.build.directory}/kvorum-native-image-source-jar/lib" includes="*zstd-jni-*.jar"/>
+                      <patternset includes="linux/${os.arch}/*.so"/>
+                      <mapper type="flatten"/>
+                    </unzip>
                   </target>
                 </configuration>
               </execution>

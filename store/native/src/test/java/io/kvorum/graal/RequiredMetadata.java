@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** The reflective accesses that the native executable needs, each with the code that needs it. */
@@ -28,6 +29,11 @@ final class RequiredMetadata {
   /** That jar's metadata lists the library of each architecture too. */
   private static final String EPOLL_FILE =
       "resource META-INF/native/libnetty_transport_native_epoll";
+
+  /** The functions of zstd-jni that Kvorum calls look nothing up through JNI. */
+  private static final String ZSTD = "library zstd-jni-";
+
+  private static final Pattern ZSTD_FILE = Pattern.compile("(resource .*/libzstd-jni-).*\\.so");
 
   private RequiredMetadata() {}
 
@@ -90,6 +96,8 @@ final class RequiredMetadata {
     return allowed.contains(need)
         || need.equals(EPOLL)
         || need.startsWith(EPOLL_FILE)
+        || need.startsWith(ZSTD)
+        || allowed.contains(ZSTD_FILE.matcher(need).replaceFirst("$1*.so"))
         || (need.startsWith("method ") && allowed.contains("public " + need.split(" ")[1]));
   }
 

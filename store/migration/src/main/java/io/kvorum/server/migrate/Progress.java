@@ -15,13 +15,14 @@ public final class Progress {
   private static final double NANOS_PER_SECOND = 1e9;
   private static final String[] UNITS = {"B", "kB", "MB", "GB", "TB", "PB"};
   private static final double UNIT = 1_000;
+  private static final long SECONDS_SHOWN_MAX = 300;
 
   private final PrintStream out;
   private final String what;
-  private final long total;
   private final LongSupplier nanoTime;
   private final long intervalNanos;
   private final long started;
+  private long total;
   private long told;
   private long done;
   private LongConsumer listener = bytes -> {};
@@ -57,21 +58,30 @@ public final class Progress {
     return this;
   }
 
-  /** That many bytes more. */
-  public void advance(long bytes) {
+  /** Replaces the total by an estimate. */
+  public synchronized void expect(long totalBytes) {
+    total = totalBytes;
+  }
+
+  /** That many bytes more. Any thread. */
+  public synchronized void advance(long bytes) {
     done += bytes;
     listener.accept(bytes);
     long now = nanoTime.getAsLong();
     if (now - told >= intervalNanos) {
       told = now;
       double rate = done / ((now - started) / NANOS_PER_SECOND);
-      String left = total > done && rate > 0 ? ", " + Math.round((total - done) / rate) + " s left" : "";
+      String left = total > done && rate > 0 ? ", " + duration(Math.round((total - done) / rate)) + " left" : "";
       out.println(what + ": " + size(done) + (total > 0 ? " of " + size(total) : "") + ", " + size(rate) + "/s" + left);
     }
   }
 
+  private static String duration(long seconds) {
+    return seconds <= SECONDS_SHOWN_MAX ? seconds + " s" : Math.round(seconds / 60.0) + " min";
+  }
+
   /** The work is over. */
-  public void end() {
+  public synchronized void end() {
     double seconds = (nanoTime.getAsLong() - started) / NANOS_PER_SECOND;
     out.println(what + ": " + size(done) + " in " + String.format(Locale.ROOT, "%.1f", seconds) + " s");
   }

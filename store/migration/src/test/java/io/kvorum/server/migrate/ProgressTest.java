@@ -35,6 +35,14 @@ class ProgressTest {
   }
 
   @Test
+  void an_estimated_total_gives_a_time_left_and_a_long_one_is_in_minutes() {
+    Progress progress = new Progress(out, "log", 0, now::get);
+    progress.expect(601_000_000);
+    assertThat(lines(progress, 1, 2))
+        .startsWith("log: 1.0 MB of 601.0 MB, 500.0 kB/s, 20 min left");
+  }
+
+  @Test
   void unattended_work_of_unknown_size_has_a_line_within_ten_seconds() {
     assertThat(lines(Progress.unattended(out, "log", 0, now::get), 1, 10))
         .containsExactly("log: 1.0 MB, 100.0 kB/s", "log: 1.0 MB in 10.0 s");

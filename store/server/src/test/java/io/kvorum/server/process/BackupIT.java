@@ -134,6 +134,7 @@ class BackupIT {
       BackupWorld world = new BackupWorld(temp.resolve("repository"));
       String[] backup = {"backup", "--endpoints=" + url(source, 0), "--id=full"};
 
+      run(KILLED, "backup.run.log-kept:1", backup);
       run(KILLED, "backup.run.segment-kept:1", backup);
       long sent = world.bytes();
       assertThat(sent).isGreaterThan(100_000);
@@ -141,7 +142,7 @@ class BackupIT {
       run(KILLED, "backup.run.segment-kept:1", backup);
       long more = world.bytes();
       assertThat(more).as("another segment than the one that was there").isGreaterThan(sent);
-      run(KILLED, "backup.run.log-kept:1", backup);
+      run(KILLED, "backup.repository.before-publish:1", backup);
       run(KILLED, "backup.repository.before-publish:1", backup);
       List<Path> segments = world.files("segments");
       JsonObject done = run(0, "", backup);

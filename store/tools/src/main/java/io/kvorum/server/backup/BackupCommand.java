@@ -6,6 +6,7 @@ import io.kvorum.client.ConnectionSettings;
 import io.kvorum.mvcc.FailPoint;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupManifest;
+import io.kvorum.server.backup.repository.ObjectReference;
 import io.kvorum.server.backup.repository.ObjectStore;
 import io.kvorum.server.backup.repository.PublishedBackup;
 import io.kvorum.server.backup.repository.Repository;
@@ -37,8 +38,10 @@ public final class BackupCommand extends RepositoryCommand {
   private static final DateTimeFormatter ID = DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
   private static final double MILLIS = 1e3;
 
-  /** The operator uses the variable, because older releases ignore it but would refuse the option. */
+  /** The operator uses the variables, because older releases ignore them but would refuse the options. */
   private static final String SHARED = "KVORUM_ALLOW_SHARED_REPOSITORY";
+
+  private static final String COMPRESS = "KVORUM_BACKUP_COMPRESS";
 
   private ConnectionOptions source;
   @Option(names = "--type", paramLabel = "TYPE", defaultValue = "full", description = "full, or delta for an incremental backup (default: ${DEFAULT-VALUE})")
@@ -47,13 +50,18 @@ public final class BackupCommand extends RepositoryCommand {
   @Option(names = "--id", paramLabel = "NAME", description = "name of the backup (default: UTC time and type)")
   private String id;
 
-  @Option(names = "--scratch", paramLabel = "DIR", description = "directory for temporary files, with space for one data file at a time (default: the system's temporary directory)")
+  @Option(names = "--scratch", paramLabel = "DIR", description = "directory for temporary files, with space for 256 MiB or the largest data file (default: the system's temporary directory)")
   private Path scratch = Path.of(System.getProperty("java.io.tmpdir"));
 
   @Option(
       names = "--allow-shared-repository",
       description = "take the backup even if the destination holds only other clusters' backups (or set " + SHARED + "=true)")
   private boolean shared;
+
+  @Option(
+      names = "--compress",
+      description = "compress this and all later backups in the destination with zstd; versions before 0.4.0 can then no longer use the destination (or set " + COMPRESS + "=true)")
+  private boolean compress;
 
   private final FailPoint failPoint;
 
@@ -90,11 +98,12 @@ public final class BackupCommand extends RepositoryCommand {
     if (id == null) {
       err.println("backup: taking backup " + name + "; if it is interrupted, run it again with --id " + name);
     }
+    boolean compressed = compress || Boolean.parseBoolean(environment.get(COMPRESS));
     ObjectStore objects = destination.openForWriting(environment, failPoint);
-    try (Repository repository = Repository.openOrCreate(objects, destination.key(), destination.settings(failPoint));
+    try (Repository repository = Repository.openOrCreate(objects, destination.key(), compressed, destination.settings(failPoint));
         ScratchDirectory temporary = ScratchDirectory.create(scratch, "backup", err)) {
       boolean allowed = shared || Boolean.parseBoolean(environment.get(SHARED));
-      BackupRun.Settings settings = new BackupRun.Settings(wanted, name, allowed, temporary.directory(), err, failPoint);
+      BackupRun.Settings settings = new BackupRun.Settings(wanted, name, allowed, compressed, temporary.directory(), err, failPoint);
       PublishedBackup backup = new BackupRun(settings, repository, objects, sources).run();
       tell(backup);
       JsonObject json = json(backup);
@@ -133,6 +142,13 @@ public final class BackupCommand extends RepositoryCommand {
     tell(
         "revisions %d to %d, %d bytes, %d of them new, content hash (HashKV) %d", manifest.span().fromRevision(), manifest.span().toRevision(), manifest.bytes(),
         manifest.newBytes(), manifest.contentHash().hash());
+    if (manifest.hasCompressedObjects()) {
+      tell("compressed to %d bytes", compressedBytes(manifest));
+    }
+  }
+
+  private static long compressedBytes(BackupManifest manifest) {
+    return manifest.objects().stream().mapToLong(ObjectReference::objectBytes).sum();
   }
 
   static JsonObject json(PublishedBackup backup) {
@@ -144,6 +160,9 @@ public final class BackupCommand extends RepositoryCommand {
     json.addProperty("sha256", backup.sha256());
     json.addProperty("sizeBytes", manifest.bytes());
     json.addProperty("newBytes", manifest.newBytes());
+    if (manifest.hasCompressedObjects()) {
+      json.addProperty("compressedBytes", compressedBytes(manifest));
+    }
     json.addProperty("fromRevision", manifest.span().fromRevision());
     json.addProperty("toRevision", manifest.span().toRevision());
     json.addProperty("fromTime", manifest.span().fromTime().toString());

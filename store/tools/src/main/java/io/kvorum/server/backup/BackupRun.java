@@ -2,11 +2,9 @@ package io.kvorum.server.backup;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.FailPoint;
-import io.kvorum.mvcc.segment.ShippedSegment;
 import io.kvorum.protocol.internal.BackupState;
 import io.kvorum.protocol.v1.BackupBeginResponse;
 import io.kvorum.protocol.v1.BackupContentHashResponse;
-import io.kvorum.protocol.v1.BackupDigestResponse;
 import io.kvorum.protocol.v1.BackupFile;
 import io.kvorum.protocol.v1.DescribeResponse;
 import io.kvorum.server.backup.repository.BackupException;
@@ -20,25 +18,16 @@ import io.kvorum.server.backup.repository.ObjectStore;
 import io.kvorum.server.backup.repository.PublishedBackup;
 import io.kvorum.server.backup.repository.Repository;
 import io.kvorum.server.backup.repository.RepositoryGuard;
-import io.kvorum.server.backup.repository.StoredObject;
 import io.kvorum.server.backup.service.ChainMarks;
 import io.kvorum.server.cluster.MemberIds;
-import io.kvorum.server.migrate.Progress;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Ships one backup from a member to a repository.
@@ -47,9 +36,8 @@ import java.util.Set;
  *   <li>A backup of that id that is there already is the answer: the run before was interrupted behind its end.
  *   <li>The best member freezes its state. For a delta it must have the same history ({@link DeltaBase}) and the log behind the newest backup of the chain; when it has not, another member may.
  *   <li>A full backup is refused if the repository holds only other clusters' backups ({@link RepositoryGuard}).
- *   <li>Segments that the repository has are not asked for. Their names are known from earlier backups; an interrupted run left objects that no backup names, and while there are such, the member
- *       is asked for the digest of a segment before its bytes.
- *   <li>The log goes in chunks that are cut the same way each time, so a chunk that an interrupted run sent is found by its content.
+ *   <li>The log goes first, because the member keeps only so much of it while writes go on. Its chunks are cut the same way each time, so one that an interrupted run sent is found by its content.
+ *   <li>The segments of a full backup follow ({@link SegmentShipping}). The member keeps them for as long as that takes.
  *   <li>The manifest is published last, with the content hash that the member computed meanwhile.
  * </ol>
  *
@@ -68,16 +56,17 @@ final class BackupRun {
   private final ObjectStore objects;
   private final Sources sources;
   private List<PublishedBackup> known = List.of();
-  private long sentBytes;
+  private final AtomicLong sentBytes = new AtomicLong();
 
   /**
    * What is asked for.
    *
    * @param shared the user allows a repository that holds only other clusters' backups
-   * @param scratch a directory for one file at a time, the size of a segment
+   * @param compress the user wants compression, also in a repository that has none yet
+   * @param scratch a directory for the segments on their way
    * @param failPoint {@code backup.run.segment-kept}, {@code backup.run.log-kept}
    */
-  record Settings(BackupManifest.Type type, String id, boolean shared, Path scratch, PrintStream err, FailPoint failPoint) {}
+  record Settings(BackupManifest.Type type, String id, boolean shared, boolean compress, Path scratch, PrintStream err, FailPoint failPoint) {}
 
   /** @param objects what the repository keeps its objects in */
   BackupRun(Settings settings, Repository repository, ObjectStore objects, Sources sources) {
@@ -178,6 +167,10 @@ final class BackupRun {
         RepositoryGuard.requireOwn(known, cluster, history(running.begun));
       }
       warnOfOtherClusters(cluster);
+      if (settings.compress && !repository.compresses()) {
+        repository.enableCompression();
+        settings.err.println("backup: the destination is compressed from now on; versions of Kvorum before 0.4.0 can no longer use it");
+      }
       if (member.getStandby().getStalled()) {
         settings.err.println("backup: warning: this standby is stalled, so the backup may lack its source's writes of the last " + member.getStandby().getLagMillis() / 1_000 + " seconds; see kvorum standby");
       }
@@ -230,18 +223,21 @@ final class BackupRun {
     Optional<PublishedBackup> last = chain.map(Chain::last);
     long fromIndex = last.map(backup -> backup.manifest().span().toIndex()).orElse(begun.getCheckpointIndex());
     long fromRevision = last.map(backup -> backup.manifest().span().toRevision()).orElse(begun.getCheckpointRevision());
-    List<BackupManifest.Segment> segments = chain.isPresent() ? List.of() : segments(running);
-    Optional<BackupManifest.State> state = chain.isPresent() ? Optional.empty() : Optional.of(state(running));
     BackupManifest.Source source =
         new BackupManifest.Source(
             MemberIds.hex(begun.getHeader().getClusterId()), MemberIds.hex(begun.getHeader().getMemberId()), begun.getMemberName(), begun.getVersion(),
             begun.getFeatureLevel(),
             history(begun));
-    LogShipping log = new LogShipping(repository, fromRevision, begun.getRevision(), source.mayHaveBeenStandby(), chain.map(Chain::lastHex).orElse(""), settings);
+    LogShipping log = new LogShipping(repository, begun.getIndex() - fromIndex, fromRevision, begun.getRevision(), source.mayHaveBeenStandby(), chain.map(Chain::lastHex).orElse(""), settings);
     running.log(fromIndex + 1, log);
     log.end();
-    sentBytes += log.sentBytes();
+    sentBytes.addAndGet(log.sentBytes());
+    List<BackupManifest.Segment> segments = chain.isPresent() ? List.of() : segments(running);
+    Optional<BackupManifest.State> state = chain.isPresent() ? Optional.empty() : Optional.of(state(running));
     Times times = times(begun, log, last, hasLeader);
+    if (!running.hasContentHash()) {
+      settings.err.println("backup: waiting for the member's content hash");
+    }
     BackupContentHashResponse hash = running.contentHash();
     long bytes =
         segments.stream().mapToLong(BackupManifest.Segment::bytes).sum()
@@ -261,7 +257,7 @@ final class BackupRun {
         log.chunks(),
         state,
         bytes,
-        sentBytes);
+        sentBytes.get());
   }
 
   private static Optional<BackupManifest.History> history(BackupBeginResponse begun) {
@@ -291,8 +287,8 @@ final class BackupRun {
       state.setManifestName(manifest.getName()).setManifest(ByteString.copyFrom(running.read(manifest)));
     }
     Repository.Kept kept = repository.put(Kind.STATE, Content.of(state.build().toByteArray()));
-    sentBytes += kept.sentBytes();
-    return new BackupManifest.State(kept.hex(), kept.bytes());
+    sentBytes.addAndGet(kept.sentBytes());
+    return new BackupManifest.State(kept.hex(), kept.bytes(), kept.compressedBytes());
   }
 
   private List<BackupManifest.Segment> segments(RunningBackup running) throws IOException {
@@ -300,64 +296,6 @@ final class BackupRun {
     if (begun.getCheckpointIndex() == 0) {
       return List.of();
     }
-    Map<String, BackupManifest.Segment> byName = new HashMap<>();
-    known.forEach(backup -> backup.manifest().segments().forEach(segment -> byName.put(segment.name(), segment)));
-    boolean leftOver = hasLeftOver();
-    List<BackupManifest.Segment> segments = new ArrayList<>();
-    List<BackupFile> files = begun.getFilesList().subList(1, begun.getFilesCount());
-    long total = files.stream().filter(file -> !byName.containsKey(file.getName())).mapToLong(BackupFile::getLength).sum();
-    Progress progress = Progress.unattended(settings.err, "segments", total, System::nanoTime);
-    for (BackupFile file : files) {
-      BackupManifest.Segment there = byName.get(file.getName());
-      if (there != null && repository.has(Kind.SEGMENT, there.hex())) {
-        segments.add(there);
-        continue;
-      }
-      Optional<BackupManifest.Segment> left = leftOver ? left(running, file) : Optional.empty();
-      segments.add(left.isPresent() ? left.get() : send(running, file, progress));
-    }
-    progress.end();
-    return segments;
-  }
-
-  /** Whether there are objects that no backup names. */
-  private boolean hasLeftOver() throws IOException {
-    Set<String> named = new HashSet<>();
-    known.forEach(backup -> backup.manifest().segments().forEach(segment -> named.add(segment.hex())));
-    for (StoredObject object : objects.list("segments/")) {
-      if (!named.contains(object.name().substring("segments/".length()))) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  /** The segment, if it is there already although no backup names it. */
-  private Optional<BackupManifest.Segment> left(RunningBackup running, BackupFile file) throws IOException {
-    BackupDigestResponse digest = running.digest(file);
-    String hex = repository.hex(digest.getSha256().toByteArray());
-    return repository.has(Kind.SEGMENT, hex)
-        ? Optional.of(new BackupManifest.Segment(file.getName(), hex, file.getLength(), digest.getFirstRevision(), digest.getLastRevision()))
-        : Optional.empty();
-  }
-
-  private BackupManifest.Segment send(RunningBackup running, BackupFile file, Progress progress) throws IOException {
-    Path copy = Files.createTempFile(settings.scratch, "kvorum-segment-", ".tmp");
-    try {
-      ShippedSegment.Revisions revisions;
-      try (FileChannel channel = FileChannel.open(copy, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-        running.copy(file, channel, progress::advance);
-        revisions = ShippedSegment.revisions((offset, into) -> channel.read(into, offset));
-      } catch (IOException failed) {
-        long largest = running.begun.getFilesList().stream().mapToLong(BackupFile::getLength).max().orElse(0);
-        throw DiskFullErrors.explain(failed, settings.scratch.getParent(), "the largest data file", largest, "--scratch");
-      }
-      Repository.Kept kept = repository.put(Kind.SEGMENT, Content.of(copy));
-      sentBytes += kept.sentBytes();
-      settings.failPoint.reached("backup.run.segment-kept");
-      return new BackupManifest.Segment(file.getName(), kept.hex(), kept.bytes(), revisions.first(), revisions.last());
-    } finally {
-      Files.deleteIfExists(copy);
-    }
+    return new SegmentShipping(repository, known, running, settings, sentBytes::addAndGet).ship(begun.getFilesList().subList(1, begun.getFilesCount()));
   }
 }

@@ -3,7 +3,6 @@ package io.kvorum.server.backup;
 import io.kvorum.raft.Entry;
 import io.kvorum.server.backup.repository.BackupManifest;
 import io.kvorum.server.backup.repository.Chain;
-import io.kvorum.server.backup.repository.Kind;
 import io.kvorum.server.backup.repository.Repository;
 import java.io.IOException;
 import java.io.InputStream;
@@ -67,7 +66,7 @@ final class ChainLog {
 
   private List<Entry> read(BackupManifest.LogChunk chunk) throws IOException {
     List<Entry> entries = new ArrayList<>();
-    try (InputStream in = Restoring.open(repository, Kind.LOG, chunk.hex())) {
+    try (InputStream in = Restoring.open(repository, chunk)) {
       LogChunks.read(in, entries::add);
     }
     return entries;

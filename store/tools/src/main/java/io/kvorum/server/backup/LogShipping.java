@@ -22,6 +22,7 @@ final class LogShipping implements RunningBackup.LogSink {
   private final Repository repository;
   private final BackupRun.Settings settings;
   private final Progress progress;
+  private final long entries;
   private final long toRevision;
   private final boolean standby;
   private final List<BackupManifest.LogChunk> chunks = new ArrayList<>();
@@ -31,10 +32,16 @@ final class LogShipping implements RunningBackup.LogSink {
   private long firstMillis;
   private long lastMillis;
   private long sentBytes;
+  private long takenEntries;
+  private long takenBytes;
 
-  /** @param previousHex of the last chunk before */
-  LogShipping(Repository repository, long fromRevision, long toRevision, boolean standby, String previousHex, BackupRun.Settings settings) throws IOException {
+  /**
+   * @param entries how many will be taken
+   * @param previousHex of the last chunk before
+   */
+  LogShipping(Repository repository, long entries, long fromRevision, long toRevision, boolean standby, String previousHex, BackupRun.Settings settings) throws IOException {
     this.repository = repository;
+    this.entries = entries;
     this.revision = fromRevision;
     this.toRevision = toRevision;
     this.standby = standby;
@@ -45,6 +52,9 @@ final class LogShipping implements RunningBackup.LogSink {
 
   @Override
   public void take(BackupLogChunk message) throws IOException {
+    takenEntries += message.getEntriesCount();
+    takenBytes += message.getSerializedSize();
+    progress.expect((long) ((double) takenBytes / takenEntries * entries));
     progress.advance(message.getSerializedSize());
     for (BackupLogEntry entry : message.getEntriesList()) {
       // A leader's first entry has no time: it counts as made with the one before it.
@@ -69,7 +79,7 @@ final class LogShipping implements RunningBackup.LogSink {
 
   private static BackupManifest.LogChunk endingAt(BackupManifest.LogChunk chunk, long revision) {
     return new BackupManifest.LogChunk(
-        chunk.hex(), chunk.bytes(), chunk.firstIndex(), chunk.lastIndex(), chunk.firstRevision(), revision, chunk.firstTime(), chunk.lastTime(), chunk.previousHex());
+        chunk.hex(), chunk.bytes(), chunk.compressedBytes(), chunk.firstIndex(), chunk.lastIndex(), chunk.firstRevision(), revision, chunk.firstTime(), chunk.lastTime(), chunk.previousHex());
   }
 
   private void keep(long lastRevision) throws IOException {
@@ -77,7 +87,7 @@ final class LogShipping implements RunningBackup.LogSink {
     sentBytes += kept.sentBytes();
     chunks.add(
         new BackupManifest.LogChunk(
-            kept.hex(), kept.bytes(), filling.firstIndex, filling.lastIndex, revision, lastRevision, Instant.ofEpochMilli(filling.firstMillis),
+            kept.hex(), kept.bytes(), kept.compressedBytes(), filling.firstIndex, filling.lastIndex, revision, lastRevision, Instant.ofEpochMilli(filling.firstMillis),
             Instant.ofEpochMilli(filling.lastMillis), previousHex));
     settings.failPoint().reached("backup.run.log-kept");
     previousHex = kept.hex();

@@ -17,7 +17,7 @@ import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.BackupManifest;
 import io.kvorum.server.backup.repository.Chain;
-import io.kvorum.server.backup.repository.Kind;
+import io.kvorum.server.backup.repository.ObjectReference;
 import io.kvorum.server.backup.repository.PublishedBackup;
 import io.kvorum.server.backup.repository.Repository;
 import io.kvorum.server.backup.repository.Target;
@@ -67,7 +67,8 @@ public final class Restoring {
   private final Chain chain;
   private final Target target;
   private final PrintStream err;
-  private final WorkListener work;
+  private final WorkListener listener;
+  private final RestoreProgress work;
 
   /**
    * What came of it.
@@ -87,7 +88,8 @@ public final class Restoring {
 
   /** Like the other constructor, with a listener for the progress. */
   public Restoring(Repository repository, Chain chain, Target target, PrintStream err, WorkListener work) {
-    this.work = work;
+    this.listener = work;
+    this.work = new RestoreProgress(err, work);
     this.repository = repository;
     this.chain = chain;
     this.target = target;
@@ -106,12 +108,12 @@ public final class Restoring {
       err.println("checking the chain up to the end of backup " + needed.last().id() + " first");
       Files.createDirectories(received);
       try {
-        new Restoring(repository, needed, new Target.Latest(), err, work).build(received.resolve("store"), received.resolve("received"));
+        new Restoring(repository, needed, new Target.Latest(), err, listener).build(received.resolve("store"), received.resolve("received"));
       } finally {
         FileTrees.delete(received);
       }
     }
-    Restored restored = new Restoring(repository, needed, target, err, work).build(store, received);
+    Restored restored = new Restoring(repository, needed, target, err, listener).build(store, received);
     if (restored.state().getStandby().getSeeding()) {
       throw new BackupException(Reason.NOT_FOUND, "at that point the cluster was a standby that was loading a snapshot, so it had no consistent data; choose an earlier or later one");
     }
@@ -145,6 +147,7 @@ public final class Restoring {
         try {
           fetch(state, received);
           opened.install(received);
+          work.end();
         } finally {
           FileTrees.delete(received);
         }
@@ -159,7 +162,7 @@ public final class Restoring {
 
   private BackupState state() throws IOException {
     BackupManifest.State object = chain.full().manifest().state().orElseThrow();
-    try (InputStream in = open(repository, Kind.STATE, object.hex())) {
+    try (InputStream in = open(repository, object)) {
       return BackupState.parseFrom(in.readAllBytes());
     } catch (InvalidProtocolBufferException damaged) {
       throw new BackupException(Reason.CONTENT_CORRUPT, "state/" + object.hex() + ": the file does not contain the state of a backup", damaged);
@@ -167,9 +170,9 @@ public final class Restoring {
   }
 
   /** An object that a manifest names; one that is missing is damage. */
-  static InputStream open(Repository repository, Kind kind, String hex) throws IOException {
+  static InputStream open(Repository repository, ObjectReference object) throws IOException {
     try {
-      return repository.read(kind, hex);
+      return repository.read(object);
     } catch (BackupException missing) {
       if (missing.reason() == Reason.NOT_FOUND) {
         throw new BackupException(Reason.CONTENT_CORRUPT, missing.getMessage(), missing);
@@ -182,17 +185,25 @@ public final class Restoring {
     PrivateFiles.replace(received.resolve(state.getManifestName()), state.getManifest().toByteArray());
     List<BackupManifest.Segment> segments = chain.full().manifest().segments();
     Progress progress = Progress.unattended(err, "segments", segments.stream().mapToLong(BackupManifest.Segment::bytes).sum(), System::nanoTime).reportingTo(work, WorkStep.DOWNLOAD);
+    repository.readInParallel(
+        segments,
+        segment -> {
+          try (OutputStream out = Channels.newOutputStream(PrivateFiles.create(received.resolve(segment.name())))) {
+            copy(repository, segment, out, progress);
+          }
+        });
+    progress.end();
+  }
+
+  /** Reads an object to its end, where its hash is compared. */
+  static void copy(Repository repository, ObjectReference object, OutputStream out, Progress progress) throws IOException {
     byte[] buffer = new byte[256 << 10];
-    for (BackupManifest.Segment segment : segments) {
-      try (InputStream in = open(repository, Kind.SEGMENT, segment.hex());
-          OutputStream out = Channels.newOutputStream(PrivateFiles.create(received.resolve(segment.name())))) {
-        for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {
-          out.write(buffer, 0, length);
-          progress.advance(length);
-        }
+    try (InputStream in = open(repository, object)) {
+      for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {
+        out.write(buffer, 0, length);
+        progress.advance(length);
       }
     }
-    progress.end();
   }
 
   private Restored replay(MvccStore store, io.kvorum.protocol.internal.Genesis genesis) throws IOException {
@@ -219,6 +230,7 @@ public final class Restoring {
     try (ReadView view = store.view()) {
       work.begin(WorkStep.HASH, store.sizeBytes());
       ReadView.HashResult hash = view.hash(0);
+      work.end();
       return new Restored(view.revision(), hash, replay.index(), compare(hash, replay.index()), replay.state());
     }
   }
@@ -233,7 +245,7 @@ public final class Restoring {
   private boolean replay(PublishedBackup backup, LogReplay replay, Progress progress) throws IOException {
     for (BackupManifest.LogChunk chunk : backup.manifest().log()) {
       byte[] content;
-      try (InputStream in = open(repository, Kind.LOG, chunk.hex())) {
+      try (InputStream in = open(repository, chunk)) {
         content = in.readAllBytes();
       }
       progress.advance(content.length);

@@ -1,5 +1,6 @@
 package io.kvorum.server.backup;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.protocol.v1.BackupBeginRequest;
@@ -17,9 +18,9 @@ import io.kvorum.protocol.v1.BackupLogRequest;
 import io.kvorum.protocol.v1.BackupSegmentChunk;
 import io.kvorum.protocol.v1.BackupSegmentRequest;
 import io.kvorum.server.backup.repository.BackupException;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
+import java.io.OutputStream;
 import java.util.Iterator;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
@@ -72,43 +73,30 @@ final class RunningBackup implements AutoCloseable {
 
   /** Whole content of a small file. */
   byte[] read(BackupFile file) throws IOException {
-    ByteBuffer content = ByteBuffer.allocate(Math.toIntExact(file.getLength()));
-    read(file, content::put, bytes -> {});
-    return content.array();
+    ByteArrayOutputStream content = new ByteArrayOutputStream();
+    copy(file, content, bytes -> {});
+    return content.toByteArray();
   }
 
-  /** Copies a file. */
-  void copy(BackupFile file, FileChannel into, LongConsumer progress) throws IOException {
-    read(
-        file,
-        data -> {
-          while (data.hasRemaining()) {
-            into.write(data);
-          }
-        },
-        progress);
-  }
-
-  /** Takes bytes in order. */
-  private interface Sink {
-    void write(ByteBuffer data) throws IOException;
-  }
-
-  /** A connection that breaks on the way is taken up again where it broke. */
-  private void read(BackupFile file, Sink sink, LongConsumer progress) throws IOException {
+  /** Copies a file. A connection that breaks on the way is taken up again where it broke. */
+  void copy(BackupFile file, OutputStream into, LongConsumer progress) throws IOException {
     CRC32C crc = new CRC32C();
+    byte[] buffer = new byte[0];
     long offset = 0;
     for (int attempt = 1; offset < file.getLength(); attempt++) {
       BackupSegmentRequest request = BackupSegmentRequest.newBuilder().setHandle(begun.getHandle()).setName(file.getName()).setOffset(offset).build();
       try {
         Iterator<BackupSegmentChunk> chunks = source.stream(calls -> calls.segment(request));
         while (chunks.hasNext()) {
-          ByteBuffer data = chunks.next().getData().asReadOnlyByteBuffer();
-          offset += data.remaining();
-          progress.accept(data.remaining());
-          crc.update(data.duplicate());
-          sink.write(data);
+          ByteString data = chunks.next().getData();
+          buffer = buffer.length < data.size() ? new byte[data.size()] : buffer;
+          data.copyTo(buffer, 0);
+          offset += data.size();
+          progress.accept(data.size());
+          crc.update(buffer, 0, data.size());
+          into.write(buffer, 0, data.size());
         }
+        break;
       } catch (StatusRuntimeException failed) {
         IOException failure = source.failure(failed);
         if (attempt >= STREAM_ATTEMPTS || !(failure instanceof Source.LostException)) {
@@ -130,21 +118,25 @@ final class RunningBackup implements AutoCloseable {
     void take(BackupLogChunk chunk) throws IOException;
   }
 
-  /** The log from an index up to the frozen entry. */
+  /** The log from an index up to the frozen entry. A stream that ends early, as it does during a slow upload, is resumed as long as each one brings an entry. */
   void log(long from, LogSink sink) throws IOException {
-    if (from > begun.getIndex()) {
-      return;
-    }
     long next = from;
-    try {
-      Iterator<BackupLogChunk> chunks = source.stream(calls -> calls.log(BackupLogRequest.newBuilder().setHandle(begun.getHandle()).setFromIndex(from).build()));
-      while (chunks.hasNext()) {
-        BackupLogChunk chunk = chunks.next();
-        sink.take(chunk);
-        next += chunk.getEntriesCount();
+    while (next <= begun.getIndex()) {
+      BackupLogRequest request = BackupLogRequest.newBuilder().setHandle(begun.getHandle()).setFromIndex(next).build();
+      try {
+        Iterator<BackupLogChunk> chunks = source.stream(calls -> calls.log(request));
+        while (chunks.hasNext()) {
+          BackupLogChunk chunk = chunks.next();
+          sink.take(chunk);
+          next += chunk.getEntriesCount();
+        }
+        break;
+      } catch (StatusRuntimeException failed) {
+        IOException failure = source.failure(failed);
+        if (next == request.getFromIndex() || !(failure instanceof Source.LostException)) {
+          throw failure;
+        }
       }
-    } catch (StatusRuntimeException failed) {
-      throw source.failure(failed);
     }
     if (next != begun.getIndex() + 1) {
       throw new Source.LostException(source.endpoint + ": the member sent the log only up to entry " + (next - 1) + " instead of " + begun.getIndex());
@@ -169,6 +161,10 @@ final class RunningBackup implements AutoCloseable {
       }
       throw failure;
     }
+  }
+
+  boolean hasContentHash() {
+    return hash.isDone();
   }
 
   /** What the member says its content is; waits for it. */

@@ -6,15 +6,15 @@ import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.BackupManifest;
 import io.kvorum.server.backup.repository.Chain;
-import io.kvorum.server.backup.repository.Kind;
-import io.kvorum.server.backup.repository.PublishedBackup;
+import io.kvorum.server.backup.repository.ObjectReference;
 import io.kvorum.server.backup.repository.Repository;
 import io.kvorum.server.base.ScratchDirectory;
 import io.kvorum.server.migrate.Progress;
 import java.io.IOException;
-import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -90,34 +90,11 @@ public final class VerifyCommand extends RepositoryCommand {
   }
 
   private long read(Repository repository, Chain chain) throws IOException {
-    Progress progress =
-        Progress.unattended(err, "checking", chain.backups().stream().mapToLong(backup -> backup.manifest().bytes()).sum(), System::nanoTime);
-    long bytes = 0;
-    for (PublishedBackup backup : chain.backups()) {
-      BackupManifest manifest = backup.manifest();
-      for (BackupManifest.Segment segment : manifest.segments()) {
-        bytes += read(repository, Kind.SEGMENT, segment.hex(), progress);
-      }
-      for (BackupManifest.LogChunk chunk : manifest.log()) {
-        bytes += read(repository, Kind.LOG, chunk.hex(), progress);
-      }
-      if (manifest.state().isPresent()) {
-        bytes += read(repository, Kind.STATE, manifest.state().get().hex(), progress);
-      }
-    }
+    List<ObjectReference> objects = chain.backups().stream().flatMap(backup -> backup.manifest().objects().stream()).toList();
+    long bytes = objects.stream().mapToLong(ObjectReference::bytes).sum();
+    Progress progress = Progress.unattended(err, "checking", bytes, System::nanoTime);
+    repository.readInParallel(objects, object -> Restoring.copy(repository, object, OutputStream.nullOutputStream(), progress));
     progress.end();
-    return bytes;
-  }
-
-  private static long read(Repository repository, Kind kind, String hex, Progress progress) throws IOException {
-    long bytes = 0;
-    byte[] buffer = new byte[256 << 10];
-    try (InputStream in = Restoring.open(repository, kind, hex)) {
-      for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {
-        bytes += length;
-        progress.advance(length);
-      }
-    }
     return bytes;
   }
 }

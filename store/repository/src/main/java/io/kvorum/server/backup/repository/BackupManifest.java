@@ -1,6 +1,7 @@
 package io.kvorum.server.backup.repository;
 
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -14,7 +15,7 @@ import java.util.Optional;
  * @param segments of a full backup, in revision order; empty for a delta
  * @param log in order of the index, without a hole; covers {@code (span.fromIndex, span.toIndex]}
  * @param state the small state that belongs to the segments; empty for a delta
- * @param bytes of everything that the backup names, as it was before the encryption
+ * @param bytes of everything that the backup names, as it was before compression and encryption
  * @param newBytes of what this run sent, as stored
  */
 public record BackupManifest(
@@ -34,6 +35,18 @@ public record BackupManifest(
   public BackupManifest {
     segments = List.copyOf(segments);
     log = List.copyOf(log);
+  }
+
+  /** All objects that it names. */
+  public List<ObjectReference> objects() {
+    List<ObjectReference> objects = new ArrayList<>(segments);
+    objects.addAll(log);
+    state.ifPresent(objects::add);
+    return objects;
+  }
+
+  public boolean hasCompressedObjects() {
+    return objects().stream().anyMatch(ObjectReference::isCompressed);
   }
 
   /** Whether it stands for itself. */
@@ -114,17 +127,22 @@ public record BackupManifest(
   /**
    * @param name of the segment in the member's store
    * @param hex the object's name in the repository
-   * @param bytes before the encryption
+   * @param bytes before compression and encryption
    * @param firstRevision of its records
    * @param lastRevision of its records
    */
-  public record Segment(String name, String hex, long bytes, long firstRevision, long lastRevision) {}
+  public record Segment(String name, String hex, long bytes, long compressedBytes, long firstRevision, long lastRevision) implements ObjectReference {
+    @Override
+    public Kind kind() {
+      return Kind.SEGMENT;
+    }
+  }
 
   /**
    * A piece of the committed log.
    *
    * @param hex the object's name in the repository, which is its content's hash
-   * @param bytes before the encryption
+   * @param bytes before compression and encryption
    * @param firstRevision of the state before its first entry
    * @param lastRevision of the state after its last entry
    * @param firstTime the leader's clock in its first entry
@@ -132,11 +150,22 @@ public record BackupManifest(
    * @param previousHex of the chunk before it, in this backup or in the nearest one before it in the chain that has any; empty for the first of a chain
    */
   public record LogChunk(
-      String hex, long bytes, long firstIndex, long lastIndex, long firstRevision, long lastRevision, Instant firstTime, Instant lastTime, String previousHex) {}
+      String hex, long bytes, long compressedBytes, long firstIndex, long lastIndex, long firstRevision, long lastRevision, Instant firstTime, Instant lastTime,
+      String previousHex) implements ObjectReference {
+    @Override
+    public Kind kind() {
+      return Kind.LOG;
+    }
+  }
 
   /**
    * @param hex the object's name in the repository
-   * @param bytes before the encryption
+   * @param bytes before compression and encryption
    */
-  public record State(String hex, long bytes) {}
+  public record State(String hex, long bytes, long compressedBytes) implements ObjectReference {
+    @Override
+    public Kind kind() {
+      return Kind.STATE;
+    }
+  }
 }

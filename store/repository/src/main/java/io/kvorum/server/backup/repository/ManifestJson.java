@@ -30,7 +30,10 @@ import java.util.stream.Stream;
  * can restore the backup.
  */
 final class ManifestJson {
-  static final int FORMAT_VERSION = 1;
+  private static final int FORMAT_PLAIN = 1;
+
+  /** Adds the field compressedBytes. Only a manifest that names a compressed object has this version. */
+  private static final int FORMAT_COMPRESSED = 2;
 
   private static final Map<String, Type> TYPES = Stream.of(Type.values()).collect(Collectors.toMap(Type::word, Function.identity()));
 
@@ -47,7 +50,7 @@ final class ManifestJson {
 
   static byte[] encode(BackupManifest manifest, Optional<String> mac) {
     JsonObject json = new JsonObject();
-    json.addProperty("formatVersion", FORMAT_VERSION);
+    json.addProperty("formatVersion", formatOf(manifest));
     json.addProperty("id", manifest.id());
     json.addProperty("type", manifest.type().word());
     json.add("source", source(manifest.source()));
@@ -63,6 +66,22 @@ final class ManifestJson {
     json.addProperty("newBytes", manifest.newBytes());
     mac.ifPresent(value -> json.addProperty("mac", value));
     return json.toString().getBytes(StandardCharsets.UTF_8);
+  }
+
+  private static int formatOf(BackupManifest manifest) {
+    return manifest.hasCompressedObjects() ? FORMAT_COMPRESSED : FORMAT_PLAIN;
+  }
+
+  private static void addObject(JsonObject json, ObjectReference object) {
+    json.addProperty("hex", object.hex());
+    json.addProperty("bytes", object.bytes());
+    if (object.isCompressed()) {
+      json.addProperty("compressedBytes", object.compressedBytes());
+    }
+  }
+
+  private static long compressedBytes(JsonFields json) throws MalformedException {
+    return json.has("compressedBytes") ? json.number("compressedBytes") : 0;
   }
 
   private static JsonObject source(Source source) {
@@ -106,8 +125,7 @@ final class ManifestJson {
   private static JsonObject segment(Segment segment) {
     JsonObject json = new JsonObject();
     json.addProperty("name", segment.name());
-    json.addProperty("hex", segment.hex());
-    json.addProperty("bytes", segment.bytes());
+    addObject(json, segment);
     json.addProperty("firstRevision", segment.firstRevision());
     json.addProperty("lastRevision", segment.lastRevision());
     return json;
@@ -115,8 +133,7 @@ final class ManifestJson {
 
   private static JsonObject chunk(LogChunk chunk) {
     JsonObject json = new JsonObject();
-    json.addProperty("hex", chunk.hex());
-    json.addProperty("bytes", chunk.bytes());
+    addObject(json, chunk);
     json.addProperty("firstIndex", chunk.firstIndex());
     json.addProperty("lastIndex", chunk.lastIndex());
     json.addProperty("firstRevision", chunk.firstRevision());
@@ -129,8 +146,7 @@ final class ManifestJson {
 
   private static JsonObject state(State state) {
     JsonObject json = new JsonObject();
-    json.addProperty("hex", state.hex());
-    json.addProperty("bytes", state.bytes());
+    addObject(json, state);
     return json;
   }
 
@@ -143,8 +159,8 @@ final class ManifestJson {
   static Document decode(byte[] document) throws MalformedException {
     JsonFields json = JsonFields.parse(document);
     int version = json.smallNumber("formatVersion");
-    if (version != FORMAT_VERSION) {
-      throw new MalformedException("format version " + version + " is not supported; this version of Kvorum reads format version " + FORMAT_VERSION);
+    if (version != FORMAT_PLAIN && version != FORMAT_COMPRESSED) {
+      throw new MalformedException("format version " + version + " is not supported; this version of Kvorum reads format versions up to " + FORMAT_COMPRESSED);
     }
     BackupManifest manifest =
         new BackupManifest(
@@ -163,6 +179,9 @@ final class ManifestJson {
             json.number("newBytes"));
     Optional<String> mac = json.has("mac") ? Optional.of(json.hex("mac")) : Optional.empty();
     json.end();
+    if (version != formatOf(manifest)) {
+      throw new MalformedException("format version " + version + " does not match the compression of its objects");
+    }
     Optional<String> problem = ManifestRules.problem(manifest);
     if (problem.isPresent()) {
       throw new MalformedException(problem.get());
@@ -211,7 +230,7 @@ final class ManifestJson {
   private static List<Segment> segments(List<JsonFields> items) throws MalformedException {
     List<Segment> segments = new ArrayList<>(items.size());
     for (JsonFields json : items) {
-      segments.add(new Segment(json.text("name"), json.hex("hex"), json.number("bytes"), json.number("firstRevision"), json.number("lastRevision")));
+      segments.add(new Segment(json.text("name"), json.hex("hex"), json.number("bytes"), compressedBytes(json), json.number("firstRevision"), json.number("lastRevision")));
       json.end();
     }
     return segments;
@@ -224,6 +243,7 @@ final class ManifestJson {
           new LogChunk(
               json.hex("hex"),
               json.number("bytes"),
+              compressedBytes(json),
               json.number("firstIndex"),
               json.number("lastIndex"),
               json.number("firstRevision"),
@@ -237,7 +257,7 @@ final class ManifestJson {
   }
 
   private static State state(JsonFields json) throws MalformedException {
-    State state = new State(json.hex("hex"), json.number("bytes"));
+    State state = new State(json.hex("hex"), json.number("bytes"), compressedBytes(json));
     json.end();
     return state;
   }

@@ -4,7 +4,6 @@ import io.kvorum.server.backup.repository.BackupManifest.LogChunk;
 import io.kvorum.server.backup.repository.BackupManifest.Span;
 import io.kvorum.server.backup.repository.BackupManifest.Type;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** What holds for every manifest by itself. What holds between the manifests of a chain is {@link Chain}'s. */
 final class ManifestRules {
@@ -22,18 +21,10 @@ final class ManifestRules {
     if (full != manifest.state().isPresent() || !full && !manifest.segments().isEmpty()) {
       return Optional.of(full ? "a full backup must have state" : "a delta must not have segments or state");
     }
-    if (!hexes(manifest).allMatch(ObjectNames::isHex)) {
+    if (!manifest.objects().stream().map(ObjectReference::hex).allMatch(ObjectNames::isHex)) {
       return Optional.of("the names of objects must be 64 hexadecimal digits");
     }
     return span(manifest.span()).or(() -> log(manifest));
-  }
-
-  private static Stream<String> hexes(BackupManifest manifest) {
-    return Stream.of(
-            manifest.segments().stream().map(BackupManifest.Segment::hex),
-            manifest.log().stream().map(LogChunk::hex),
-            manifest.state().stream().map(BackupManifest.State::hex))
-        .flatMap(hexes -> hexes);
   }
 
   private static Optional<String> span(Span span) {

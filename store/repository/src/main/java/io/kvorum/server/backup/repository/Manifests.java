@@ -1,8 +1,6 @@
 package io.kvorum.server.backup.repository;
 
 import io.kvorum.server.backup.repository.BackupException.Reason;
-import io.kvorum.server.backup.repository.BackupManifest.LogChunk;
-import io.kvorum.server.backup.repository.BackupManifest.Segment;
 import io.kvorum.server.backup.repository.JsonFields.MalformedException;
 import io.kvorum.server.backup.repository.Repository.Listing;
 import java.io.IOException;
@@ -168,16 +166,10 @@ final class Manifests {
     return new Listing(objects.stream().map(read::get).filter(Objects::nonNull).sorted(BY_COMPLETION).toList(), damaged);
   }
 
-  /** The objects that a manifest names, with the sizes of their content. */
+  /** The objects that a manifest names, with their sizes before encryption. */
   static Map<String, Long> sizes(BackupManifest manifest) {
     Map<String, Long> sizes = new LinkedHashMap<>();
-    for (Segment segment : manifest.segments()) {
-      sizes.put(Kind.SEGMENT.object(segment.hex()), segment.bytes());
-    }
-    for (LogChunk chunk : manifest.log()) {
-      sizes.put(Kind.LOG.object(chunk.hex()), chunk.bytes());
-    }
-    manifest.state().ifPresent(state -> sizes.put(Kind.STATE.object(state.hex()), state.bytes()));
+    manifest.objects().forEach(object -> sizes.put(object.kind().object(object.hex()), object.objectBytes()));
     return sizes;
   }
 

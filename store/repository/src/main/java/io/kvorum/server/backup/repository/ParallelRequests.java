@@ -22,7 +22,14 @@ final class ParallelRequests {
   /** Ends at the first failure. The store's own timeouts bound the wait. */
   static <T> void forEach(ObjectStore store, Collection<T> items, Request<T> request)
       throws IOException {
-    int threads = Math.min(store.parallelRequests(), items.size());
+    forEach(store, store.parallelRequests(), items, request);
+  }
+
+  /** No request runs any more when this returns, also after a failure. */
+  static <T> void forEach(
+      ObjectStore store, int threadsMax, Collection<T> items, Request<T> request)
+      throws IOException {
+    int threads = Math.min(threadsMax, items.size());
     if (threads <= 1) {
       for (T item : items) {
         request.run(item);
@@ -54,6 +61,7 @@ final class ParallelRequests {
       throw new InterruptedIOException("interrupted while waiting for " + store.uri(""));
     } finally {
       pool.shutdownNow();
+      pool.close();
     }
   }
 }

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * At most so many bytes a second on average, over all streams that it is given; a pause is caught up with by at most a quarter of a second's bytes. One thread at a time.
+ * At most so many bytes a second on average, over all streams that it is given; a pause is caught up with by at most a quarter of a second's bytes. Thread-safe.
  */
 public final class RateLimit {
   /** No limit. */
@@ -56,16 +56,21 @@ public final class RateLimit {
     if (bytesPerSecond == 0 || bytes <= 0) {
       return;
     }
-    long now = nanoTime.getAsLong();
-    dueNanos = Math.max(dueNanos, now - BURST_NANOS) + (long) ((double) bytes / bytesPerSecond * NANOS_PER_SECOND);
-    if (dueNanos > now) {
+    long waitNanos = reserve(bytes);
+    if (waitNanos > 0) {
       try {
-        sleeper.sleep(dueNanos - now);
+        sleeper.sleep(waitNanos);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new InterruptedIOException("interrupted");
       }
     }
+  }
+
+  private synchronized long reserve(long bytes) {
+    long now = nanoTime.getAsLong();
+    dueNanos = Math.max(dueNanos, now - BURST_NANOS) + (long) ((double) bytes / bytesPerSecond * NANOS_PER_SECOND);
+    return dueNanos - now;
   }
 
   /** A stream that is read no faster. */

@@ -2,6 +2,7 @@ package io.kvorum.server.backup.repository;
 
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.BackupManifest.Previous;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -25,7 +26,7 @@ import java.util.Optional;
  *   deferred/ reused/      markers in buckets that lock objects ({@link DeferredDeletions}, {@link ReuseMarkers})
  * </pre>
  *
- * <p>HEX is the SHA-256 of the content; in encrypted repositories HMAC-SHA-256 of that digest under a key of its own, so that names tell nothing about content.
+ * <p>HEX is the SHA-256 of the content, after its compression if it has one ({@link ZstdBlocks}); in encrypted repositories HMAC-SHA-256 of that digest under a key of its own, so that names tell nothing about content.
  *
  * <p><b>No lock.</b> Runs of any number of processes may overlap, and a crash leaves nothing that has to be broken. Objects are written whole under names that only their content decides, so two
  * writers of one name write the same; a manifest is published whole when all that it names is there. What remains is a collection at the same time, and it is kept apart by age, not by a lock:
@@ -41,7 +42,7 @@ import java.util.Optional;
  * The one way around the rules is a collection that stands still between looking at an object's age and removing it for as long as a run needs from sending that object again to its end; the
  * second look of 3 covers all of that but the last moment.
  *
- * <p>One thread at a time.
+ * <p>One thread at a time, except in {@link #readInParallel}.
  */
 public final class Repository implements AutoCloseable {
   /** How long an object that nothing names is kept. */
@@ -53,8 +54,10 @@ public final class Repository implements AutoCloseable {
   /** From the first object that a run sends or relies on; below {@link #GRACE} by as much as clocks may differ. */
   static final Duration PUBLISH_WITHIN = Duration.ofHours(23);
 
+  /** Each one holds up to 18 MiB of buffers. */
+  private static final int PARALLEL_READS = 4;
+
   private final ObjectStore store;
-  private final RepositoryFile file;
   private final Optional<EncryptionKey> key;
   private final Settings settings;
   private final Manifests manifests;
@@ -62,6 +65,8 @@ public final class Repository implements AutoCloseable {
 
   /** Locked objects that this run reuses, and since when. */
   private final Map<String, Instant> reused = new HashMap<>();
+
+  private RepositoryFile file;
 
   /** As of the first time that they were asked for; asked for again before publishing. */
   private References references;
@@ -93,15 +98,23 @@ public final class Repository implements AutoCloseable {
 
   /** As {@link #open}; makes it when there is none. An unencrypted one that holds nothing, as a failed first run leaves it, is replaced when a key is given. */
   public static Repository openOrCreate(ObjectStore store, Optional<EncryptionKey> key, Settings settings) throws IOException {
+    return openOrCreate(store, key, false, settings);
+  }
+
+  /** @param compressNew whether a repository that this call makes is compressed; see {@link #enableCompression} for one that exists */
+  public static Repository openOrCreate(ObjectStore store, Optional<EncryptionKey> key, boolean compressNew, Settings settings) throws IOException {
     return opened(
         store,
         () -> {
+          if (compressNew) {
+            ZstdBlocks.requireLibrary();
+          }
           Optional<RepositoryFile> there = read(store);
           if (there.isEmpty() || key.isPresent() && there.get().keyCheck().isEmpty() && holdsNothing(store)) {
             if (!store.list(Manifests.PREFIX).isEmpty()) {
               throw new ContentCorruptException(RepositoryFile.NAME, "the file is missing, but there are backups; put the file back, or choose an empty destination");
             }
-            RepositoryFile created = RepositoryFile.create(key, settings.random(), settings.clock().instant());
+            RepositoryFile created = RepositoryFile.create(key, compressNew || there.filter(RepositoryFile::compressed).isPresent(), settings.random(), settings.clock().instant());
             store.putUnlessLocked(RepositoryFile.NAME, Content.of(created.encode()));
           }
           // Read in any case: another process may have made it at the same time, and the last one stays.
@@ -159,10 +172,38 @@ public final class Repository implements AutoCloseable {
     return file.keyCheck().isPresent();
   }
 
+  /** Whether new objects are compressed. */
+  public boolean compresses() {
+    return file.compressed();
+  }
+
+  /** Makes this backup and all later ones compress their new objects. Releases before 0.4.0 refuse the repository from then on. */
+  public void enableCompression() throws IOException {
+    ZstdBlocks.requireLibrary();
+    requireSameRepository();
+    if (!store.putUnlessLocked(RepositoryFile.NAME, Content.of(file.withCompression().encode())) && !require(store).equals(file.withCompression())) {
+      throw new BackupException(Reason.FAILED, store.uri(RepositoryFile.NAME) + ": compression cannot be enabled, because the storage locks this file; use --compress with a new destination");
+    }
+    file = file.withCompression();
+  }
+
+  /** Another backup may have enabled compression meanwhile, which does no harm. */
+  private void requireSameRepository() throws IOException {
+    RepositoryFile now = require(store);
+    if (!now.equals(file) && !now.equals(file.withCompression())) {
+      throw new BackupException(Reason.IN_USE, store.uri(RepositoryFile.NAME) + ": the repository was replaced during the backup; run the backup again");
+    }
+  }
+
   /** The name that content with this SHA-256 has here. */
   public String hex(byte[] sha256) throws BackupException {
     file.check(key);
     return HexFormat.of().formatHex(key.isPresent() ? key.get().name(sha256) : sha256);
+  }
+
+  /** The names of all objects of a kind. */
+  public List<String> hexes(Kind kind) throws IOException {
+    return store.list(kind.prefix()).stream().map(object -> object.name().substring(kind.prefix().length())).toList();
   }
 
   /** Whether the object is there and can be relied on, so that it need not be sent. */
@@ -176,28 +217,41 @@ public final class Repository implements AutoCloseable {
    *
    * @param hex the object's name
    * @param bytes of the content
+   * @param compressedBytes 0 when it is not compressed
    * @param sentBytes what was sent, with the encryption's frames; 0 when it was there already
    */
-  public record Kept(String hex, long bytes, long sentBytes) {}
+  public record Kept(String hex, long bytes, long compressedBytes, long sentBytes) {}
 
-  /** Keeps content, unless it is there. It is read twice. */
+  /** Keeps content, unless it is there. It is compressed in memory, so larger content goes through an {@link ObjectEncoder} into a file. */
   public Kept put(Kind kind, Content content) throws IOException {
-    byte[] sha256 = Outgoing.sha256(content);
-    String hex = hex(sha256);
+    ByteArrayOutputStream compressed = new ByteArrayOutputStream();
+    ObjectEncoder.Encoding encoding;
+    try (InputStream in = content.open();
+        ObjectEncoder encoder = new ObjectEncoder(compresses() ? compressed : OutputStream.nullOutputStream(), compresses())) {
+      in.transferTo(encoder);
+      encoding = encoder.finish();
+    }
+    return put(kind, compresses() ? Content.of(compressed.toByteArray()) : content, encoding);
+  }
+
+  /** Keeps an object that an encoder has written, unless it is there. */
+  public Kept put(Kind kind, Content object, ObjectEncoder.Encoding encoding) throws IOException {
+    String hex = hex(encoding.sha256);
     String name = kind.object(hex);
-    long bytes = key.isPresent() ? Frames.stored(content.bytes()) : content.bytes();
+    long compressedBytes = encoding.compressed ? object.bytes() : 0;
+    long bytes = key.isPresent() ? Frames.stored(object.bytes()) : object.bytes();
     Optional<StoredObject> there = store.find(name);
     if (there.isPresent() && there.get().bytes() == bytes && isSafe(there.get(), RELY_ON) && !damage.isNoted(name)) {
-      return new Kept(hex, content.bytes(), 0);
+      return new Kept(hex, encoding.contentBytes, compressedBytes, 0);
     }
-    Content outgoing = sealed(new Outgoing(content, sha256, name, settings.limit()), name);
+    Content outgoing = sealed(new Outgoing(object, encoding.crc32c, name, settings.limit()), name);
     if (!store.putUnlessLocked(name, outgoing) && !reuse(kind, hex)) {
       // After a container's retention has ended, Azure deletes a blob but still does not replace it.
       store.delete(name);
       store.put(name, outgoing);
     }
     damage.mended(name);
-    return new Kept(hex, content.bytes(), bytes);
+    return new Kept(hex, encoding.contentBytes, compressedBytes, bytes);
   }
 
   /** Relies on an object that cannot be replaced, unless it is damaged. */
@@ -240,7 +294,29 @@ public final class Repository implements AutoCloseable {
    * @throws ContentCorruptException from any read, when it is not
    * @throws BackupException {@code NOT_FOUND}
    */
-  public InputStream read(Kind kind, String hex) throws IOException {
+  public InputStream read(ObjectReference object) throws IOException {
+    InputStream stored = read(object.kind(), object.hex());
+    try {
+      return object.isCompressed() ? new ZstdBlocks.Input(stored, object.bytes(), why -> noted(object.kind().object(object.hex()), why)) : stored;
+    } catch (IOException e) {
+      stored.close();
+      throw e;
+    }
+  }
+
+  /** Reads one object. */
+  @FunctionalInterface
+  public interface Reader<T> {
+    void read(T object) throws IOException;
+  }
+
+  /** Calls a reader for several objects at a time, and ends at the first failure. The reader may only call {@link #read}. */
+  public <T extends ObjectReference> void readInParallel(List<T> objects, Reader<T> reader) throws IOException {
+    ParallelRequests.forEach(store, PARALLEL_READS, objects, reader::read);
+  }
+
+  /** Reads an object without decompressing it. */
+  InputStream read(Kind kind, String hex) throws IOException {
     file.check(key);
     String name = kind.object(hex);
     InputStream stored = settings.limit().limit(store.open(name));
@@ -272,9 +348,7 @@ public final class Repository implements AutoCloseable {
    *     DELTA_GAP} when it does not fit to the previous backup; {@code FAILED} when the run took too long
    */
   public PublishedBackup publish(BackupManifest manifest) throws IOException {
-    if (!require(store).equals(file)) {
-      throw new BackupException(Reason.IN_USE, store.uri(RepositoryFile.NAME) + ": the repository was replaced during the backup; run the backup again");
-    }
+    requireSameRepository();
     file.check(key);
     ManifestRules.problem(manifest)
         .ifPresent(

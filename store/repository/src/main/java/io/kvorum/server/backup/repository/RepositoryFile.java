@@ -15,24 +15,30 @@ import java.util.Optional;
  *
  * @param id 32 hexadecimal digits, random
  * @param keyCheck in encrypted repositories, what their key makes of the id
+ * @param compressed whether new objects are compressed. It raises the format version, so that every command of an older release refuses the whole repository before it reads or changes anything.
  */
-record RepositoryFile(String id, Instant createdAt, Optional<String> keyCheck) {
+record RepositoryFile(String id, Instant createdAt, Optional<String> keyCheck, boolean compressed) {
   static final String NAME = "repository.json";
   static final int BYTES_MAX = 64 << 10;
 
-  private static final int FORMAT_VERSION = 1;
+  private static final int FORMAT_PLAIN = 1;
+  private static final int FORMAT_COMPRESSED = 2;
   private static final int ID_BYTES = 16;
 
-  static RepositoryFile create(Optional<EncryptionKey> key, SecureRandom random, Instant now) {
+  static RepositoryFile create(Optional<EncryptionKey> key, boolean compressed, SecureRandom random, Instant now) {
     byte[] bytes = new byte[ID_BYTES];
     random.nextBytes(bytes);
     String id = HexFormat.of().formatHex(bytes);
-    return new RepositoryFile(id, now, key.map(k -> HexFormat.of().formatHex(k.check(id))));
+    return new RepositoryFile(id, now, key.map(k -> HexFormat.of().formatHex(k.check(id))), compressed);
+  }
+
+  RepositoryFile withCompression() {
+    return new RepositoryFile(id, createdAt, keyCheck, true);
   }
 
   byte[] encode() {
     JsonObject json = new JsonObject();
-    json.addProperty("formatVersion", FORMAT_VERSION);
+    json.addProperty("formatVersion", compressed ? FORMAT_COMPRESSED : FORMAT_PLAIN);
     json.addProperty("id", id);
     json.addProperty("createdAt", createdAt.toString());
     json.addProperty("encrypted", keyCheck.isPresent());
@@ -44,14 +50,14 @@ record RepositoryFile(String id, Instant createdAt, Optional<String> keyCheck) {
     try {
       JsonFields json = JsonFields.parse(document);
       int version = json.smallNumber("formatVersion");
-      if (version != FORMAT_VERSION) {
-        throw new BackupException(Reason.FAILED, NAME + ": format version " + version + " is not supported; this version of Kvorum reads format version " + FORMAT_VERSION);
+      if (version != FORMAT_PLAIN && version != FORMAT_COMPRESSED) {
+        throw new BackupException(Reason.FAILED, NAME + ": format version " + version + " is not supported; this version of Kvorum reads format versions up to " + FORMAT_COMPRESSED);
       }
       String id = json.text("id");
       Instant createdAt = json.time("createdAt");
       Optional<String> keyCheck = json.flag("encrypted") ? Optional.of(json.hex("keyCheck")) : Optional.empty();
       json.end();
-      return new RepositoryFile(id, createdAt, keyCheck);
+      return new RepositoryFile(id, createdAt, keyCheck, version == FORMAT_COMPRESSED);
     } catch (MalformedException e) {
       throw new ContentCorruptException(NAME, e.getMessage());
     }

@@ -72,12 +72,12 @@ final class Backups {
     List<Segment> segments = new ArrayList<>();
     for (long seed : seeds) {
       Kept kept = repository.put(Kind.SEGMENT, Content.of(bytes(seed, 1000)));
-      segments.add(new Segment("s" + seed, kept.hex(), kept.bytes(), seed, seed));
+      segments.add(new Segment("s" + seed, kept.hex(), kept.bytes(), kept.compressedBytes(), seed, seed));
     }
     Kept state = repository.put(Kind.STATE, Content.of(bytes(-ordinal, 100)));
     long end = ordinal * 10;
     Span span = new Span(end, end, 1, end, end, time(end), time(end), 0);
-    return manifest(id, Type.FULL, span, Optional.empty(), segments, List.of(), Optional.of(new State(state.hex(), state.bytes())));
+    return manifest(id, Type.FULL, span, Optional.empty(), segments, List.of(), Optional.of(new State(state.hex(), state.bytes(), state.compressedBytes())));
   }
 
   /** A delta with one chunk of ten entries, which is put into the repository. */
@@ -90,7 +90,7 @@ final class Backups {
   static BackupManifest delta(String id, PublishedBackup previous, String hex, long bytes, String previousHex, long from) {
     long to = from + 10;
     Span span = new Span(from, to, 1, from, to, time(from), time(to), 0);
-    LogChunk chunk = new LogChunk(hex, bytes, from + 1, to, from, to, time(from + 1), time(to), previousHex);
+    LogChunk chunk = new LogChunk(hex, bytes, 0, from + 1, to, from, to, time(from + 1), time(to), previousHex);
     Previous link = new Previous(previous.id(), previous.sha256());
     return manifest(id, Type.DELTA, span, Optional.of(link), List.of(), List.of(chunk), Optional.empty());
   }

@@ -34,7 +34,7 @@ class ChainSelectorTest {
             Optional.empty(),
             List.of(),
             List.of(),
-            Optional.of(new BackupManifest.State(Backups.hex(1), 1)),
+            Optional.of(new BackupManifest.State(Backups.hex(1), 1, 0)),
             1,
             1);
     return new PublishedBackup(manifest, Backups.hex(2), id);

@@ -25,7 +25,7 @@ class ChainTest {
 
   private static PublishedBackup full(String id, long end) {
     Span span = new Span(end, end, 1, end, end, Backups.time(end), Backups.time(end), 0);
-    return published(Backups.manifest(id, Type.FULL, span, Optional.empty(), List.of(), List.of(), Optional.of(new State(Backups.hex(1), 1))));
+    return published(Backups.manifest(id, Type.FULL, span, Optional.empty(), List.of(), List.of(), Optional.of(new State(Backups.hex(1), 1, 0))));
   }
 
   private static PublishedBackup delta(String id, PublishedBackup previous) {

@@ -32,9 +32,9 @@ class DamagedManifestTest {
         new Span(10, 20, 3, 10, 20, TIME, TIME, 1),
         new ContentHash(4_000_000_000L, 20, 1),
         Optional.empty(),
-        List.of(new Segment("a/b", HEX, Long.MAX_VALUE, 1, 10)),
-        List.of(new LogChunk(HEX, 7, 11, 20, 10, 20, TIME, TIME, "")),
-        Optional.of(new State(HEX, 7)),
+        List.of(new Segment("a/b", HEX, Long.MAX_VALUE, 0, 1, 10)),
+        List.of(new LogChunk(HEX, 7, 0, 11, 20, 10, 20, TIME, TIME, "")),
+        Optional.of(new State(HEX, 7, 0)),
         1,
         1);
   }
@@ -51,7 +51,8 @@ class DamagedManifestTest {
 
   @Test
   void repositories() throws Exception {
-    byte[] sample = RepositoryFile.create(Optional.empty(), new SecureRandom(), TIME).encode();
+    byte[] sample =
+        RepositoryFile.create(Optional.empty(), false, new SecureRandom(), TIME).encode();
     Fuzz fuzz = Fuzz.of(3_000, List.of(sample)).refusedWith(BackupException.class);
     assertThat(fuzz.run(RepositoryFile::decode)).isPositive();
   }

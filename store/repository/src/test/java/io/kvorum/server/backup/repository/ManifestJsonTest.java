@@ -30,14 +30,14 @@ class ManifestJsonTest {
     for (int i = random.nextInt(5); i > 0; i--) {
       long last = index + 1 + random.nextInt(100);
       String hex = Backups.hex(random.nextLong());
-      log.add(new LogChunk(hex, random.nextInt(1 << 20), index + 1, last, index, last, TIME, TIME.plusMillis(random.nextInt(1000)), previous));
+      log.add(new LogChunk(hex, random.nextInt(1 << 20), i % 2 * 99, index + 1, last, index, last, TIME, TIME.plusMillis(random.nextInt(1000)), previous));
       index = last;
       previous = hex;
     }
     Span span = new Span(from, index, 3, from, index, TIME, TIME.plusSeconds(5), 1);
     if (random.nextBoolean()) {
-      List<Segment> segments = List.of(new Segment("a/b", Backups.hex(1), Long.MAX_VALUE, 1, 2), new Segment("c", Backups.hex(2), 0, 3, 3));
-      return Backups.manifest("f-1", Type.FULL, span, Optional.empty(), segments, log, Optional.of(new State(Backups.hex(4), 7)));
+      List<Segment> segments = List.of(new Segment("a/b", Backups.hex(1), Long.MAX_VALUE, 0, 1, 2), new Segment("c", Backups.hex(2), 0, 0, 3, 3));
+      return Backups.manifest("f-1", Type.FULL, span, Optional.empty(), segments, log, Optional.of(new State(Backups.hex(4), 7, 0)));
     }
     return Backups.manifest("d.1", Type.DELTA, span, Optional.of(new Previous("f-1", Backups.hex(5))), List.of(), log, Optional.empty());
   }
@@ -84,7 +84,7 @@ class ManifestJsonTest {
     assertRefused(text.replace("\"term\":3", "\"term\":99999999999999999999"), "field span.term: must be a whole number");
     assertRefused(text.replaceFirst("\"startedAt\":\"[^\"]*\"", "\"startedAt\":\"yesterday\""), "field startedAt: must be an RFC 3339 time");
     assertRefused(text.replaceFirst("\"type\":\"[a-z]*\"", "\"type\":\"half\""), "field type: has an unknown value");
-    assertRefused(text.replace("\"formatVersion\":1", "\"formatVersion\":2"), "format version 2 is not supported");
+    assertRefused(text.replaceFirst("\"formatVersion\":.", "\"formatVersion\":3"), "format version 3 is not supported");
     assertRefused(text + "{}", "JSON");
     assertRefused("[]", "not a single JSON object");
     assertThatThrownBy(() -> ManifestJson.decode(new byte[] {'{', '"', (byte) 0xc3, '"', '}'})).isInstanceOf(MalformedException.class).hasMessage("not UTF-8 text");
@@ -93,13 +93,13 @@ class ManifestJsonTest {
   @Test
   void what_contradicts_itself_is_refused() {
     Span span = new Span(10, 30, 1, 10, 30, TIME, TIME, 0);
-    LogChunk first = new LogChunk(Backups.hex(1), 1, 11, 20, 10, 20, TIME, TIME, "");
-    LogChunk second = new LogChunk(Backups.hex(2), 1, 21, 30, 20, 30, TIME, TIME, Backups.hex(1));
-    LogChunk gap = new LogChunk(Backups.hex(2), 1, 22, 30, 20, 30, TIME, TIME, Backups.hex(1));
-    LogChunk foreign = new LogChunk(Backups.hex(2), 1, 21, 30, 20, 30, TIME, TIME, Backups.hex(3));
-    LogChunk beyond = new LogChunk(Backups.hex(2), 1, 21, 30, 20, 31, TIME, TIME, Backups.hex(1));
+    LogChunk first = new LogChunk(Backups.hex(1), 1, 0, 11, 20, 10, 20, TIME, TIME, "");
+    LogChunk second = new LogChunk(Backups.hex(2), 1, 0, 21, 30, 20, 30, TIME, TIME, Backups.hex(1));
+    LogChunk gap = new LogChunk(Backups.hex(2), 1, 0, 22, 30, 20, 30, TIME, TIME, Backups.hex(1));
+    LogChunk foreign = new LogChunk(Backups.hex(2), 1, 0, 21, 30, 20, 30, TIME, TIME, Backups.hex(3));
+    LogChunk beyond = new LogChunk(Backups.hex(2), 1, 0, 21, 30, 20, 31, TIME, TIME, Backups.hex(1));
     Optional<Previous> previous = Optional.of(new Previous("a", Backups.hex(5)));
-    Optional<State> state = Optional.of(new State(Backups.hex(4), 7));
+    Optional<State> state = Optional.of(new State(Backups.hex(4), 7, 0));
 
     assertThat(problem("d", Type.DELTA, span, previous, List.of(first, second), Optional.empty())).isEmpty();
     assertThat(problem("f", Type.FULL, span, Optional.empty(), List.of(first, second), state)).isEmpty();

@@ -56,7 +56,7 @@ class RepositoryTest {
 
         assertThat(Backups.content(repository, Kind.SEGMENT, first.hex())).isEqualTo(content);
         assertThat(first.sentBytes()).isEqualTo(Files.size(folder.resolve("a/b/segments").resolve(first.hex())));
-        assertThat(second).isEqualTo(new Kept(first.hex(), length, 0));
+        assertThat(second).isEqualTo(new Kept(first.hex(), length, 0, 0));
         assertThat(repository.has(Kind.SEGMENT, first.hex())).isTrue();
         assertThat(repository.has(Kind.LOG, first.hex())).isFalse();
         assertThat(first.hex()).isEqualTo(repository.hex(DigestStream.sha256().digest(content)));

@@ -1,0 +1,216 @@
+package io.kvorum.server.backup;
+
+import io.kvorum.mvcc.segment.ShippedSegment;
+import io.kvorum.protocol.v1.BackupDigestResponse;
+import io.kvorum.protocol.v1.BackupFile;
+import io.kvorum.server.backup.repository.BackupManifest.Segment;
+import io.kvorum.server.backup.repository.Content;
+import io.kvorum.server.backup.repository.Kind;
+import io.kvorum.server.backup.repository.ObjectEncoder;
+import io.kvorum.server.backup.repository.PublishedBackup;
+import io.kvorum.server.backup.repository.Repository;
+import io.kvorum.server.migrate.Progress;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.function.LongConsumer;
+import java.util.stream.Collectors;
+
+/**
+ * Copies the segments of a full backup from a member to a repository.
+ *
+ * <ol>
+ *   <li>Segments that earlier backups name are not requested again.
+ *   <li>If an interrupted run has left objects, the member is asked for the digest of each other
+ *       segment. That cannot identify a compressed object, which is found only after its download.
+ *   <li>The rest is downloaded into scratch files, and compressed and hashed on the way. A second
+ *       thread uploads one file while the next is downloaded, if both fit {@link
+ *       #OVERLAP_BYTES_MAX}.
+ * </ol>
+ */
+final class SegmentShipping {
+  /** A backup needs this much scratch space, or that of the largest segment if it is larger. */
+  static final long OVERLAP_BYTES_MAX = 256 << 20;
+
+  private final Repository repository;
+  private final RunningBackup running;
+  private final BackupRun.Settings settings;
+  private final LongConsumer onSent;
+  private final Map<String, Segment> earlier = new HashMap<>();
+  private final Set<String> namedObjects;
+  private final Map<String, Segment> shipped = new ConcurrentHashMap<>();
+
+  private record Downloaded(
+      String name,
+      Path path,
+      ObjectEncoder.Encoding encoding,
+      ShippedSegment.Revisions revisions) {}
+
+  /** The listener hears of the bytes of each upload, on the thread that made it. */
+  SegmentShipping(
+      Repository repository,
+      List<PublishedBackup> known,
+      RunningBackup running,
+      BackupRun.Settings settings,
+      LongConsumer onSent) {
+    this.repository = repository;
+    this.running = running;
+    this.settings = settings;
+    this.onSent = onSent;
+    List<Segment> all =
+        known.stream().flatMap(backup -> backup.manifest().segments().stream()).toList();
+    all.forEach(segment -> earlier.put(segment.name(), segment));
+    this.namedObjects = all.stream().map(Segment::hex).collect(Collectors.toSet());
+  }
+
+  /** Returns the manifest's entries for the files, in their order. */
+  List<Segment> ship(List<BackupFile> files) throws IOException {
+    boolean leftovers =
+        !repository.compresses() && !namedObjects.containsAll(repository.hexes(Kind.SEGMENT));
+    List<BackupFile> missing = new ArrayList<>();
+    for (BackupFile file : files) {
+      Segment there = earlier.get(file.getName());
+      Optional<Segment> found =
+          there != null && repository.has(Kind.SEGMENT, there.hex())
+              ? Optional.of(there)
+              : leftovers ? leftover(file) : Optional.empty();
+      found.ifPresentOrElse(
+          segment -> shipped.put(file.getName(), segment), () -> missing.add(file));
+    }
+    send(missing);
+    return files.stream().map(file -> shipped.get(file.getName())).toList();
+  }
+
+  private Optional<Segment> leftover(BackupFile file) throws IOException {
+    BackupDigestResponse digest = running.digest(file);
+    String hex = repository.hex(digest.getSha256().toByteArray());
+    return repository.has(Kind.SEGMENT, hex)
+        ? Optional.of(
+            new Segment(
+                file.getName(),
+                hex,
+                file.getLength(),
+                0,
+                digest.getFirstRevision(),
+                digest.getLastRevision()))
+        : Optional.empty();
+  }
+
+  /** If a download fails, the running upload still ends, so that the next attempt finds it. */
+  private void send(List<BackupFile> files) throws IOException {
+    long total = files.stream().mapToLong(BackupFile::getLength).sum();
+    Progress progress = Progress.unattended(settings.err(), "segments", total, System::nanoTime);
+    try (ExecutorService uploader =
+        Executors.newSingleThreadExecutor(
+            Thread.ofPlatform().daemon().name("backup-upload").factory())) {
+      Future<Void> upload = CompletableFuture.completedFuture(null);
+      long uploadBytes = 0;
+      for (BackupFile file : files) {
+        if (uploadBytes + file.getLength() > OVERLAP_BYTES_MAX) {
+          await(upload);
+        }
+        Downloaded downloaded = download(file, progress);
+        await(upload);
+        uploadBytes = Files.size(downloaded.path());
+        upload = uploader.submit(() -> upload(downloaded));
+      }
+      await(upload);
+    }
+    progress.end();
+  }
+
+  private Downloaded download(BackupFile file, Progress progress) throws IOException {
+    // A damaged object is replaced in the form it had, which also mends the backups that name it.
+    Segment damaged = earlier.get(file.getName());
+    boolean compress = repository.compresses() && (damaged == null || damaged.isCompressed());
+    Path path = Files.createTempFile(settings.scratch(), "kvorum-segment-", ".tmp");
+    try {
+      ObjectEncoder.Encoding encoding;
+      try (OutputStream out = Files.newOutputStream(path);
+          ObjectEncoder encoder = new ObjectEncoder(out, compress)) {
+        running.copy(file, encoder, progress::advance);
+        encoding = encoder.finish();
+      }
+      Content object = Content.of(path);
+      return new Downloaded(
+          file.getName(),
+          path,
+          encoding,
+          ShippedSegment.revisions((offset, into) -> read(object, encoding, offset, into)));
+    } catch (IOException failed) {
+      Files.deleteIfExists(path);
+      List<Long> sizes = running.begun.getFilesList().stream().map(BackupFile::getLength).toList();
+      long needed =
+          Math.max(
+              sizes.stream().mapToLong(Long::longValue).max().orElse(0),
+              Math.min(OVERLAP_BYTES_MAX, sizes.stream().mapToLong(Long::longValue).sum()));
+      throw DiskFullErrors.explain(
+          failed, settings.scratch().getParent(), "the backup", needed, "--scratch");
+    }
+  }
+
+  /** Only the table at the beginning of a segment is read, so little is decompressed. */
+  private static int read(
+      Content object, ObjectEncoder.Encoding encoding, long offset, ByteBuffer into)
+      throws IOException {
+    try (InputStream in = encoding.decode(object)) {
+      in.skipNBytes(offset);
+      byte[] bytes = in.readNBytes(into.remaining());
+      into.put(bytes);
+      return bytes.length == 0 ? -1 : bytes.length;
+    }
+  }
+
+  private Void upload(Downloaded file) throws IOException {
+    try {
+      Repository.Kept kept = repository.put(Kind.SEGMENT, Content.of(file.path()), file.encoding());
+      onSent.accept(kept.sentBytes());
+      settings.failPoint().reached("backup.run.segment-kept");
+      shipped.put(
+          file.name(),
+          new Segment(
+              file.name(),
+              kept.hex(),
+              kept.bytes(),
+              kept.compressedBytes(),
+              file.revisions().first(),
+              file.revisions().last()));
+      return null;
+    } finally {
+      Files.deleteIfExists(file.path());
+    }
+  }
+
+  /** The storage's own timeouts bound the wait. */
+  private static void await(Future<Void> upload) throws IOException {
+    try {
+      upload.get();
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted during an upload");
+    } catch (ExecutionException failed) {
+      switch (failed.getCause()) {
+        case IOException cause -> throw cause;
+        case RuntimeException cause -> throw cause;
+        case Error cause -> throw cause;
+        default -> throw new IOException(failed.getCause());
+      }
+    }
+  }
+}
