@@ -17,6 +17,7 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -142,7 +143,8 @@ final class SegmentShipping {
     Path path = Files.createTempFile(settings.scratch(), "kvorum-segment-", ".tmp");
     try {
       ObjectEncoder.Encoding encoding;
-      try (OutputStream out = Files.newOutputStream(path);
+      // The default options truncate, which makes ext4 write the file to disk when it is closed.
+      try (OutputStream out = Files.newOutputStream(path, StandardOpenOption.WRITE);
           ObjectEncoder encoder = new ObjectEncoder(out, compress)) {
         running.copy(file, encoder, progress::advance);
         encoding = encoder.finish();
