@@ -69,6 +69,12 @@ def production_rows(name: str, label: str) -> list[Work]:
 
 WORKS = (
     *(row for name, label in PRODUCTION.items() for row in production_rows(name, label)),
+    Work("open-benchmark", "mTLS without authentication, puts of 2 KiB from etcd's benchmark", "/s", more=True),
+    Work("open-benchmark-cpu", "CPU for each", "us"),
+    Work("open-peerbench", "the same from peerbench", "/s", more=True),
+    Work("open-peerbench-cpu", "CPU for each", "us"),
+    Work("auth-peerbench", "the same with authentication", "/s", more=True),
+    Work("auth-peerbench-cpu", "CPU for each", "us"),
     Work("tls-snapshot", "mTLS, snapshot save of 200,000 keys", "s"),
     Work("tls-memory", "mTLS, anonymous memory of a small member under load", "MiB"),
     Work("start", "start until healthy", "s", gate=True),

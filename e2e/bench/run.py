@@ -34,6 +34,7 @@ import chart
 import density
 import growth
 import production
+import setups
 from bench import Bench, without_errors
 from cluster import BenchError, MemoryCurve
 from results import BASE, NATIVE, OLD, OURS, SIZES, slower, table
@@ -41,7 +42,7 @@ from results import BASE, NATIVE, OLD, OURS, SIZES, slower, table
 HERE = Path(__file__).resolve().parent
 PEERS = HERE.parent / "peers"
 TOOLS = ("etcd", "etcdctl", "benchmark", "peerbench", "pace")
-PARTS = ("production", "cold", "warm-up", "warm", "memory", "restart", "nodes", "api", "growth")
+PARTS = ("production", "setups", "cold", "warm-up", "warm", "memory", "restart", "nodes", "api", "growth")
 IDLE_SECONDS = 10
 # For each member, because all of them share the cores.
 WARM_UP_SECONDS = 30
@@ -161,6 +162,9 @@ def measure(bench: Bench, rounds: int, part: str, sizes: list[int], writes: int)
     print(part, file=sys.stderr, flush=True)
     if part == "production":
         production.measure(bench, rounds)
+        return
+    if part == "setups":
+        setups.measure(bench, rounds)
         return
     if part == "warm":
         for members in Warm.WORK:
