@@ -177,7 +177,7 @@ func slowRestore(w *world) error {
 		},
 		func() error {
 			return d.underSteadyWrites("learner", 1,
-				func() error { return d.failPoint("work.advanced:250ms") },
+				func() error { return d.failPoint("work.advanced:400ms") },
 				func() error {
 					return d.patch(fmt.Sprintf(`{"replicas": 3, "update": {"progressDeadlineSeconds": %d}}`, seconds))
 				},
