@@ -24,7 +24,7 @@ public record DiskSpace(long freeBytes, long workBytes, Keys keys) {
      * The disk space of a tombstone without its key. Both the segment and the side file hold the
      * key.
      */
-    private static final int OVERHEAD_BYTES = 104;
+    private static final int OVERHEAD_BYTES = 120;
 
     /** An upper bound of the disk space that the tombstones of any {@code deleted} keys take. */
     public long tombstoneBytes(long deleted) {

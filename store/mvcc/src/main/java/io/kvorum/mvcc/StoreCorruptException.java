@@ -3,6 +3,7 @@ package io.kvorum.mvcc;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /** A file that the manifest names is missing or damaged. Nothing is cut or guessed: the member must be replaced. */
 public final class StoreCorruptException extends IOException {
@@ -10,6 +11,11 @@ public final class StoreCorruptException extends IOException {
 
   public StoreCorruptException(Path file, String what) {
     super(file + ": " + what);
+  }
+
+  /** Returns the damage that made an operation fail, if that was the cause. */
+  public static Optional<StoreCorruptException> in(RuntimeException failure) {
+    return failure.getCause() instanceof StoreCorruptException damage ? Optional.of(damage) : Optional.empty();
   }
 
   /** For callers that cannot throw a checked exception; the message stays the same. */

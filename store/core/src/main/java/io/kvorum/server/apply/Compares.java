@@ -26,11 +26,12 @@ final class Compares {
 
   private static boolean holds(KeyReader reader, Compare compare) {
     byte[] key = compare.getKey().toByteArray();
+    Record.Part part = compare.getTarget() == CompareTarget.VALUE ? Record.Part.VALUE : Record.Part.METADATA;
     if (compare.getRangeEnd().isEmpty()) {
       Record record = reader.get(key);
-      return record == null ? holdsForMissing(compare) : holds(record, compare);
+      return record == null ? holdsForMissing(compare) : holds(reader.fetch(record, part), compare);
     }
-    Iterator<Record> records = reader.scan(key, compare.getRangeEnd().toByteArray(), 0);
+    Iterator<Record> records = reader.fetch(reader.scan(key, compare.getRangeEnd().toByteArray(), 0), part);
     if (!records.hasNext()) {
       return holdsForMissing(compare);
     }

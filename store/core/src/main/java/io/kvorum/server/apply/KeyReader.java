@@ -20,28 +20,19 @@ public interface KeyReader {
   /** Newest live record of a key, or null. */
   Record get(byte[] key);
 
+  /** Announces that the caller will read this part of each record. See {@link ViewReader}. */
+  default Iterator<Record> fetch(Iterator<Record> records, Record.Part part) {
+    return records;
+  }
+
+  /** As the other method, for one record. */
+  default Record fetch(Record record, Record.Part part) {
+    return record;
+  }
+
+  /** Returns a reader that waits for the disk. */
   static KeyReader of(ReadView view) {
-    return new KeyReader() {
-      @Override
-      public long revision() {
-        return view.revision();
-      }
-
-      @Override
-      public RangeResult range(RangeQuery query) {
-        return view.range(query);
-      }
-
-      @Override
-      public Iterator<Record> scan(byte[] key, byte[] end, long revision) {
-        return view.scan(key, end, revision);
-      }
-
-      @Override
-      public Record get(byte[] key) {
-        return view.get(key);
-      }
-    };
+    return new ViewReader(view, true);
   }
 
   static KeyReader of(WriteTxn txn) {

@@ -35,6 +35,16 @@ public record Selection(Iterable<Record> records, long count, boolean more) {
    * @throws ResponseTooLargeException if there are too many to sort
    */
   public static Selection of(KeyReader reader, RangeRequest request, ResponseBudget.Reservation memory) {
+    Selection selected = select(reader, request, memory);
+    return new Selection(() -> reader.fetch(selected.records.iterator(), returnedPart(request)), selected.count, selected.more);
+  }
+
+  /** Returns what the response has of each record. */
+  public static Record.Part returnedPart(RangeRequest request) {
+    return request.getKeysOnly() ? Record.Part.METADATA : Record.Part.VALUE;
+  }
+
+  private static Selection select(KeyReader reader, RangeRequest request, ResponseBudget.Reservation memory) {
     byte[] key = request.getKey().toByteArray();
     byte[] end = request.getRangeEnd().toByteArray();
     long revision = request.getRevision();
@@ -51,7 +61,8 @@ public record Selection(Iterable<Record> records, long count, boolean more) {
     if (request.getCountOnly()) {
       return new Selection(List.of(), count, false);
     }
-    Supplier<Stream<Record>> matching = () -> stream(reader.scan(key, end, revision)).filter(record -> !filtered || matches(record, request));
+    Record.Part compared = request.getSortTarget() == SortTarget.VALUE ? Record.Part.VALUE : Record.Part.METADATA;
+    Supplier<Stream<Record>> matching = () -> stream(reader.fetch(reader.scan(key, end, revision), compared)).filter(record -> !filtered || matches(record, request));
     long oneMore = limit == Long.MAX_VALUE ? limit : limit + 1;
     List<Record> first;
     if (byKey) {

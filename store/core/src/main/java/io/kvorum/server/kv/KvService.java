@@ -28,8 +28,10 @@ import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.server.apply.ApplyMeter;
 import io.kvorum.server.apply.KeyReader;
+import io.kvorum.server.apply.NotInMemoryException;
 import io.kvorum.server.apply.ResponseBudget;
 import io.kvorum.server.apply.TxnPath;
+import io.kvorum.server.apply.ViewReader;
 import io.kvorum.server.auth.Access;
 import io.kvorum.server.auth.Caller;
 import io.kvorum.server.auth.Principal;
@@ -47,7 +49,7 @@ import java.util.function.UnaryOperator;
 /**
  * The KV service. Writes are checked here as far as they can be without the store, and go through the log. Reads go to the newest published view: serializable ones at once
  * on the calling thread, linearizable ones after a read index. Since the read index answers on the raft thread, only reads of single keys and counts run there; the others
- * run on the readers.
+ * run on the readers. None of these threads waits for the disk: a read that misses the page cache starts again on the {@link DiskReaders}.
  */
 public final class KvService {
   /** A transaction that only reads names none. */
@@ -58,6 +60,7 @@ public final class KvService {
   private final MvccStore store;
   private final RevisionWaits waits;
   private final ExecutorService readers;
+  private final DiskReaders disk;
   private final ApplyMeter meter;
   private final BooleanSupplier sharesEnforced;
   private final ResponseBudget responses = ResponseBudget.ofProcess();
@@ -69,7 +72,7 @@ public final class KvService {
    * @param readers a small pool for linearizable reads of ranges
    */
   public KvService(Kernel kernel, Access access, RevisionWaits waits, ExecutorService readers) {
-    this(kernel, access, waits, readers, new ApplyMeter(Duration.ofDays(1)), () -> false);
+    this(kernel, access, waits, readers, new DiskReaders(readers), new ApplyMeter(Duration.ofDays(1)), () -> false);
   }
 
   /**
@@ -77,7 +80,8 @@ public final class KvService {
    *
    * @param meter counts what is read
    */
-  public KvService(Kernel kernel, Access access, RevisionWaits waits, ExecutorService readers, ApplyMeter meter, BooleanSupplier sharesEnforced) {
+  public KvService(Kernel kernel, Access access, RevisionWaits waits, ExecutorService readers, DiskReaders disk, ApplyMeter meter, BooleanSupplier sharesEnforced) {
+    this.disk = disk;
     this.sharesEnforced = sharesEnforced;
     this.meter = meter;
     this.kernel = kernel;
@@ -115,18 +119,22 @@ public final class KvService {
     if (refusal != null) {
       Reply.fail(observer, refusal);
     } else if (request.getSerializable()) {
-      read(caller, request, observer, true, System.nanoTime());
+      read(caller, request, observer, true, false, System.nanoTime());
     } else {
       boolean small = request.getRangeEnd().isEmpty() || request.getCountOnly();
       long called = System.nanoTime();
       kernel
           .reads()
-          .await(new WhenReadable(observer, small, () -> read(caller, request, observer, false, called), () -> meter.requests().ranges().record(false, System.nanoTime() - called)));
+          .await(new WhenReadable(observer, small, () -> read(caller, request, observer, false, false, called), () -> meter.requests().ranges().record(false, System.nanoTime() - called)));
     }
   }
 
-  /** @param called when the caller began to wait */
-  private void read(Caller caller, RangeRequest request, StreamObserver<RangeReply> observer, boolean mayWait, long called) {
+  /**
+   * @param mayWait whether it may wait for a future revision
+   * @param onDisk whether this is a thread of the disk readers
+   * @param called when the caller began to wait
+   */
+  private void read(Caller caller, RangeRequest request, StreamObserver<RangeReply> observer, boolean mayWait, boolean onDisk, long called) {
     ReadView view;
     try {
       view = store.view();
@@ -140,17 +148,19 @@ public final class KvService {
       Reply.fail(observer, refusal);
       return;
     }
-    try (RangeReply reply = answer(view, request, called)) {
+    try (RangeReply reply = answer(new ViewReader(view, onDisk), request, called)) {
       if (reply.refusal() != null) {
         Reply.fail(observer, reply.refusal().asRuntimeException());
         return;
       }
       observer.onNext(reply);
       observer.onCompleted();
+    } catch (NotInMemoryException cold) {
+      disk.execute(observer, () -> read(caller, request, observer, mayWait, true, called));
     } catch (RevisionException.Compacted compacted) {
       Reply.fail(observer, EtcdError.COMPACTED);
     } catch (RevisionException.Future future) {
-      if (!mayWait || !awaits(request.getRevision(), () -> read(caller, request, observer, false, called))) {
+      if (!mayWait || !awaits(request.getRevision(), () -> read(caller, request, observer, false, false, called))) {
         Reply.fail(observer, EtcdError.FUTURE_REVISION);
       }
     } catch (RuntimeException broken) {
@@ -159,18 +169,24 @@ public final class KvService {
   }
 
   /** The answer from a view, which it holds open. */
-  private RangeReply answer(ReadView view, RangeRequest request, long called) {
-    boolean answered = false;
+  private RangeReply answer(ViewReader reader, RangeRequest request, long called) {
     long began = System.nanoTime();
     try {
-      RangeReply reply = RangeReply.of(kernel.header(view.revision()), view, request, responses);
-      answered = true;
+      RangeReply reply = RangeReply.of(kernel.header(reader.revision()), reader, request, responses, false);
+      measure(request, true, began, called);
       return reply;
-    } finally {
-      long now = System.nanoTime();
-      meter.range(now - began, answered, request);
-      meter.requests().ranges().record(answered, now - called);
+    } catch (RuntimeException failure) {
+      if (!(failure instanceof NotInMemoryException)) {
+        measure(request, false, began, called);
+      }
+      throw failure;
     }
+  }
+
+  private void measure(RangeRequest request, boolean answered, long began, long called) {
+    long now = System.nanoTime();
+    meter.range(now - began, answered, request);
+    meter.requests().ranges().record(answered, now - called);
   }
 
   /** RangeStream: the range in pieces, as fast as the caller takes them. */
@@ -191,7 +207,7 @@ public final class KvService {
       return;
     }
     Supplier<EtcdError> permission = () -> access.read(caller, request.getKey(), request.getRangeEnd());
-    RangeStream stream = new RangeStream(kernel, meter, responses, permission, principal, request, (ServerCallStreamObserver<RangeReply>) observer);
+    RangeStream stream = new RangeStream(kernel, disk, meter, responses, permission, principal, request, (ServerCallStreamObserver<RangeReply>) observer);
     if (!request.getSerializable()) {
       kernel.reads().await(new WhenReadable(observer, false, stream::begin));
       return;
@@ -221,7 +237,12 @@ public final class KvService {
       Reply.fail(observer, refusal);
       return;
     }
-    write(LogRequest.newBuilder().setPut(request), observer, answer -> answer.toBuilder().setHeader(completed(answer.getHeader())).build());
+    Runnable propose = () -> write(LogRequest.newBuilder().setPut(request), observer, answer -> answer.toBuilder().setHeader(completed(answer.getHeader())).build());
+    if (request.getPrevKv()) {
+      prepare(access.caller(), TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestPut(request)).build(), observer, propose, false);
+    } else {
+      propose.run();
+    }
   }
 
   /** DeleteRange. */
@@ -231,10 +252,12 @@ public final class KvService {
       Reply.fail(observer, refusal);
       return;
     }
-    if (request.getPrevKv() && !responseFits(access.caller(), TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestDeleteRange(request)).build(), observer)) {
-      return;
+    Runnable propose = () -> write(LogRequest.newBuilder().setDeleteRange(request), observer, answer -> answer.toBuilder().setHeader(completed(answer.getHeader())).build());
+    if (request.getPrevKv()) {
+      prepare(access.caller(), TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestDeleteRange(request)).build(), observer, propose, false);
+    } else {
+      propose.run();
     }
-    write(LogRequest.newBuilder().setDeleteRange(request), observer, answer -> answer.toBuilder().setHeader(completed(answer.getHeader())).build());
   }
 
   /** Txn. */
@@ -249,13 +272,11 @@ public final class KvService {
       return;
     }
     switch (TxnKind.of(request)) {
-      case WRITE -> {
-        if (responseFits(caller, request, observer)) {
-          write(LogRequest.newBuilder().setTxn(request), observer, answer -> answer.toBuilder().setHeader(completed(answer.getHeader())).build());
-        }
-      }
-      case LINEARIZABLE_READ -> kernel.reads().await(new WhenReadable(observer, TxnKind.isSmall(request), () -> readTxn(caller, request, observer, false)));
-      case SERIALIZABLE_READ -> readTxn(caller, request, observer, true);
+      case WRITE -> prepare(
+          caller, request, observer,
+          () -> write(LogRequest.newBuilder().setTxn(request), observer, answer -> answer.toBuilder().setHeader(completed(answer.getHeader())).build()), false);
+      case LINEARIZABLE_READ -> kernel.reads().await(new WhenReadable(observer, TxnKind.isSmall(request), () -> readTxn(caller, request, observer, false, false)));
+      case SERIALIZABLE_READ -> readTxn(caller, request, observer, true, false);
     }
   }
 
@@ -286,30 +307,36 @@ public final class KvService {
     return kernel.header(applied.getRevision());
   }
 
-  /** Fails the call and returns false if the response to a write would be too large. A caller without permission learns nothing of the size: apply refuses it. */
-  private boolean responseFits(Caller caller, TxnRequest write, StreamObserver<?> observer) {
-    if (!WriteResponseCheck.isNeeded(write) || access.readTxn(caller, write) != null) {
-      return true;
+  /**
+   * Loads the values that a write will read, and proposes it unless its response would be too large. A caller without permission learns nothing of the size: apply
+   * refuses it.
+   */
+  private void prepare(Caller caller, TxnRequest write, StreamObserver<?> observer, Runnable propose, boolean onDisk) {
+    boolean large = WriteResponseCheck.isNeeded(write);
+    if ((large || WriteResponseCheck.readsFewValues(write)) && access.readTxn(caller, write) == null) {
+      try (ReadView view = store.view()) {
+        WriteResponseCheck.run(new ViewReader(view, onDisk), write, large ? responses.totalBytes() : Long.MAX_VALUE, responses);
+      } catch (NotInMemoryException cold) {
+        disk.execute(observer, () -> prepare(caller, write, observer, propose, true));
+        return;
+      } catch (RuntimeException failure) {
+        Reply.broken(observer, failure);
+        return;
+      }
     }
-    try (ReadView view = store.view()) {
-      WriteResponseCheck.run(view, write, responses.totalBytes(), responses);
-      return true;
-    } catch (RuntimeException failure) {
-      Reply.broken(observer, failure);
-      return false;
-    }
+    propose.run();
   }
 
-  private void readTxn(Caller caller, TxnRequest request, StreamObserver<TxnResponse> observer, boolean mayWait) {
+  private void readTxn(Caller caller, TxnRequest request, StreamObserver<TxnResponse> observer, boolean mayWait, boolean onDisk) {
     long began = System.nanoTime();
     try (ReadView view = store.view(); ResponseBudget.Reservation memory = responses.open()) {
-      KeyReader reader = KeyReader.of(view);
+      KeyReader reader = new ViewReader(view, onDisk);
       TxnPath path = TxnPath.of(reader, request);
       EtcdError refusal = access.readTxn(caller, request);
       if (refusal == null) {
         refusal = path.refusal(reader, NO_LEASES, view.compactRevision());
       }
-      if (refusal == EtcdError.FUTURE_REVISION && mayWait && awaits(path.newestRevision(), () -> readTxn(caller, request, observer, false))) {
+      if (refusal == EtcdError.FUTURE_REVISION && mayWait && awaits(path.newestRevision(), () -> readTxn(caller, request, observer, false, false))) {
         return;
       }
       if (refusal != null) {
@@ -322,6 +349,8 @@ public final class KvService {
       meter.readTxn(nanos, path.ops().size(), request.getSerializedSize());
       meter.requests().readTxns().record(true, nanos);
       new Reply<TxnResponse>(observer, answer -> answer).done(response);
+    } catch (NotInMemoryException cold) {
+      disk.execute(observer, () -> readTxn(caller, request, observer, mayWait, true));
     } catch (RuntimeException broken) {
       Reply.broken(observer, broken);
     }

@@ -8,11 +8,11 @@ import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.RangeStreamResponse;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
-import io.kvorum.server.apply.KeyReader;
 import io.kvorum.server.apply.Pairs;
 import io.kvorum.server.apply.ResponseBudget;
 import io.kvorum.server.apply.ResponseTooLargeException;
 import io.kvorum.server.apply.Selection;
+import io.kvorum.server.apply.ViewReader;
 import io.kvorum.server.base.MemoryShares;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -52,19 +52,22 @@ public final class RangeReply implements AutoCloseable {
    * @throws ResponseTooLargeException when there are too many pairs to sort
    */
   public static RangeReply of(ResponseHeader header, ReadView view, RangeRequest request, ResponseBudget budget) {
-    return of(header, view, request, budget, false);
+    return of(header, new ViewReader(view, true), request, budget, false);
   }
 
-  /** As {@link #of}, but as the only piece of a streamed answer. */
-  static RangeReply onlyPiece(ResponseHeader header, ReadView view, RangeRequest request, ResponseBudget budget) {
-    return of(header, view, request, budget, true);
-  }
-
-  private static RangeReply of(ResponseHeader header, ReadView view, RangeRequest request, ResponseBudget budget, boolean piece) {
+  /**
+   * As the other method.
+   *
+   * @param piece whether it is the only piece of a streamed answer
+   * @throws io.kvorum.server.apply.NotInMemoryException if the reader may not wait for the disk
+   */
+  static RangeReply of(ResponseHeader header, ViewReader reader, RangeRequest request, ResponseBudget budget, boolean piece) {
+    ReadView view = reader.view();
     ResponseBudget.Reservation memory = budget.open();
     boolean handedOver = false;
     try {
-      RangeReply reply = new RangeReply(header, Selection.of(KeyReader.of(view), request, memory), request.getKeysOnly(), view, memory, piece);
+      RangeReply reply = new RangeReply(header, Selection.of(reader, request, memory), request.getKeysOnly(), view, memory, piece);
+      reader.allowWaiting();
       handedOver = true;
       return reply;
     } finally {

@@ -12,8 +12,10 @@ import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest.SortTarget;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.server.apply.ApplyMeter;
+import io.kvorum.server.apply.NotInMemoryException;
 import io.kvorum.server.apply.ResponseBudget;
 import io.kvorum.server.apply.Selection;
+import io.kvorum.server.apply.ViewReader;
 import io.kvorum.server.auth.Principal;
 import io.kvorum.server.base.Kernel;
 import java.util.Arrays;
@@ -33,6 +35,7 @@ final class RangeStream {
   private static final long PIECE_BYTES = 1 << 20;
 
   private final Kernel kernel;
+  private final DiskReaders disk;
   private final ApplyMeter meter;
   private final ResponseBudget budget;
   private final Supplier<EtcdError> permission;
@@ -40,7 +43,10 @@ final class RangeStream {
   private final RangeRequest request;
   private final ServerCallStreamObserver<RangeReply> observer;
   private boolean begun;
-  private boolean ended;
+  private volatile boolean ended;
+
+  /** A disk reader owns the stream. It does not hold the monitor, which the event loop would wait for. */
+  private boolean waitsForDisk;
 
   // What the first page settles.
   private ResponseHeader header;
@@ -59,8 +65,9 @@ final class RangeStream {
    * @param permission null or the refusal; asked once, when the first view is taken
    * @param principal checked before each further piece
    */
-  RangeStream(Kernel kernel, ApplyMeter meter, ResponseBudget budget, Supplier<EtcdError> permission, Principal principal, RangeRequest request, ServerCallStreamObserver<RangeReply> observer) {
+  RangeStream(Kernel kernel, DiskReaders disk, ApplyMeter meter, ResponseBudget budget, Supplier<EtcdError> permission, Principal principal, RangeRequest request, ServerCallStreamObserver<RangeReply> observer) {
     this.kernel = kernel;
+    this.disk = disk;
     this.meter = meter;
     this.budget = budget;
     this.permission = permission;
@@ -84,10 +91,25 @@ final class RangeStream {
   }
 
   private synchronized void advance() {
+    while (begun && !ended && !waitsForDisk && observer.isReady()) {
+      tryStep(false);
+    }
+  }
+
+  private void stepOnDisk() {
+    tryStep(true);
+    synchronized (this) {
+      waitsForDisk = false;
+      advance();
+    }
+  }
+
+  private void tryStep(boolean onDisk) {
     try {
-      while (begun && !ended && observer.isReady()) {
-        step();
-      }
+      step(onDisk);
+    } catch (NotInMemoryException cold) {
+      waitsForDisk = true;
+      disk.execute(observer, this::stepOnDisk);
     } catch (RevisionException.Compacted compacted) {
       fail(EtcdError.COMPACTED);
     } catch (RevisionException.Future future) {
@@ -107,7 +129,7 @@ final class RangeStream {
     return request.getSortTarget() == SortTarget.KEY && !request.getCountOnly();
   }
 
-  private void step() {
+  private void step(boolean onDisk) {
     Status access = header == null ? Status.OK : principal.read(request.getKey(), request.getRangeEnd());
     if (!access.isOk()) {
       ended = true;
@@ -121,7 +143,7 @@ final class RangeStream {
       fail(refusal);
       return;
     }
-    RangeReply reply = read(view);
+    RangeReply reply = read(new ViewReader(view, onDisk));
     // Sending may call back for the next piece, so what follows must not look at the fields again.
     boolean last = ended;
     try (reply) {
@@ -136,38 +158,41 @@ final class RangeStream {
     }
   }
 
-  private RangeReply read(ReadView view) {
+  private RangeReply read(ViewReader reader) {
     long began = System.nanoTime();
-    boolean answered = false;
     try {
-      RangeReply reply = inKeyOrder() ? page(view) : whole(view);
-      answered = true;
+      RangeReply reply = inKeyOrder() ? page(reader) : whole(reader);
+      meter.range(System.nanoTime() - began, true, request);
       return reply;
-    } finally {
-      meter.range(System.nanoTime() - began, answered, request);
-      if (!answered) {
-        view.close();
+    } catch (RuntimeException failure) {
+      if (!(failure instanceof NotInMemoryException)) {
+        meter.range(System.nanoTime() - began, false, request);
       }
+      reader.view().close();
+      throw failure;
     }
   }
 
-  private RangeReply whole(ReadView view) {
-    RangeReply reply = RangeReply.onlyPiece(kernel.header(view.revision()), view, request, budget);
+  private RangeReply whole(ViewReader reader) {
+    RangeReply reply = RangeReply.of(kernel.header(reader.revision()), reader, request, budget, true);
     ended = true;
     return reply;
   }
 
-  private RangeReply page(ReadView view) {
+  private RangeReply page(ViewReader reader) {
+    ReadView view = reader.view();
     boolean first = header == null;
     long at = first ? request.getRevision() : revision;
     RangeResult page = view.range(new RangeQuery(next, request.getRangeEnd().toByteArray(), at, Math.min(left, records), false));
+    List<Record> piece = cut(page.records());
+    // This comes before any field changes, because the step may be repeated on a disk reader.
+    reader.fetch(piece.iterator(), Selection.returnedPart(request)).forEachRemaining(_ -> {});
     if (first) {
       header = kernel.header(view.revision());
       revision = request.getRevision() > 0 ? request.getRevision() : view.revision();
       count = page.count();
     }
     records = Math.min(2 * records, PAGE_RECORDS);
-    List<Record> piece = cut(page.records());
     left -= piece.size();
     boolean all = piece.size() == page.records().size() && !page.more();
     if (all || left == 0) {

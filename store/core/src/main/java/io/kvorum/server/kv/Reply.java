@@ -6,6 +6,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.client.EtcdError;
 import io.kvorum.mvcc.StoreClosedException;
+import io.kvorum.mvcc.StoreCorruptException;
 import io.kvorum.server.apply.ResponseTooLargeException;
 import io.kvorum.server.base.Completion;
 import java.lang.System.Logger.Level;
@@ -66,6 +67,11 @@ final class Reply<T> implements Completion<T> {
     }
     if (reason instanceof ResponseTooLargeException tooLarge) {
       fail(observer, tooLarge.status().asRuntimeException());
+      return;
+    }
+    if (StoreCorruptException.in(reason).isPresent()) {
+      // Clients retry this code, and another member may have an intact copy. DamageAlarm logs the file.
+      fail(observer, Status.UNAVAILABLE.withDescription("kvorum: this member's copy of the requested data is damaged; use another member, and replace this one").asRuntimeException());
       return;
     }
     dropped(observer, reason);

@@ -1,15 +1,15 @@
 package io.kvorum.server.kv;
 
-import io.kvorum.mvcc.ReadView;
+import io.kvorum.protocol.etcdserverpb.Compare.CompareTarget;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
-import io.kvorum.server.apply.KeyReader;
 import io.kvorum.server.apply.Pairs;
 import io.kvorum.server.apply.ResponseBudget;
 import io.kvorum.server.apply.ResponseTooLargeException;
 import io.kvorum.server.apply.Selection;
 import io.kvorum.server.apply.TxnPath;
+import io.kvorum.server.apply.ViewReader;
 import java.util.List;
 
 /**
@@ -26,6 +26,17 @@ final class WriteResponseCheck {
   /** Whether the transaction may return many pairs; does not look at the store. */
   static boolean isNeeded(TxnRequest txn) {
     return mostPairs(txn) > FEW_PAIRS;
+  }
+
+  /**
+   * Whether the transaction reads the values of single keys when it is applied. Running the check
+   * first brings them into the page cache, so that the Raft thread does not wait for the disk.
+   */
+  static boolean readsFewValues(TxnRequest txn) {
+    return (mostPairs(txn) > 0
+            || txn.getCompareList().stream()
+                .anyMatch(compare -> compare.getTarget() == CompareTarget.VALUE))
+        && TxnKind.isSmall(txn);
   }
 
   private static long mostPairs(TxnRequest txn) {
@@ -71,10 +82,9 @@ final class WriteResponseCheck {
    * @param sorting the budget for the records that are held while a range is sorted
    * @throws ResponseTooLargeException if the response does not fit
    */
-  static void run(ReadView view, TxnRequest txn, long limitBytes, ResponseBudget sorting) {
-    KeyReader reader = KeyReader.of(view);
+  static void run(ViewReader reader, TxnRequest txn, long limitBytes, ResponseBudget sorting) {
     TxnPath path = TxnPath.of(reader, txn);
-    if (path.refusal(reader, lease -> true, view.compactRevision()) != null) {
+    if (path.refusal(reader, lease -> true, reader.view().compactRevision()) != null) {
       // The error is reported when the write is applied.
       return;
     }

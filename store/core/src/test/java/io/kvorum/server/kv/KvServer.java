@@ -11,6 +11,7 @@ import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.raft.Membership;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.raft.Role;
+import io.kvorum.server.apply.ApplyMeter;
 import io.kvorum.server.auth.Access;
 import io.kvorum.server.auth.AuthState;
 import io.kvorum.server.apply.DirectLog;
@@ -21,9 +22,11 @@ import io.kvorum.server.base.LinearizableReads;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -33,6 +36,7 @@ import java.util.concurrent.atomic.AtomicLong;
 final class KvServer implements AutoCloseable {
   static final long CLUSTER = 77;
   static final long MEMBER = 5;
+  static final String DISK_READER = "disk-reader";
   static final Limits LIMITS = new Limits(1_572_864, 128, 20, 100, 0, 1_000);
 
   final DirectLog log;
@@ -44,6 +48,7 @@ final class KvServer implements AutoCloseable {
   final ServerServiceDefinition service;
   final ManagedChannel channel;
   private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(2);
+  private final ExecutorService diskReaders = Executors.newFixedThreadPool(4, Thread.ofPlatform().name(DISK_READER).factory());
   private final Server server;
 
   KvServer(MvccStore store, ServerServiceDefinition... others) throws IOException {
@@ -60,7 +65,7 @@ final class KvServer implements AutoCloseable {
         };
     Kernel kernel = new Kernel(CLUSTER, MEMBER, store, () -> status, log, reads, LIMITS);
     CallRules rules = new CallRules(() -> status, streams);
-    this.service = new KvService(kernel, Access.of(new AuthState()), waits, timer).bind();
+    this.service = new KvService(kernel, Access.of(new AuthState()), waits, timer, new DiskReaders(diskReaders), new ApplyMeter(Duration.ofDays(1)), () -> false).bind();
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .directExecutor()
@@ -90,5 +95,6 @@ final class KvServer implements AutoCloseable {
     channel.shutdownNow();
     server.shutdownNow();
     timer.shutdownNow();
+    diskReaders.shutdownNow();
   }
 }

@@ -7,6 +7,7 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreCorruptException;
 import io.kvorum.mvcc.WorkStep;
 import io.kvorum.mvcc.store.VersionedStore;
+import io.kvorum.raft.Membership;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.raft.SnapshotMeta;
 import io.kvorum.raft.core.RaftConfig;
@@ -48,6 +49,7 @@ import io.kvorum.server.maintenance.ConversionHashCheck;
 import io.kvorum.server.maintenance.CorruptionCheck;
 import io.kvorum.server.maintenance.DamageAlarm;
 import io.kvorum.server.maintenance.PeerHashes;
+import io.kvorum.server.maintenance.Scrubber;
 import io.kvorum.server.peer.FirstCalls;
 import io.kvorum.server.peer.PeerIdentity;
 import io.kvorum.server.peer.PeerService;
@@ -112,6 +114,8 @@ final class Member implements AutoCloseable {
   private final EtcdPeerGuard etcdPeers;
   private final LostDataGuard lostData;
   private final DamageAlarm damage;
+  private final Scrubber scrubber;
+  private final boolean verifiedAtStart;
   private final ClientPorts.Content content;
   private final List<GrpcPort> peerPorts = new ArrayList<>();
   private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
@@ -173,13 +177,15 @@ final class Member implements AutoCloseable {
     this.snapshots = new SnapshotSender(identity, transport, network.channels(), opened.store, node, opened.failPoint);
     this.received = new SnapshotReceiver(directory.member(), opened.store, node, opened.failPoint, progress);
     this.etcdPeers = new EtcdPeerGuard(network.etcdProbe(), replica.members(), genesis.memberId(), () -> isFounding(opened.log), id -> transport.connectedMillis(id) >= 0);
-    this.damage = new DamageAlarm(genesis.memberId(), opened::damage, new OwnProposals(proposals), replica.alarms(), node);
+    this.scrubber = new Scrubber(opened.store::view, this::stopIfQuorumRemains);
+    this.verifiedAtStart = opened.store.sizeBytes() <= Scrubber.VERIFIED_AT_START_BYTES_MAX;
+    this.damage = new DamageAlarm(genesis.memberId(), () -> opened.damage().filter(_ -> !failure.isDone()), new OwnProposals(proposals), replica.alarms(), node);
     Certificates certificates = new Certificates(network.tls().files().client(), network.tls().files().peer());
     DataFiles files = new DataFiles(directory.store(), directory.log());
     this.chains = new ChainMarks(directory.member().resolve("chains"), opened.log.holds(), System::currentTimeMillis, threads.workers());
     MemberState state = new MemberState(opened.store, node, opened.log, genesis.toProto().toByteArray(), config.name());
     this.content =
-        services.content(node, List.of(opened.disk, transport.metrics(), proposals, reads), random, new Services.Own(certificates, files, opened.log::last, state, chains, progress));
+        services.content(node, List.of(opened.disk, transport.metrics(), proposals, reads, scrubber), random, new Services.Own(certificates, files, opened.log::last, state, chains, progress));
   }
 
   /**
@@ -196,7 +202,7 @@ final class Member implements AutoCloseable {
     Telemetry telemetry = null;
     boolean opened = false;
     try {
-      store = VersionedStore.open(directory.store(), new MvccOptions(MvccOptions.DEFAULT.reserveBytes(), false, failPoint, progress));
+      store = VersionedStore.open(directory.store(), new MvccOptions(MvccOptions.DEFAULT.reserveBytes(), false, failPoint, progress, Scrubber.VERIFIED_AT_START_BYTES_MAX));
       store.observe(disk);
       progress.begin(WorkStep.APPLY, 0);
       ServerConfig.Maintenance maintenance = current.get().maintenance();
@@ -210,7 +216,7 @@ final class Member implements AutoCloseable {
       member.node.replay();
       return member;
     } catch (StoreCorruptException | LogCorruptException damaged) {
-      throw new StartException("data is damaged; replace this member", damaged.getMessage());
+      throw damaged(damaged);
     } finally {
       if (!opened) {
         closeQuietly(telemetry);
@@ -218,6 +224,18 @@ final class Member implements AutoCloseable {
         closeQuietly(store);
         threads.close();
       }
+    }
+  }
+
+  private static StartException damaged(IOException damage) {
+    return new StartException("data is damaged; replace this member", damage.getMessage());
+  }
+
+  /** The CORRUPT alarm would stop all writes for damage that no request has met. A member that stops leaves the others serving, and is replaced. */
+  private void stopIfQuorumRemains(StoreCorruptException found) {
+    Membership membership = node.status().membership();
+    if (!membership.isVoter(genesis.memberId()) || membership.voters().size() > membership.quorum()) {
+      failure.complete(damaged(found));
     }
   }
 
@@ -391,6 +409,7 @@ final class Member implements AutoCloseable {
     replica.members().listen(transport);
     node.start();
     damage.start(threads.timer());
+    scrubber.start(threads.scrubber(), verifiedAtStart);
     etcdPeers.watch(threads.timer(), failure::complete);
     duties = new LeaderDuties(replica.members(), node::status, proposals, Version.CLUSTER);
     threads.timer().scheduleWithFixedDelay(duties, DUTIES_FIRST_MILLIS, DUTIES_MILLIS, TimeUnit.MILLISECONDS);

@@ -41,6 +41,7 @@ import io.kvorum.server.front.OutboundBudget;
 import io.kvorum.server.gateway.Gateway;
 import io.kvorum.server.kv.AnswerLimits;
 import io.kvorum.server.kv.CallRules;
+import io.kvorum.server.kv.DiskReaders;
 import io.kvorum.server.kv.HistoryHeader;
 import io.kvorum.server.kv.KvService;
 import io.kvorum.server.kv.LeaderlessStreams;
@@ -184,9 +185,10 @@ final class Services {
     LocalPort local = new LocalPort("member-" + Long.toHexString(kernel.memberId()) + "-" + Long.toHexString(random.nextLong()));
     GrpcHealth grpcHealth = new GrpcHealth(config.featureGates().get("StopGRPCServiceOnDefrag"));
     LeaseService leaseService = new LeaseService(clients, access, replica.lessor(), localLeases, calls, threads.timer(), random);
+    DiskReaders diskReaders = new DiskReaders(threads.diskReaders());
     List<ServerServiceDefinition> services =
         GrpcReflection.addTo(List.of(
-            new KvService(clients, access, replica.waits(), threads.readers(), replica.meter(), replica.ledger()::isEnforced).bind(),
+            new KvService(clients, access, replica.waits(), threads.readers(), diskReaders, replica.meter(), replica.ledger()::isEnforced).bind(),
             new WatchService(replica.watches(), Audit.recordingDenials(access::watch), access::principal).bindService(),
             leaseService.bindService(),
             new LeasesService(clients, access, replica.lessor(), () -> replica.members().view().featureLevel(), random).bindService(),
@@ -221,6 +223,7 @@ final class Services {
             new CertificateExpiry(own.certificates), new ProcessMetrics()));
     OutboundBudget outbound = new OutboundBudget(replica.ledger(), Math.max(OUTBOUND_BYTES_LEAST, Runtime.getRuntime().maxMemory() / OUTBOUND_SHARE), MemoryShares.ofProcess().networkBufferBytes(), System::nanoTime);
     all.add(outbound);
+    all.add(diskReaders);
     all.add(new UsageMetrics(kernel.store(), replica.machine().quotas(), () -> current.get().usageMetricsPrefixes()));
     all.add(inbound);
     all.add(telemetry.metrics());

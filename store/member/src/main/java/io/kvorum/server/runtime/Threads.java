@@ -3,6 +3,7 @@ package io.kvorum.server.runtime;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
@@ -14,6 +15,8 @@ import java.util.concurrent.TimeUnit;
  *
  * @param timer short tasks in time; hands over what takes longer
  * @param readers linearizable reads of ranges
+ * @param diskReaders reads that have missed the page cache; a disk serves many at a time, whatever the number of cores
+ * @param scrubber verifies checksums in the background
  * @param workers what reads everything: hashes
  * @param usage walks the key index for usage by prefix
  * @param senders one for each snapshot that is being sent; no more than four at a time
@@ -24,6 +27,8 @@ import java.util.concurrent.TimeUnit;
 record Threads(
     ScheduledThreadPoolExecutor timer,
     ExecutorService readers,
+    ExecutorService diskReaders,
+    ScheduledExecutorService scrubber,
     ExecutorService workers,
     ExecutorService usage,
     ExecutorService senders,
@@ -32,9 +37,10 @@ record Threads(
     ExecutorService programs)
     implements AutoCloseable {
   private static final int READS_WAITING_MAX = 65_536;
+  private static final int DISK_READERS_MAX = 16;
   private static final int WORK_WAITING_MAX = 16;
   private static final int SENDERS_MAX = 4;
-  private static final long SENDER_REST_SECONDS = 10;
+  private static final long IDLE_THREAD_SECONDS = 10;
   private static final int LOG_INS_WAITING_MAX = 1_024;
   private static final int LEASE_TASKS_MAX = 65_536;
   private static final long STOP_MILLIS = 500;
@@ -42,10 +48,13 @@ record Threads(
   static Threads create(int cores) {
     ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, named("timer"));
     timer.setRemoveOnCancelPolicy(true);
+    ThreadPoolExecutor diskReaders = pool("disk-reader", DISK_READERS_MAX, READS_WAITING_MAX);
+    diskReaders.setKeepAliveTime(IDLE_THREAD_SECONDS, TimeUnit.SECONDS);
+    diskReaders.allowCoreThreadTimeOut(true);
     return new Threads(
-        timer, pool("reader", Math.max(1, cores), READS_WAITING_MAX), pool("worker", 1, WORK_WAITING_MAX),
+        timer, pool("reader", Math.max(1, cores), READS_WAITING_MAX), diskReaders, new ScheduledThreadPoolExecutor(1, named("scrubber")), pool("worker", 1, WORK_WAITING_MAX),
         pool("usage", 1, WORK_WAITING_MAX),
-        new ThreadPoolExecutor(0, SENDERS_MAX, SENDER_REST_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), named("snapshot")),
+        new ThreadPoolExecutor(0, SENDERS_MAX, IDLE_THREAD_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), named("snapshot")),
         pool("passwords", Math.max(1, cores / 2), LOG_INS_WAITING_MAX), pool("leases", 1, LEASE_TASKS_MAX),
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("program-", 0).factory()));
   }
@@ -62,6 +71,8 @@ record Threads(
   public void close() {
     timer.shutdownNow();
     readers.shutdown();
+    diskReaders.shutdown();
+    scrubber.shutdownNow();
     workers.shutdownNow();
     usage.shutdownNow();
     senders.shutdownNow();

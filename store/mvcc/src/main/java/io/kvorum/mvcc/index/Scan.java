@@ -1,5 +1,7 @@
 package io.kvorum.mvcc.index;
 
+import java.util.function.Supplier;
+
 /** Walks the keys of a range in order. Used by one thread. */
 public final class Scan {
   private final byte[] to;
@@ -60,6 +62,13 @@ public final class Scan {
 
   public byte[] key() {
     return leaf.keyAt(position);
+  }
+
+  /** Returns the current key when asked, even after the scan has moved on. The index must not change meanwhile. */
+  public Supplier<byte[]> deferredKey() {
+    Leaf current = leaf;
+    int slot = position;
+    return () -> current.keyAt(slot);
   }
 
   /** Puts a cursor before the newest revision of the key. */

@@ -51,7 +51,7 @@ record RewriteGroup(
 
   /** Returns the disk space that rewriting this group needs. */
   long fileBytes() {
-    return entries == 0 ? 0 : size().fileBytesEstimate() + sideBytes;
+    return entries == 0 ? 0 : size().fileBytesEstimate() + VersionTable.bytes(entries) + sideBytes;
   }
 
   long removedBytes() {

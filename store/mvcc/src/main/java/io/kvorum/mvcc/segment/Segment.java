@@ -1,6 +1,5 @@
 package io.kvorum.mvcc.segment;
 
-import io.kvorum.mvcc.EncodedRecord;
 import io.kvorum.mvcc.Record;
 import io.kvorum.mvcc.StoreCorruptException;
 import java.lang.foreign.Arena;
@@ -19,6 +18,8 @@ final class Segment {
   private final SegmentInfo info;
   private final SegmentChecksums checksums;
   private final Consumer<Segment> onFree;
+  private final CachedPages pages;
+  private final VersionTable versions;
   private final AtomicInteger references = new AtomicInteger(1);
   private volatile boolean deleted;
 
@@ -33,6 +34,8 @@ final class Segment {
     this.info = info;
     this.checksums = checksums;
     this.onFree = onFree;
+    this.pages = info == null ? null : new CachedPages(bytes, System::nanoTime);
+    this.versions = table instanceof SideFile side && side.hasVersionTable() ? new VersionTable(side, bytes) : null;
   }
 
   OffsetTable table() {
@@ -56,7 +59,17 @@ final class Segment {
   }
 
   Record record(int position) {
-    return new EncodedRecord(table.main(position), table.sub(position), table.tombstone(position), encoding(position));
+    return new SegmentRecord(this, position);
+  }
+
+  /** Null while the segment is unsealed, and if a version before 0.4.0 has sealed it. */
+  VersionTable versions() {
+    return versions;
+  }
+
+  /** An unsealed segment was written moments ago, so it counts as cached. */
+  boolean isInMemory(int position) {
+    return pages == null || pages.contains(table.offset(position), table.length(position));
   }
 
   MemorySegment encoding(int position) {
@@ -65,6 +78,14 @@ final class Segment {
 
   /** Compares one record with its checksum; a mismatch is reported to the store. */
   void verify(int position) throws StoreCorruptException {
+    if (!isInMemory(position)) {
+      MemoryAdvice.populate(bytes, table.offset(position), table.length(position));
+    }
+    verifyInMemory(position);
+  }
+
+  /** As {@link #verify}, for a record that is known to be in the page cache. */
+  void verifyInMemory(int position) throws StoreCorruptException {
     checksums.verifyRecord(table, bytes, position);
   }
 

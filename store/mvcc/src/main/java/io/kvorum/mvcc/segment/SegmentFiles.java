@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicReference;
 /**
  * The segments' files in the store's directory.
  *
- * <p>Sealing: (1) the map is closed, its unused tail cut off, the file forced; (2) the side file is written and forced; (3) both are renamed to their content name. A crash
+ * <p>Sealing: (1) the map is closed, its unused tail replaced by the {@link VersionTable}, the file forced; (2) the side file is written and forced; (3) both are renamed to their content name. A crash
  * before a manifest names them leaves rubbish, which the next start deletes; a full disk leaves the segment readable and unsealed, and sealing may be tried again.
  */
 final class SegmentFiles {
@@ -62,7 +62,14 @@ final class SegmentFiles {
   }
 
   private SegmentChecksums checksums(Path data, SegmentChecksums.SideChecksum side) {
-    return new SegmentChecksums(data, side, found -> damage.compareAndSet(null, found));
+    return new SegmentChecksums(
+        data,
+        side,
+        found -> {
+          if (damage.compareAndSet(null, found)) {
+            DamageMarker.write(directory);
+          }
+        });
   }
 
   /** From now on segments that nobody holds are unmapped, but their files stay. */
@@ -106,7 +113,7 @@ final class SegmentFiles {
     Segment unsealed = active.segment();
     Path data = active.file().path();
     Path side = directory.resolve("active-" + active.number() + FileNames.SIDE + FileNames.TEMPORARY);
-    long dataBytes = active.usedBytes();
+    long dataBytes = VersionTable.write(unsealed, data, active.usedBytes());
     SideFileWriter.Written written = new SideFileWriter(active.table(), unsealed.bytes()).write(side, active.size(), active.mapBytes());
     truncateAndForce(data, dataBytes);
     failPoint.reached(FailPoints.SEAL_AFTER_FORCE);
@@ -142,7 +149,7 @@ final class SegmentFiles {
   }
 
   /**
-   * Opens a sealed segment for reading. The side file's checksum is compared; record checksums are compared when records are rewritten, shipped or verified.
+   * Opens a sealed segment for reading. The side file's checksum is compared; record checksums are compared when records are read.
    *
    * @throws StoreCorruptException if a file is missing, too short or damaged
    */

@@ -110,12 +110,9 @@ final class SegmentSet {
   }
 
   private static Record verifiedRecord(Segment segment, int position) {
-    try {
-      segment.verify(position);
-      return segment.record(position);
-    } catch (StoreCorruptException damage) {
-      throw damage.unchecked();
-    }
+    Record record = segment.record(position);
+    record.load(Record.Part.VALUE);
+    return record;
   }
 
   void verifySideFiles() {

@@ -14,7 +14,6 @@ import java.nio.file.StandardOpenOption;
 final class SegmentVerifier {
   private final Path directory;
   private final WorkListener work;
-  private final RecordCheck check = new RecordCheck();
 
   SegmentVerifier(Path directory, WorkListener work) {
     this.work = work;
@@ -27,8 +26,9 @@ final class SegmentVerifier {
    */
   long verify(Segment segment, boolean withChronicle) throws IOException {
     int count = segment.table().count();
+    segment.verifySideFile();
     for (int i = 0; i < count; i++) {
-      check.read(segment, i, directory);
+      segment.verify(i);
       work.advance(WorkStep.VERIFY, segment.table().length(i));
     }
     if (withChronicle) {
@@ -45,6 +45,7 @@ final class SegmentVerifier {
     try {
       Files.copy(data, copy, StandardCopyOption.REPLACE_EXISTING);
       try (FileChannel channel = FileChannel.open(copy, StandardOpenOption.WRITE)) {
+        channel.truncate(channel.size() - (side.hasVersionTable() ? VersionTable.bytes(side.count()) : 0));
         channel.write(java.nio.ByteBuffer.allocate(1), side.mapBytes() - 1);
       }
       try (ChronicleSegmentFile chronicle = ChronicleSegmentFile.openCopy(copy, side.mapSize())) {

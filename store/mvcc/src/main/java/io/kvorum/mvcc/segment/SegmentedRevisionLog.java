@@ -401,6 +401,14 @@ public final class SegmentedRevisionLog implements RevisionLog {
     }
   }
 
+  /** Verifies all records if they take at most so many bytes, or if an earlier process has found damage. */
+  public void verifyAtOpen(long bytesMax) throws IOException {
+    if (sizeBytes() <= bytesMax || DamageMarker.exists(files.directory())) {
+      verify(false);
+      DamageMarker.delete(files.directory());
+    }
+  }
+
   /**
    * Reads every sealed record and compares it with its checksum. May run beside everything else.
    *

@@ -12,7 +12,7 @@ import java.nio.file.Path;
 /**
  * The mapped side file of a sealed segment: all that reading and the rebuilding of the index need, so that no value is touched and no map is opened.
  *
- * <p>Format 1, little endian. Header of {@link #HEADER_BYTES}: magic, format, flags (leases, dense), records, keys, first main, starts, payload bytes, chunks and entries of the map,
+ * <p>Format 1, little endian. Header of {@link #HEADER_BYTES}: magic, format, flags (leases, dense, version table), records, keys, first main, starts, payload bytes, chunks and entries of the map,
  * length of the map's file, offset and length of the keys. Then columns by position in revision order: leases (long, if flagged), main deltas, subs, offsets, lengths
  * (bit 31: tombstone), CRC-32C, and the starts (position of the first record at or above first main + index; absent where revisions are too sparse). Then
  * the keys in order: length, number of revisions, bytes, their positions ascending.
@@ -25,6 +25,9 @@ final class SideFile implements OffsetTable {
 
   /** Each main revision from the first on has one record: a position is a subtraction. */
   static final int FLAG_DENSE = 2;
+
+  /** The segment's file ends with a {@link VersionTable}. Versions before 0.4.0 ignore the flag and the table. */
+  static final int FLAG_VERSION_TABLE = 4;
 
   static final int AT_MAGIC = 0;
   static final int AT_FORMAT = 8;
@@ -138,6 +141,10 @@ final class SideFile implements OffsetTable {
   @Override
   public int firstGuess(long main) {
     return startCount == 0 ? 0 : intAt(file, startsAt + 4 * (main - firstMain));
+  }
+
+  boolean hasVersionTable() {
+    return (intAt(file, AT_FLAGS) & FLAG_VERSION_TABLE) != 0;
   }
 
   /** Size that Chronicle's map was built with, for the reference path. */

@@ -60,7 +60,7 @@ final class SideFileWriter {
     }
     out.putLong(SideFile.MAGIC);
     out.putInt(SideFile.FORMAT);
-    out.putInt((leased ? SideFile.FLAG_LEASES : 0) | (dense() ? SideFile.FLAG_DENSE : 0));
+    out.putInt((leased ? SideFile.FLAG_LEASES : 0) | (dense() ? SideFile.FLAG_DENSE : 0) | SideFile.FLAG_VERSION_TABLE);
     out.putInt(count);
     out.putInt(keys);
     out.putLong(table.main(0));

@@ -8,7 +8,10 @@ import io.kvorum.mvcc.Record;
 import io.kvorum.mvcc.RevisionException;
 import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.WorkListener;
+import io.kvorum.mvcc.segment.Prefetcher;
 import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /** One reader's hold on a {@link StoreView}. Closing twice does no harm. */
@@ -27,7 +30,7 @@ final class PinnedView implements ReadView {
     this.work = work;
     this.view = view;
     this.onClose = onClose;
-    this.reader = new Reader(view.index(), view.log()::find);
+    this.reader = Reader.ofPublished(view.index(), view.log()::find);
   }
 
   @Override
@@ -59,6 +62,33 @@ final class PinnedView implements ReadView {
   public Record getAt(byte[] key, long revision) {
     Reader.check(revision, view.floor(), view.revision());
     return reader.get(key, revision);
+  }
+
+  @Override
+  public void prefetch(List<Record> records, Record.Part part) {
+    Prefetcher.prefetch(records, part);
+  }
+
+  @Override
+  public Optional<Position> verify(Position from, long bytes) {
+    var visitor =
+        new RevisionLog.Visitor() {
+          long verified;
+          Position next;
+
+          @Override
+          public boolean visit(Record record) {
+            if (verified >= bytes) {
+              next = new Position(record.main(), (int) record.sub());
+              return false;
+            }
+            record.load(Record.Part.VALUE);
+            verified += record.length();
+            return true;
+          }
+        };
+    view.log().forEach(from.main(), from.sub(), Long.MAX_VALUE, visitor);
+    return Optional.ofNullable(visitor.next);
   }
 
   @Override

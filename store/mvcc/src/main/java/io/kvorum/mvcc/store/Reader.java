@@ -28,10 +28,22 @@ final class Reader {
 
   private final IndexView index;
   private final Records records;
+  private final boolean published;
 
+  /** For the index of a running transaction, whose nodes change in place. */
   Reader(IndexView index, Records records) {
+    this(index, records, false);
+  }
+
+  private Reader(IndexView index, Records records, boolean published) {
     this.index = index;
     this.records = records;
+    this.published = published;
+  }
+
+  /** The nodes of a published index never change, so its records can take their keys from it later. */
+  static Reader ofPublished(IndexView index, Records records) {
+    return new Reader(index, records, true);
   }
 
   /**
@@ -60,7 +72,7 @@ final class Reader {
     Scan scan = index.scan(range.from(), range.to());
     RevisionCursor at = new RevisionCursor();
     while (found.size() < limit && scan.nextLive(revision, at)) {
-      found.add(existing(at));
+      found.add(existing(at, scan));
     }
     long count = found.size() < limit ? found.size() : index.count(range.from(), range.to(), revision);
     return new RangeResult(found, count, count > found.size());
@@ -83,7 +95,7 @@ final class Reader {
         if (!more) {
           throw new NoSuchElementException();
         }
-        Record record = existing(at);
+        Record record = existing(at, scan);
         more = scan.nextLive(revision, at);
         return record;
       }
@@ -95,13 +107,17 @@ final class Reader {
     if (!index.find(query.key(), revision, at) || at.tombstone()) {
       return new RangeResult(List.of(), 0, false);
     }
-    return new RangeResult(query.countOnly() ? List.of() : List.of(existing(at)), 1, false);
+    return new RangeResult(query.countOnly() ? List.of() : List.of(existing(at).withKey(query.key()::clone)), 1, false);
   }
 
   /** The live record of a key at a revision, or null. */
   Record get(byte[] key, long revision) {
     RevisionCursor at = new RevisionCursor();
-    return index.find(key, revision, at) && !at.tombstone() ? existing(at) : null;
+    return index.find(key, revision, at) && !at.tombstone() ? existing(at).withKey(key::clone) : null;
+  }
+
+  private Record existing(RevisionCursor at, Scan scan) {
+    return published ? existing(at).withKey(scan.deferredKey()) : existing(at);
   }
 
   private Record existing(RevisionCursor at) {

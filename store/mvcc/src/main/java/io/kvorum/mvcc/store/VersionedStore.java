@@ -116,7 +116,7 @@ public final class VersionedStore implements MvccStore {
   public static MvccStore open(Path directory, MvccOptions options) throws IOException {
     SegmentedRevisionLog log = SegmentedRevisionLog.open(directory, options);
     try {
-      log.verify(false); // reads compare no checksums
+      log.verifyAtOpen(options.verifiedAtOpenBytesMax());
     } catch (IOException | RuntimeException e) {
       log.close();
       throw e;

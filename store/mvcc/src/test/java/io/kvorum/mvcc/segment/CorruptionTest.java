@@ -186,7 +186,7 @@ class CorruptionTest {
       assertThat(log.verify(true)).isEqualTo(history.rows().size());
     }
     Path data = file(FileNames.DATA);
-    flip(data, Files.size(data) - 1);
+    flip(data, SealedFiles.lastCheckedByte(data));
     try (SegmentedRevisionLog log = SegmentedRevisionLog.open(directory, OPTIONS)) {
       assertThatThrownBy(() -> log.verify(false)).isInstanceOf(StoreCorruptException.class).hasMessageContaining(data.getFileName().toString());
     }

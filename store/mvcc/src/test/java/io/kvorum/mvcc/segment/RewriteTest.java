@@ -183,7 +183,7 @@ class RewriteTest {
       }
       byte[] last = history.rows().getLast().encoded();
       try (var channel = java.nio.channels.FileChannel.open(data, java.nio.file.StandardOpenOption.READ, java.nio.file.StandardOpenOption.WRITE)) {
-        channel.write(java.nio.ByteBuffer.wrap(new byte[] {(byte) (last[last.length - 1] ^ 1)}), channel.size() - 1);
+        channel.write(java.nio.ByteBuffer.wrap(new byte[] {(byte) (last[last.length - 1] ^ 1)}), SealedFiles.lastCheckedByte(data));
       }
       assertThat(log.rewrite((key, main, sub) -> main % 2 == 0 || main == history.lastMain(), true))
           .failsWithin(java.time.Duration.ofSeconds(20))

@@ -14,6 +14,7 @@ import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.SnapshotFiles;
 import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.mvcc.segment.FailPoints;
+import io.kvorum.mvcc.segment.SealedFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -206,7 +207,7 @@ class IncomingSnapshotTest {
     for (Path file : files(suffix)) {
       if (file.getFileName().toString().startsWith(stream.replace(".records", ""))) {
         byte[] bytes = Files.readAllBytes(file);
-        bytes[bytes.length - 1] ^= 1;
+        bytes[SealedFiles.lastCheckedByte(file)] ^= 1;
         Files.write(file, bytes);
       }
     }

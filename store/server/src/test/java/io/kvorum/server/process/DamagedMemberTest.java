@@ -21,6 +21,7 @@ import io.kvorum.protocol.etcdserverpb.SnapshotRequest;
 import io.kvorum.protocol.etcdserverpb.StatusRequest;
 import io.kvorum.server.backup.BackupWorld;
 import io.kvorum.server.base.FreePorts;
+import io.kvorum.server.maintenance.Scrubber;
 import io.kvorum.server.runtime.MemberFlags;
 import io.kvorum.server.runtime.Server;
 import java.io.IOException;
@@ -93,6 +94,52 @@ class DamagedMemberTest {
     assertThat(get(0, "/health")).contains("ALARM CORRUPT");
     awaitAlarmOf(0);
     assertThatThrownBy(() -> put(0, "refused", "")).hasMessageContaining("corrupt cluster");
+  }
+
+  @Test
+  void a_get_returns_no_damaged_value_and_raises_the_alarm() throws Exception {
+    startWithSealedSegment();
+    flip(0, "store", ".seg", VALUE);
+
+    assertThatThrownBy(() -> value(0)).hasMessageContainingAll("UNAVAILABLE", "is damaged");
+    awaitAlarmOf(0);
+  }
+
+  @Test
+  void a_large_member_starts_on_damage_and_then_stops_without_stopping_its_cluster()
+      throws Exception {
+    writeLargeStore(3);
+    start(2);
+
+    assertThat(members[2].failure().get(DEADLINE_SECONDS, TimeUnit.SECONDS))
+        .hasMessageContaining(".seg: checksum mismatch");
+    stop(2);
+    put(0, "accepted", "");
+    assertThatThrownBy(() -> start(2)).hasMessageContaining(".seg: checksum mismatch");
+  }
+
+  @Test
+  void a_large_single_member_raises_the_alarm_when_its_scrub_finds_damage() throws Exception {
+    writeLargeStore(1);
+    start(0);
+
+    awaitAlarmOf(0);
+    assertThat(members[0].failure()).isNotDone();
+  }
+
+  /** Leaves the last member stopped, with damage in a store that a start does not verify. */
+  private void writeLargeStore(int count) throws Exception {
+    size = count;
+    for (int i = 0; i < count; i++) {
+      start(i);
+    }
+    int last = count - 1;
+    put(last, KEY, VALUE);
+    for (long i = 0; i <= Scrubber.VERIFIED_AT_START_BYTES_MAX >> 20; i++) {
+      put(last, "filler" + i, "x".repeat(1 << 20));
+    }
+    stop(last);
+    flip(last, "store", ".seg", VALUE);
   }
 
   @Test

@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
 
 /**
  * How far the chains of backups are, so that the log behind their ends is kept for their next deltas, also across a restart. Three bounds: four chains (the one that was heard of longest ago
- * goes), two days without news of a chain, and {@link io.kvorum.raft.log.LogOptions#heldFiles} files of log. Beyond them the next delta finds a gap.
+ * goes), two days without news of a chain, and {@link io.kvorum.raft.log.LogVolume#heldBytesMax} bytes of log. Beyond them the next delta finds a gap.
  *
  * <p>The file has a line for each chain: name, index, milliseconds since 1970. It is no part of the replicated state: without it, or with another one, only the next delta may find a gap.
  */

@@ -1,0 +1,72 @@
+package io.kvorum.mvcc.segment;
+
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemorySegment;
+import java.lang.invoke.MethodHandle;
+
+/**
+ * Calls {@code madvise} for a part of a mapped file. A failure is ignored, because the next access
+ * then reads the pages with a page fault. The class is linked at the first read that misses the
+ * page cache.
+ */
+final class MemoryAdvice {
+  private static final int WILL_NEED = 3;
+
+  /** Linux has it since 5.14. */
+  private static final int POPULATE_READ = 22;
+
+  private static final MethodHandle MADVISE =
+      link("madvise", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT));
+  private static final int PAGE_BYTES = pageBytes();
+
+  private MemoryAdvice() {}
+
+  /** Starts to read exactly these pages, and does not wait. */
+  static void willNeed(MemorySegment file, long offset, long length) {
+    advise(file, offset, length, WILL_NEED);
+  }
+
+  /**
+   * Waits for these pages. A thread that waits in a page fault delays the next garbage collection,
+   * and with it all other threads. One that waits in this call does not.
+   */
+  static void populate(MemorySegment file, long offset, long length) {
+    advise(file, offset, length, POPULATE_READ);
+  }
+
+  private static void advise(MemorySegment file, long offset, long length, int advice) {
+    if (MADVISE == null) {
+      return;
+    }
+    long start = offset & -PAGE_BYTES;
+    try {
+      int _ = (int) MADVISE.invokeExact(file.address() + start, offset + length - start, advice);
+    } catch (Throwable e) {
+      throw new IllegalStateException("cannot call madvise", e);
+    }
+  }
+
+  private static int pageBytes() {
+    MethodHandle call = link("getpagesize", FunctionDescriptor.of(JAVA_INT));
+    try {
+      return call == null ? 4096 : (int) call.invokeExact();
+    } catch (Throwable e) {
+      throw new IllegalStateException("cannot call getpagesize", e);
+    }
+  }
+
+  /** Returns null if the C library lacks the function. */
+  @SuppressWarnings("restricted")
+  private static MethodHandle link(String name, FunctionDescriptor type) {
+    Linker linker = Linker.nativeLinker();
+    return linker
+        .defaultLookup()
+        .find(name)
+        .map(at -> linker.downcallHandle(at, type))
+        .orElse(null);
+  }
+}

@@ -1,0 +1,44 @@
+package io.kvorum.mvcc.segment;
+
+import io.kvorum.mvcc.Record;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/** Starts the disk reads for many records at once, so that the disk serves them in parallel. */
+public final class Prefetcher {
+  /** Records that are this close to each other are read with one request. */
+  private static final int GAP_BYTES_MAX = 4 << 10;
+
+  /** Linux cuts a request to the device's readahead size, and this is its default. */
+  private static final int REQUEST_BYTES_MAX = 128 << 10;
+
+  private Prefetcher() {}
+
+  /** The caller keeps the records' view open. */
+  public static void prefetch(List<Record> records, Record.Part part) {
+    List<SegmentRecord> cold = new ArrayList<>();
+    for (Record record : records) {
+      if (record instanceof SegmentRecord stored && !stored.isInMemory(part)) {
+        cold.add(stored);
+      }
+    }
+    // Within a file, the order of the revisions is that of the offsets.
+    cold.sort(Comparator.comparingLong(SegmentRecord::main).thenComparingLong(SegmentRecord::sub));
+    int next = 0;
+    while (next < cold.size()) {
+      Segment segment = cold.get(next).segment();
+      long start = cold.get(next).offset();
+      long end = start;
+      while (next < cold.size()
+          && cold.get(next).segment() == segment
+          && cold.get(next).offset() <= end + GAP_BYTES_MAX) {
+        end = Math.max(end, cold.get(next).offset() + cold.get(next).length());
+        next++;
+      }
+      for (long at = start; at < end; at += REQUEST_BYTES_MAX) {
+        MemoryAdvice.willNeed(segment.bytes(), at, Math.min(REQUEST_BYTES_MAX, end - at));
+      }
+    }
+  }
+}

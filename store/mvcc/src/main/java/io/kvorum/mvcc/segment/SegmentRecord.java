@@ -1,0 +1,160 @@
+package io.kvorum.mvcc.segment;
+
+import io.kvorum.mvcc.EncodedRecord;
+import io.kvorum.mvcc.Record;
+import io.kvorum.mvcc.StoreCorruptException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.lang.foreign.MemorySegment;
+import java.util.function.Supplier;
+
+/**
+ * A record in a segment. It reads and verifies the encoding only when the caller needs something
+ * that the side file, the {@link VersionTable} and the index do not have. Not thread-safe.
+ */
+final class SegmentRecord implements Record {
+  private final Segment segment;
+  private final int position;
+  private final long main;
+  private final int sub;
+  private final int length;
+  private final boolean tombstone;
+
+  private Supplier<byte[]> indexedKey;
+  private boolean seenInMemory;
+  private EncodedRecord verified;
+  private VersionTable.Entry entry;
+
+  SegmentRecord(Segment segment, int position) {
+    OffsetTable table = segment.table();
+    this.segment = segment;
+    this.position = position;
+    this.main = table.main(position);
+    this.sub = table.sub(position);
+    this.length = table.length(position);
+    this.tombstone = table.tombstone(position);
+  }
+
+  Segment segment() {
+    return segment;
+  }
+
+  long offset() {
+    return segment.table().offset(position);
+  }
+
+  @Override
+  public long main() {
+    return main;
+  }
+
+  @Override
+  public long sub() {
+    return sub;
+  }
+
+  @Override
+  public boolean tombstone() {
+    return tombstone;
+  }
+
+  @Override
+  public int length() {
+    return length;
+  }
+
+  @Override
+  public Record withKey(Supplier<byte[]> key) {
+    indexedKey = key;
+    return this;
+  }
+
+  @Override
+  public boolean isInMemory(Part part) {
+    if (!needsEncoding(part)) {
+      return true;
+    }
+    seenInMemory = seenInMemory || segment.isInMemory(position);
+    return seenInMemory;
+  }
+
+  @Override
+  public void load(Part part) {
+    if (needsEncoding(part)) {
+      encoding();
+    }
+  }
+
+  private boolean needsEncoding(Part part) {
+    return verified == null && (part == Part.VALUE || indexedKey == null || !hasEntry());
+  }
+
+  private boolean hasEntry() {
+    if (entry == null && segment.versions() != null) {
+      entry = segment.versions().entry(position);
+    }
+    return entry != null;
+  }
+
+  private EncodedRecord encoding() {
+    if (verified == null) {
+      try {
+        if (seenInMemory) {
+          segment.verifyInMemory(position);
+        } else {
+          segment.verify(position);
+        }
+      } catch (StoreCorruptException damage) {
+        throw damage.unchecked();
+      }
+      verified = new EncodedRecord(main, sub, tombstone, segment.encoding(position));
+    }
+    return verified;
+  }
+
+  @Override
+  public byte[] key() {
+    return indexedKey == null ? encoding().key() : indexedKey.get();
+  }
+
+  @Override
+  public long createRevision() {
+    return verified == null && hasEntry() ? entry.createRevision() : encoding().createRevision();
+  }
+
+  @Override
+  public long version() {
+    return verified == null && hasEntry() ? entry.version() : encoding().version();
+  }
+
+  /** The entry's checksum covers the lease in the side file, so a bad entry casts doubt on it. */
+  @Override
+  public long lease() {
+    if (tombstone) {
+      return 0;
+    }
+    return verified == null && (segment.versions() == null || hasEntry())
+        ? segment.table().lease(position)
+        : encoding().lease();
+  }
+
+  @Override
+  public MemorySegment bytes() {
+    return encoding().bytes();
+  }
+
+  @Override
+  public void writeTo(OutputStream out) throws IOException {
+    encoding().writeTo(out);
+  }
+
+  @Override
+  public byte[] toByteArray() {
+    return encoding().toByteArray();
+  }
+
+  @Override
+  public byte[] value() {
+    return encoding().value();
+  }
+}
