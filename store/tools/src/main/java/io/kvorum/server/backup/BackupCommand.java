@@ -60,7 +60,7 @@ public final class BackupCommand extends RepositoryCommand {
 
   @Option(
       names = "--compress",
-      description = "compress this and all later backups in the destination with zstd; versions before 0.4.0 can then no longer use the destination (or set " + COMPRESS + "=true)")
+      description = "compress this and all later backups in the destination with zstd; versions before 0.4.0 cannot use such a destination (or set " + COMPRESS + "=true)")
   private boolean compress;
 
   private final FailPoint failPoint;

@@ -169,7 +169,7 @@ final class BackupRun {
       warnOfOtherClusters(cluster);
       if (settings.compress && !repository.compresses()) {
         repository.enableCompression();
-        settings.err.println("backup: the destination is compressed from now on; versions of Kvorum before 0.4.0 can no longer use it");
+        settings.err.println("backup: the destination is compressed from now on; versions of Kvorum before 0.4.0 cannot use it");
       }
       if (member.getStandby().getStalled()) {
         settings.err.println("backup: warning: this standby is stalled, so the backup may lack its source's writes of the last " + member.getStandby().getLagMillis() / 1_000 + " seconds; see kvorum standby");

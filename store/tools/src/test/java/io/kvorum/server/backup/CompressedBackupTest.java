@@ -104,7 +104,7 @@ class CompressedBackupTest {
     BackupWorld.put(member.channel, "b", 500_000);
     world.environment = Map.of("KVORUM_BACKUP_COMPRESS", "true");
     assertThat(backup(0, "delta", "--type=delta").get("newBytes").getAsLong()).isLessThan(2_000);
-    assertThat(world.err()).contains("before 0.4.0 can no longer use it");
+    assertThat(world.err()).contains("before 0.4.0 cannot use it");
     world.environment = Map.of();
     addSegments("c");
     assertThat(backup(0, "mixed").get("newBytes").getAsLong()).isLessThan(20_000);

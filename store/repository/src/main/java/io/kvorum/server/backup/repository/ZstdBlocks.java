@@ -45,15 +45,18 @@ final class ZstdBlocks {
     }
   }
 
-  private static ByteBuffer frameBuffer() throws BackupException {
+  private static byte[] frameBuffer() throws BackupException {
     requireLibrary();
-    return ByteBuffer.allocate(HEADER_BYTES + (int) Zstd.compressBound(BLOCK_BYTES))
-        .order(ByteOrder.LITTLE_ENDIAN);
+    return new byte[HEADER_BYTES + (int) Zstd.compressBound(BLOCK_BYTES)];
+  }
+
+  private static ByteBuffer header(byte[] frame) {
+    return ByteBuffer.wrap(frame).order(ByteOrder.LITTLE_ENDIAN);
   }
 
   /** Compresses blocks. It holds native memory until it is closed. */
   static final class Compressor implements AutoCloseable {
-    private final ByteBuffer frame;
+    private final byte[] frame;
     private final ZstdCompressCtx zstd;
 
     Compressor() throws BackupException {
@@ -65,9 +68,9 @@ final class ZstdBlocks {
     void write(byte[] block, int length, OutputStream out) throws IOException {
       int size =
           zstd.compressByteArray(
-              frame.array(), HEADER_BYTES, frame.capacity() - HEADER_BYTES, block, 0, length);
-      frame.clear().putInt(SKIPPABLE_MAGIC).putInt(Integer.BYTES).putInt(size);
-      out.write(frame.array(), 0, HEADER_BYTES + size);
+              frame, HEADER_BYTES, frame.length - HEADER_BYTES, block, 0, length);
+      header(frame).putInt(SKIPPABLE_MAGIC).putInt(Integer.BYTES).putInt(size);
+      out.write(frame, 0, HEADER_BYTES + size);
     }
 
     @Override
@@ -80,7 +83,7 @@ final class ZstdBlocks {
   static final class Input extends InputStream {
     private final InputStream in;
     private final Function<String, ContentCorruptException> damaged;
-    private final ByteBuffer frame;
+    private final byte[] frame;
     private final byte[] block;
     private final ZstdDecompressCtx zstd;
     private long left;
@@ -128,14 +131,14 @@ final class ZstdBlocks {
         return false;
       }
       readFully(HEADER_BYTES);
-      int size = frame.getInt(2 * Integer.BYTES);
-      if (frame.getInt(0) != SKIPPABLE_MAGIC || size <= 0 || size > frame.capacity()) {
+      int size = header(frame).getInt(2 * Integer.BYTES);
+      if (header(frame).getInt(0) != SKIPPABLE_MAGIC || size <= 0 || size > frame.length) {
         throw damaged.apply("altered, or not a compressed object");
       }
       readFully(size);
       int expected = (int) Math.min(left, BLOCK_BYTES);
       try {
-        if (zstd.decompressByteArray(block, 0, expected, frame.array(), 0, size) != expected) {
+        if (zstd.decompressByteArray(block, 0, expected, frame, 0, size) != expected) {
           throw damaged.apply("shorter than its manifest says");
         }
       } catch (ZstdException refused) {
@@ -148,7 +151,7 @@ final class ZstdBlocks {
     }
 
     private void readFully(int length) throws IOException {
-      if (in.readNBytes(frame.array(), 0, length) < length) {
+      if (in.readNBytes(frame, 0, length) < length) {
         throw damaged.apply("truncated");
       }
     }
