@@ -20,7 +20,9 @@ public final class DiskFullErrors {
       IOException failure, Path directory, Chain chain, String option) {
     long bytes = chain.backups().stream().mapToLong(backup -> backup.manifest().bytes()).sum();
     String work = "restoring backup " + chain.last().id();
-    return explain(failure, directory, work, restoredBytes(bytes), option);
+    // Segments take up to a quarter more space than their records, unless the values are very
+    // small.
+    return explain(failure, directory, work, bytes + bytes / 4 + Restoring.RESERVE_BYTES, option);
   }
 
   /**
@@ -45,7 +47,7 @@ public final class DiskFullErrors {
         failure);
   }
 
-  /** Returns the space that it takes to build a data directory from so many bytes. */
+  /** Returns the space that it takes to import a file of so many bytes. */
   public static long restoredBytes(long bytes) {
     return 2 * bytes + Restoring.RESERVE_BYTES;
   }

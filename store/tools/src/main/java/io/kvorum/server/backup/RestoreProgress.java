@@ -9,8 +9,7 @@ import java.util.Set;
 
 /** Prints the progress of the long steps that the store runs during a restore. */
 final class RestoreProgress implements WorkListener {
-  private static final Set<WorkStep> PRINTED =
-      Set.of(WorkStep.REBUILD, WorkStep.INDEX, WorkStep.HASH);
+  private static final Set<WorkStep> PRINTED = Set.of(WorkStep.INDEX, WorkStep.HASH);
 
   private record Running(WorkStep step, Progress progress) {}
 

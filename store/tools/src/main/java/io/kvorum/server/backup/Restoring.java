@@ -23,16 +23,13 @@ import io.kvorum.server.backup.repository.Repository;
 import io.kvorum.server.backup.repository.Target;
 import io.kvorum.server.base.FeatureLevel;
 import io.kvorum.server.base.FileTrees;
-import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.Members;
 import io.kvorum.server.migrate.Progress;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
-import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -52,8 +49,6 @@ import java.util.stream.Collectors;
  *
  * <p>Older releases could attach a delta to a chain of another history, also under the same history id if a disk was rolled back. Only the hash at the end of a backup shows that. If the target
  * is in a delta, the chain is therefore first replayed to the end of that delta.
- *
- * <p>Needs room for the segments twice while it runs.
  */
 public final class Restoring {
   /** What the store allocates ahead of its data. */
@@ -99,7 +94,7 @@ public final class Restoring {
   /**
    * Restores into an empty directory, as of the target.
    *
-   * @param received for the fetched files; made, and gone again at the end
+   * @param received for temporary files; made, and gone again at the end
    * @throws BackupException {@code CONTENT_CORRUPT}, {@code HASH_MISMATCH}, {@code NOT_FOUND}
    */
   public Restored run(Path store, Path received) throws IOException {
@@ -145,7 +140,7 @@ public final class Restoring {
       if (!state.getManifest().isEmpty()) {
         Files.createDirectories(received);
         try {
-          fetch(state, received);
+          fetch(state, opened, received);
           opened.install(received);
           work.end();
         } finally {
@@ -181,29 +176,11 @@ public final class Restoring {
     }
   }
 
-  private void fetch(BackupState state, Path received) throws IOException {
-    PrivateFiles.replace(received.resolve(state.getManifestName()), state.getManifest().toByteArray());
+  private void fetch(BackupState state, MvccStore store, Path received) throws IOException {
     List<BackupManifest.Segment> segments = chain.full().manifest().segments();
     Progress progress = Progress.unattended(err, "segments", segments.stream().mapToLong(BackupManifest.Segment::bytes).sum(), System::nanoTime).reportingTo(work, WorkStep.DOWNLOAD);
-    repository.readInParallel(
-        segments,
-        segment -> {
-          try (OutputStream out = Channels.newOutputStream(PrivateFiles.create(received.resolve(segment.name())))) {
-            copy(repository, segment, out, progress);
-          }
-        });
+    SegmentRestore.run(repository, state, segments, store, received, progress);
     progress.end();
-  }
-
-  /** Reads an object to its end, where its hash is compared. */
-  static void copy(Repository repository, ObjectReference object, OutputStream out, Progress progress) throws IOException {
-    byte[] buffer = new byte[256 << 10];
-    try (InputStream in = open(repository, object)) {
-      for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {
-        out.write(buffer, 0, length);
-        progress.advance(length);
-      }
-    }
   }
 
   private Restored replay(MvccStore store, io.kvorum.protocol.internal.Genesis genesis) throws IOException {

@@ -12,7 +12,6 @@ import io.kvorum.server.backup.repository.Repository;
 import io.kvorum.server.migrate.Progress;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -26,9 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
@@ -117,21 +114,19 @@ final class SegmentShipping {
   private void send(List<BackupFile> files) throws IOException {
     long total = files.stream().mapToLong(BackupFile::getLength).sum();
     Progress progress = Progress.unattended(settings.err(), "segments", total, System::nanoTime);
-    try (ExecutorService uploader =
-        Executors.newSingleThreadExecutor(
-            Thread.ofPlatform().daemon().name("backup-upload").factory())) {
+    try (ExecutorService uploader = BackgroundTasks.thread("backup-upload")) {
       Future<Void> upload = CompletableFuture.completedFuture(null);
       long uploadBytes = 0;
       for (BackupFile file : files) {
         if (uploadBytes + file.getLength() > OVERLAP_BYTES_MAX) {
-          await(upload);
+          BackgroundTasks.await(upload);
         }
         Downloaded downloaded = download(file, progress);
-        await(upload);
+        BackgroundTasks.await(upload);
         uploadBytes = Files.size(downloaded.path());
         upload = uploader.submit(() -> upload(downloaded));
       }
-      await(upload);
+      BackgroundTasks.await(upload);
     }
     progress.end();
   }
@@ -196,23 +191,6 @@ final class SegmentShipping {
       return null;
     } finally {
       Files.deleteIfExists(file.path());
-    }
-  }
-
-  /** The storage's own timeouts bound the wait. */
-  private static void await(Future<Void> upload) throws IOException {
-    try {
-      upload.get();
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted during an upload");
-    } catch (ExecutionException failed) {
-      switch (failed.getCause()) {
-        case IOException cause -> throw cause;
-        case RuntimeException cause -> throw cause;
-        case Error cause -> throw cause;
-        default -> throw new IOException(failed.getCause());
-      }
     }
   }
 }

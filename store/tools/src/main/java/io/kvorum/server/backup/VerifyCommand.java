@@ -11,7 +11,7 @@ import io.kvorum.server.backup.repository.Repository;
 import io.kvorum.server.base.ScratchDirectory;
 import io.kvorum.server.migrate.Progress;
 import java.io.IOException;
-import java.io.OutputStream;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;
@@ -39,7 +39,7 @@ public final class VerifyCommand extends RepositoryCommand {
   @Option(names = "--checksums-only", description = "only read all files and compare their checksums, without restoring")
   private boolean checksumsOnly;
 
-  @Option(names = "--scratch", paramLabel = "DIR", description = "directory for temporary files, with space for twice the data files (default: the system's temporary directory)")
+  @Option(names = "--scratch", paramLabel = "DIR", description = "directory for temporary files, with space for a member's data files (default: the system's temporary directory)")
   private Path scratch = Path.of(System.getProperty("java.io.tmpdir"));
 
   /** @param environment where credentials come from */
@@ -93,8 +93,17 @@ public final class VerifyCommand extends RepositoryCommand {
     List<ObjectReference> objects = chain.backups().stream().flatMap(backup -> backup.manifest().objects().stream()).toList();
     long bytes = objects.stream().mapToLong(ObjectReference::bytes).sum();
     Progress progress = Progress.unattended(err, "checking", bytes, System::nanoTime);
-    repository.readInParallel(objects, object -> Restoring.copy(repository, object, OutputStream.nullOutputStream(), progress));
+    repository.readInParallel(objects, object -> read(repository, object, progress));
     progress.end();
     return bytes;
+  }
+
+  private static void read(Repository repository, ObjectReference object, Progress progress) throws IOException {
+    byte[] buffer = new byte[256 << 10];
+    try (InputStream in = Restoring.open(repository, object)) {
+      for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {
+        progress.advance(length);
+      }
+    }
   }
 }

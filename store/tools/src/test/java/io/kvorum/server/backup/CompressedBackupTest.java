@@ -92,7 +92,7 @@ class CompressedBackupTest {
             "--data-dir=" + temp.resolve("r"));
     assertThat(restored.get("contentHash").getAsLong())
         .isEqualTo(BackupWorld.hash(member.channel, revision));
-    assertThat(world.err()).containsPattern("rebuilding segments: .* in ").contains("hashing: ");
+    assertThat(world.err()).containsPattern("building the index: .* in ").contains("hashing: ");
   }
 
   @Test

@@ -5,17 +5,30 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import io.grpc.Status;
+import io.kvorum.mvcc.FailPoint;
+import io.kvorum.mvcc.WorkListener;
 import io.kvorum.protocol.v1.BackupBeginResponse;
 import io.kvorum.protocol.v1.BackupLogChunk;
 import io.kvorum.protocol.v1.BackupSegmentChunk;
+import io.kvorum.server.backup.repository.Chain;
+import io.kvorum.server.backup.repository.FolderStore;
+import io.kvorum.server.backup.repository.RateLimit;
+import io.kvorum.server.backup.repository.Repository;
+import io.kvorum.server.backup.repository.Settings;
+import io.kvorum.server.backup.repository.Target;
 import io.kvorum.server.backup.service.Handles;
 import io.kvorum.server.runtime.LoneMember;
+import java.io.File;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -105,6 +118,46 @@ class LargeBackupTest {
         .isEqualTo(expected);
     world.run(0, "verify", "--id=delta", "--scratch=" + temp);
     assertThat(backup(1, member.url, "next", "full").toString()).contains("checksum mismatch");
+  }
+
+  @Test
+  void aRestoreKeepsNoSecondCopyOfTheSegments() throws IOException {
+    backup(0, member.url, "full", "full");
+    Path received = temp.resolve("received");
+    AtomicLong largestCopy = new AtomicLong(-1);
+    WorkListener measuring =
+        (_, _) -> {
+          File[] files = received.toFile().listFiles();
+          if (files != null) {
+            largestCopy.accumulateAndGet(Stream.of(files).mapToLong(File::length).sum(), Math::max);
+          }
+        };
+    try (Repository repository =
+        Repository.open(
+            new FolderStore(world.repository, FailPoint.NONE),
+            Optional.empty(),
+            Settings.of(RateLimit.NONE))) {
+      Chain chain = new Chain(List.of(repository.backup("full")));
+      PrintStream silent = new PrintStream(OutputStream.nullOutputStream());
+      new Restoring(repository, chain, new Target.Latest(), silent, measuring)
+          .run(temp.resolve("restored"), received);
+    }
+    assertThat(largestCopy.get()).isBetween(0L, (long) VALUE_BYTES);
+  }
+
+  /** The store rejects these bytes before the object's hash is known. */
+  @Test
+  void damageAtTheStartOfASegmentIsMarkedAndMended() throws IOException {
+    backup(0, member.url, "full", "full");
+    for (Path segment : world.files("segments")) {
+      byte[] bytes = Files.readAllBytes(segment);
+      bytes[0] ^= 1;
+      Files.write(segment, bytes);
+      assertThat(world.run(4, "verify", "--id=full", "--scratch=" + temp).toString())
+          .contains("segments/" + segment.getFileName());
+      backup(0, member.url, segment.getFileName().toString(), "full");
+    }
+    world.run(0, "verify", "--id=full", "--scratch=" + temp);
   }
 
   private void damageValueOf(String key) throws IOException {
