@@ -38,7 +38,7 @@ final class ZstdBlocks {
           "cannot load the zstd library ("
               + String.valueOf(failed.getMessage()).replace('\n', ' ')
               + "). It is unpacked into "
-              + System.getProperty("java.io.tmpdir")
+              + System.getProperty("ZstdTempFolder", System.getProperty("java.io.tmpdir"))
               + ", which must be writable and not mounted with noexec; to use another directory,"
               + " set JAVA_TOOL_OPTIONS=-DZstdTempFolder=DIR",
           failed);
