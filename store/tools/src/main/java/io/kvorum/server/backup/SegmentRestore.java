@@ -29,6 +29,7 @@ final class SegmentRestore {
   private static final int BLOCKS_MAX = 64;
 
   /** A block that the store is given, and whose buffer is free when it has taken it. */
+  @SuppressWarnings("ArrayRecordComponent") // It is never compared.
   private record Write(byte[] buffer, Future<?> done) {}
 
   private final Repository repository;
