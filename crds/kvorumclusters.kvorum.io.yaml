@@ -114,7 +114,7 @@ spec:
                     minLength: 1
                     x-kubernetes-int-or-string: true
                   compress:
-                    description: "Compresses backups with zstd, from version 0.4.0 on. The repository then stays compressed, and earlier versions cannot use it, so set this only when you no longer plan to roll back. Default: false."
+                    description: "Compresses backups with zstd. It needs version 0.4.0 or later. The repository then stays compressed, and earlier versions cannot use it after a rollback. Default: false."
                     type: "boolean"
                   delta:
                     description: "Continuous incremental backups (deltas). A delta contains the writes since the previous backup."

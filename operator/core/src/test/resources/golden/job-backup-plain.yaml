@@ -74,7 +74,7 @@ spec:
           type: "RuntimeDefault"
       volumes:
       - emptyDir:
-          sizeLimit: "512Mi"
+          sizeLimit: "1280Mi"
         name: "scratch"
       - emptyDir:
           sizeLimit: "64Mi"

@@ -130,7 +130,7 @@ spec:
             path: "password"
           secretName: "kv-root"
       - emptyDir:
-          sizeLimit: "512Mi"
+          sizeLimit: "1280Mi"
         name: "scratch"
       - emptyDir:
           sizeLimit: "64Mi"

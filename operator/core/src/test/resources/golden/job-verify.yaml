@@ -68,7 +68,7 @@ spec:
             memory: "2Gi"
           requests:
             cpu: "1"
-            ephemeral-storage: "200Mi"
+            ephemeral-storage: "125Mi"
             memory: "2Gi"
         securityContext:
           allowPrivilegeEscalation: false

@@ -64,8 +64,8 @@ public final class BackupJob {
   private static final String SCRATCH_MOUNT = "/scratch";
   private static final String TMP_LIMIT = "64Mi";
 
-  /** A backup holds one segment of the store at a time, and chunks of its log. */
-  private static final String SEGMENT_ROOM = "512Mi";
+  /** A backup holds up to 256 MiB of segments at a time, but versions before 0.4.0 have merged segments of up to 1 GiB. */
+  private static final String SEGMENT_ROOM = "1280Mi";
 
   /** A finished Job goes by itself after this, should nobody have read and deleted it. */
   private static final int FORGOTTEN_SECONDS = 86_400;

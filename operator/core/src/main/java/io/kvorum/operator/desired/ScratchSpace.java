@@ -17,11 +17,11 @@ record ScratchSpace(KvorumClusterSpec spec, long backupBytes) {
 
   private static final String EPHEMERAL_STORAGE = "ephemeral-storage";
 
-  /** The downloaded files exist beside the restored ones until the restore ends. */
-  private static final long TYPICAL_FACTOR = 2;
+  /** A data directory is a little larger than its backup. */
+  private static final long TYPICAL_PERCENT = 125;
 
-  /** Very small keys take more space in a data directory than in a backup. */
-  private static final long WORST_FACTOR = 4;
+  /** Very small values need twice the space, and so does a restore of a version before 0.4.0. */
+  private static final long WORST_FACTOR = 3;
 
   /** The WAL, the preallocated files and the store's reserve need this much in addition. */
   private static final long BASE_MEBIBYTES = 1024;
@@ -68,7 +68,9 @@ record ScratchSpace(KvorumClusterSpec spec, long backupBytes) {
     ResourceRequirementsBuilder resources = new ResourceRequirementsBuilder(member);
     resources.addToRequests(
         EPHEMERAL_STORAGE,
-        plus(member.getRequests().get(EPHEMERAL_STORAGE), TYPICAL_FACTOR * mebibytes(backupBytes)));
+        plus(
+            member.getRequests().get(EPHEMERAL_STORAGE),
+            mebibytes(backupBytes) * TYPICAL_PERCENT / 100));
     Quantity limit = member.getLimits().get(EPHEMERAL_STORAGE);
     if (limit != null) {
       resources.addToLimits(

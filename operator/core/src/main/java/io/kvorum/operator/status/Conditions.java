@@ -24,6 +24,7 @@ import io.kvorum.operator.plan.WriteRefusal;
 import io.kvorum.operator.plan.rung.Authentication;
 import io.kvorum.operator.plan.rung.CertificatePhases;
 import io.kvorum.operator.plan.rung.ClusterQuotas;
+import io.kvorum.operator.plan.rung.DataComparison;
 import io.kvorum.operator.plan.rung.Identity;
 import io.kvorum.operator.plan.rung.QuorumLoss;
 import io.kvorum.operator.plan.rung.StorageClassChange;
@@ -254,7 +255,7 @@ final class Conditions {
     } else if (!plan.memory().hashMismatch().isEmpty()) {
       set("DataConsistent", Status.FALSE, "HashMismatch", plan.memory().hashMismatch());
     } else {
-      set("DataConsistent", Status.TRUE, "NoAlarm", "");
+      set("DataConsistent", Status.TRUE, "NoAlarm", DataComparison.undecided(situation));
     }
   }
 

@@ -98,14 +98,14 @@ class BackupJobTest {
     String limited = "  resources: {limits: {ephemeral-storage: 1Gi}}\n";
 
     Job onNode = BackupJob.verify(Examples.cluster(limited), Examples.DEFAULTS, run, 20L << 30);
-    assertThat(container(onNode).getResources().getRequests()).containsEntry("ephemeral-storage", new Quantity("40Gi"));
-    assertThat(container(onNode).getResources().getLimits()).containsEntry("ephemeral-storage", new Quantity("82Gi"));
-    assertThat(onNode.getSpec().getTemplate().getSpec().getVolumes().getFirst().getEmptyDir().getSizeLimit()).isEqualTo(new Quantity("81Gi"));
+    assertThat(container(onNode).getResources().getRequests()).containsEntry("ephemeral-storage", new Quantity("25Gi"));
+    assertThat(container(onNode).getResources().getLimits()).containsEntry("ephemeral-storage", new Quantity("62Gi"));
+    assertThat(onNode.getSpec().getTemplate().getSpec().getVolumes().getFirst().getEmptyDir().getSizeLimit()).isEqualTo(new Quantity("61Gi"));
 
     Job onClaim = BackupJob.verify(Examples.cluster(limited + "  backup: {scratchStorageClassName: cheap}\n"), Examples.DEFAULTS, run, 20L << 30);
     var claim = onClaim.getSpec().getTemplate().getSpec().getVolumes().getFirst().getEphemeral().getVolumeClaimTemplate().getSpec();
     assertThat(claim.getStorageClassName()).isEqualTo("cheap");
-    assertThat(claim.getResources().getRequests()).containsEntry("storage", new Quantity("81Gi"));
+    assertThat(claim.getResources().getRequests()).containsEntry("storage", new Quantity("61Gi"));
     assertThat(container(onClaim).getResources().getRequests()).isEmpty();
   }
 

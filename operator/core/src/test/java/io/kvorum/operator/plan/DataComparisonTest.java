@@ -83,6 +83,16 @@ class DataComparisonTest {
   }
 
   @Test
+  void theConditionSaysWhenAComparisonWasUndecided() {
+    Scene scene = Scene.of(3);
+    scene.comparison = Optional.of(comparison("c-0:5:1 c-1:6:2 c-2:5:1"));
+    assertThat(scene.written().condition("DataConsistent").orElseThrow().message()).contains("was undecided");
+
+    scene.comparison = Optional.of(comparison("c-0:5:1 c-1:5:1 c-2:5:1"));
+    assertThat(scene.written().condition("DataConsistent").orElseThrow().message()).isEmpty();
+  }
+
+  @Test
   void aDifferenceIsSaidOnceAndKeptUntilAComparisonFindsNone() {
     Scene scene = Scene.of(3);
     scene.comparison = Optional.of(comparison("c-0:5:1 c-1:5:2 c-2:5:1"));

@@ -55,9 +55,9 @@ public record BackupSpec(
         @Default("false")
         Boolean allowSharedRepository,
     @JsonPropertyDescription(
-            "Compresses backups with zstd, from version 0.4.0 on. The repository then stays"
-                + " compressed, and earlier versions cannot use it, so set this only when you no"
-                + " longer plan to roll back. Default: false.")
+            "Compresses backups with zstd. It needs version 0.4.0 or later. The repository then"
+                + " stays compressed, and earlier versions cannot use it after a rollback. Default:"
+                + " false.")
         Boolean compress,
     @JsonPropertyDescription(
             "The StorageClass of a temporary PVC into which a verification restores the backup."

@@ -19,7 +19,7 @@ import java.util.Optional;
  * Compares the voters' data: their content hashes at one revision that all of them have applied.
  *
  * <p>Bounds: nothing while a voter is not well or anything else is under way; once an hour, and less often the larger the database is, so that hashing reads
- * no more than {@link #BYTES_PER_SECOND} of each member over time; every five minutes after a difference, until it is gone; the members one after the other.
+ * no more than {@link #BYTES_PER_SECOND} of each member over time; every five minutes after a difference, until it is gone.
  * What differs is reported and not touched: which of the members is right is for people to say when no alarm of the store's own does.
  */
 public final class DataComparison implements Rung {
@@ -55,6 +55,14 @@ public final class DataComparison implements Rung {
         }
       }
     }
+  }
+
+  /** Says that the last comparison has proved nothing, or returns the empty string. One that is running has no hashes. */
+  public static String undecided(Situation situation) {
+    return situation.observation().store().comparison()
+        .filter(last -> situation.voterCount() > 1 && !last.hashes().isEmpty() && last.verdict(situation.voterCount()) instanceof Verdict.Undecided)
+        .map(last -> "the comparison of the members' data at " + Api.time(last.at()) + " was undecided; the operator's log has each member's response")
+        .orElse("");
   }
 
   @Override
