@@ -140,7 +140,8 @@ class LazyReadsTest {
       UnaryOperator<String> flip =
           text -> {
             char[] bytes = text.toCharArray();
-            bytes[bytes.length - 16 + at] ^= 1;
+            int changed = bytes.length - 16 + at;
+            bytes[changed] = (char) (bytes[changed] ^ 1);
             return new String(bytes);
           };
       edit(flip);
@@ -184,7 +185,7 @@ class LazyReadsTest {
       long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
       while (!wanted.stream().allMatch(record -> record.isInMemory(Record.Part.VALUE))) {
         assertThat(System.nanoTime() - deadline).isNegative();
-        Thread.yield();
+        TimeUnit.MILLISECONDS.sleep(1);
       }
       Record between = records.get(12);
       assertThat(between.isInMemory(Record.Part.VALUE)).isFalse();
