@@ -274,7 +274,9 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
     try {
       return what.apply(prepared.get());
     } catch (StatusRuntimeException e) {
-      if (now.login().isEmpty() || !Login.wantsToken(e.getStatus())) {
+      // Without a token, a member takes the client certificate's common name as the user, and that need not be root.
+      boolean wrongUser = token.get().isEmpty() && EtcdError.PERMISSION_DENIED.is(e.getStatus());
+      if (now.login().isEmpty() || !(wrongUser || Login.wantsToken(e.getStatus()))) {
         throw e;
       }
       token.set(tokenOf(channel, now).orElseGet(() -> tokenOfVoter(endpoint, now)));

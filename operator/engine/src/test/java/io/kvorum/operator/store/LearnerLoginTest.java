@@ -69,7 +69,21 @@ class LearnerLoginTest {
     }
   }
 
+  @Test
+  void a_client_certificate_of_another_user_leads_to_a_login() throws Exception {
+    Endpoint voter = member("voter", false, EtcdError.PERMISSION_DENIED.exception());
+    StoreAccess access = new StoreAccess(Optional.empty(), Optional.of(new StoreAccess.Login("root", "secret")));
+    try (GrpcStoreAdmin admin = new GrpcStoreAdmin(() -> access, Clock.systemUTC())) {
+      StatusResponse answer = admin.call(voter, MaintenanceGrpc::newBlockingStub, stub -> stub.status(StatusRequest.getDefaultInstance()));
+      assertThat(answer.getIsLearner()).isFalse();
+    }
+  }
+
   private Endpoint member(String name, boolean learner) throws Exception {
+    return member(name, learner, Status.INVALID_ARGUMENT.withDescription("etcdserver: user name is empty").asRuntimeException());
+  }
+
+  private Endpoint member(String name, boolean learner, RuntimeException withoutToken) throws Exception {
     BindableService auth =
         new AuthGrpc.AuthImplBase() {
           @Override
@@ -91,7 +105,7 @@ class LearnerLoginTest {
           @Override
           public void status(StatusRequest request, StreamObserver<StatusResponse> observer) {
             if (!"token.1".equals(GIVEN.get())) {
-              observer.onError(Status.INVALID_ARGUMENT.withDescription("etcdserver: user name is empty").asRuntimeException());
+              observer.onError(withoutToken);
               return;
             }
             observer.onNext(StatusResponse.newBuilder().setIsLearner(learner).build());
