@@ -90,12 +90,14 @@ final class Replacement implements Rung {
               unhealthy + ", and its node " + voter.pod().get().node() + " does not respond"));
     }
     boolean template =
-        hasTemplateFault(voter) || (isFirstOfRollout(situation, voter) && !status.failsAlone());
+        hasTemplateFault(voter) || (differsFromOthers(situation, voter) && !status.failsAlone());
     return template ? Optional.empty() : Optional.of(new Need(Cause.UNHEALTHY, unhealthy));
   }
 
-  private static boolean isFirstOfRollout(Situation situation, MemberView voter) {
-    return !situation.outdated(voter) && situation.voters().stream().anyMatch(situation::outdated);
+  /** Whether it is the first member of a rolling update, or keeps a template that was reverted. */
+  private static boolean differsFromOthers(Situation situation, MemberView voter) {
+    return situation.voters().stream()
+        .anyMatch(other -> situation.outdated(other) != situation.outdated(voter));
   }
 
   private static boolean begin(Situation situation, MemberView voter, Need need, Draft draft) {
