@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.api.KvorumOperationStatus;
+import io.kvorum.operator.observe.Observation.Certificates;
+import io.kvorum.operator.observe.TrustProgress;
 import io.kvorum.operator.status.OperationStatuses;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -47,6 +50,16 @@ class WaitingOperationsTest {
   void behindAGuard() {
     scene.answer(0, answer -> Change.applied(answer, 6_000_000));
     assertThat(pendingMessage()).startsWith("waits for G7 (VotersCaughtUp) ");
+  }
+
+  @Test
+  void whileARestartWouldLockOutAClient() {
+    scene.certificates =
+        new Certificates(
+            Certificates.Phase.STABLE,
+            List.of(),
+            new TrustProgress("", "", "pod web-0 has no client certificate", ""));
+    assertThat(pendingMessage()).contains("pod web-0 has no client certificate");
   }
 
   @Test

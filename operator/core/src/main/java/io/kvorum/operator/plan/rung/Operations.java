@@ -175,7 +175,8 @@ public final class Operations implements Rung {
       return true;
     }
     MemberView next = RestartOrder.of(situation, left).getFirst();
-    Optional<Blocked> blocked = RestartOrder.serves(situation, next) ? Guards.all(situation, Guard.Kind.RESTART, next) : Optional.empty();
+    Optional<Blocked> blocked =
+        RestartOrder.serves(situation, next) ? RollingUpdate.lockout(situation).or(() -> Guards.all(situation, Guard.Kind.RESTART, next)) : Optional.empty();
     if (blocked.isPresent()) {
       draft.blocked(blocked.get(), "operation " + operation.getMetadata().getName());
       return false;

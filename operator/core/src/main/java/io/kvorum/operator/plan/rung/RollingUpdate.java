@@ -34,6 +34,12 @@ import java.util.Optional;
  * </ol>
  */
 public final class RollingUpdate implements Rung {
+  /** Returns why a restart with the new {@code clientAuth} would lock a client out, if it would. */
+  static Optional<Blocked> lockout(Situation situation) {
+    String why = situation.facts().certificates().progress().restartHold();
+    return why.isEmpty() ? Optional.empty() : Optional.of(new Blocked(GuardId.CLIENTS, why));
+  }
+
   @Override
   public boolean decide(Situation situation, Draft draft) {
     List<MemberView> left = Rollout.left(situation);
@@ -47,9 +53,9 @@ public final class RollingUpdate implements Rung {
         situation.voters().stream().anyMatch(member -> member.pod().isPresent() && !Rollout.needs(situation, member)) && situation.voterCount() > 1;
     MemberView next = RestartOrder.of(situation, left).getFirst();
     boolean serves = RestartOrder.serves(situation, next);
-    String lockout = situation.facts().certificates().progress().restartHold();
-    if (serves && !lockout.isEmpty()) {
-      draft.waits(new Blocked(GuardId.CLIENTS, lockout), "changing tls.client.clientAuth");
+    Optional<Blocked> lockout = lockout(situation);
+    if (serves && lockout.isPresent()) {
+      draft.waits(lockout.get(), "changing tls.client.clientAuth");
       return false;
     }
     if (!begun && serves && held(situation, draft, left)) {
