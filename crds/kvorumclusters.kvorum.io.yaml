@@ -490,7 +490,7 @@ spec:
                       asOf:
                         description: "Reads the versions that the bucket had at this time, for example 2026-01-02T03:04:05Z. Set it if backups in a bucket with versioning were deleted or overwritten. It needs version 0.4.0 or later."
                         maxLength: 64
-                        pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]{1,9})?(Z|[+-][0-9]{2}:[0-9]{2})$"
+                        pattern: "^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3])(:[0-5][0-9]){2}(\\.[0-9]{1,9})?(Z|[+-][0-9]{2}:[0-9]{2})$"
                         type: "string"
                       backupRef:
                         description: "Name of a KvorumBackup in this namespace. Set either this or location."
@@ -2022,7 +2022,7 @@ spec:
                     - message: "externalTrafficPolicy requires the type NodePort or LoadBalancer"
                       rule: "self.type != 'ClusterIP' || !has(self.externalTrafficPolicy)"
                     - message: "each source range must be in CIDR notation, such as 203.0.113.0/24"
-                      rule: "!has(self.loadBalancerSourceRanges) || self.loadBalancerSourceRanges.all(range, range.matches('^([0-9]{1,3}([.][0-9]{1,3}){3}/([12]?[0-9]|3[0-2])|[0-9a-fA-F]*:[0-9a-fA-F:]+/[0-9]{1,3})$'))"
+                      rule: "!has(self.loadBalancerSourceRanges) || self.loadBalancerSourceRanges.all(range, range.matches('^(((25[0-5]|(2[0-4]|1[0-9]|[1-9]?)[0-9])[.]){3}(25[0-5]|(2[0-4]|1[0-9]|[1-9]?)[0-9])/([12]?[0-9]|3[0-2])|[0-9a-fA-F]*:[0-9a-fA-F:]+/([0-9]{1,2}|1[01][0-9]|12[0-8]))$'))"
                     - message: "two ipFamilies must differ, and require the ipFamilyPolicy PreferDualStack or RequireDualStack"
                       rule: "!has(self.ipFamilies) || size(self.ipFamilies) < 2 || (self.ipFamilies[0] != self.ipFamilies[1] && has(self.ipFamilyPolicy) && self.ipFamilyPolicy != 'SingleStack')"
                     - message: "Kubernetes cannot change the class of a load balancer; change the type to ClusterIP first, which deletes the load balancer"
@@ -2103,7 +2103,7 @@ spec:
                     - message: "externalTrafficPolicy requires the type NodePort or LoadBalancer"
                       rule: "self.type != 'ClusterIP' || !has(self.externalTrafficPolicy)"
                     - message: "each source range must be in CIDR notation, such as 203.0.113.0/24"
-                      rule: "!has(self.loadBalancerSourceRanges) || self.loadBalancerSourceRanges.all(range, range.matches('^([0-9]{1,3}([.][0-9]{1,3}){3}/([12]?[0-9]|3[0-2])|[0-9a-fA-F]*:[0-9a-fA-F:]+/[0-9]{1,3})$'))"
+                      rule: "!has(self.loadBalancerSourceRanges) || self.loadBalancerSourceRanges.all(range, range.matches('^(((25[0-5]|(2[0-4]|1[0-9]|[1-9]?)[0-9])[.]){3}(25[0-5]|(2[0-4]|1[0-9]|[1-9]?)[0-9])/([12]?[0-9]|3[0-2])|[0-9a-fA-F]*:[0-9a-fA-F:]+/([0-9]{1,2}|1[01][0-9]|12[0-8]))$'))"
                     - message: "two ipFamilies must differ, and require the ipFamilyPolicy PreferDualStack or RequireDualStack"
                       rule: "!has(self.ipFamilies) || size(self.ipFamilies) < 2 || (self.ipFamilies[0] != self.ipFamilies[1] && has(self.ipFamilyPolicy) && self.ipFamilyPolicy != 'SingleStack')"
                     - message: "Kubernetes cannot change the class of a load balancer; change the type to ClusterIP first, which deletes the load balancer"
@@ -2449,6 +2449,8 @@ spec:
               rule: "!has(self.config) || self.config.all(k, !k.matches('^(compact-hash-check-time)$') || (self.config[k].matches('^(|[0-9]{1,18}|([0-9]{1,6}([.][0-9]+)?(ns|us|ms|s|m|h))+)$') && self.config[k].matches('^(|.*[1-9].*)$')) || (has(oldSelf.config) && k in oldSelf.config && oldSelf.config[k] == self.config[k]))"
             - message: "autoCompaction.retention must be a number in mode Revision, and a duration such as 24h in mode Periodic"
               rule: "!has(self.autoCompaction) || (has(oldSelf.autoCompaction) && self.autoCompaction == oldSelf.autoCompaction) || (self.autoCompaction.mode == 'Revision' ? self.autoCompaction.retention.matches('^([0-9]{0,18})$') : self.autoCompaction.retention.matches('^([0-9]{0,6}|([0-9]{1,6}([.][0-9]+)?(ns|us|ms|s|m|h))+)$'))"
+            - message: "azure, serverSideEncryption, kmsKeyID, compress and asOf need version 0.4.0 or later; raise the version, or remove them"
+              rule: "!self.version.matches('^(0[.][123][.].*)$') || !(((has(self.backup) && has(self.backup.destination)) && has(self.backup.destination.azure)) || (((has(self.backup) && has(self.backup.destination)) && has(self.backup.destination.s3)) && has(self.backup.destination.s3.serverSideEncryption)) || (((has(self.backup) && has(self.backup.destination)) && has(self.backup.destination.s3)) && has(self.backup.destination.s3.kmsKeyID)) || (((has(self.bootstrap) && has(self.bootstrap.recovery)) && has(self.bootstrap.recovery.source)) && has(self.bootstrap.recovery.source.azure)) || ((((has(self.bootstrap) && has(self.bootstrap.recovery)) && has(self.bootstrap.recovery.source)) && has(self.bootstrap.recovery.source.s3)) && has(self.bootstrap.recovery.source.s3.serverSideEncryption)) || ((((has(self.bootstrap) && has(self.bootstrap.recovery)) && has(self.bootstrap.recovery.source)) && has(self.bootstrap.recovery.source.s3)) && has(self.bootstrap.recovery.source.s3.kmsKeyID)) || ((has(self.bootstrap) && has(self.bootstrap.recovery)) && has(self.bootstrap.recovery.asOf)) || ((has(self.backup) && has(self.backup.compress)) ? self.backup.compress : false))"
             - message: "podTemplate.labels has an invalid key; use a name such as team or example.com/team"
               rule: "!(has(self.podTemplate) && has(self.podTemplate.labels)) || self.podTemplate.labels.all(k, k.matches('^(([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)$') || ((has(oldSelf.podTemplate) && has(oldSelf.podTemplate.labels)) && k in oldSelf.podTemplate.labels))"
             - message: "podTemplate.annotations has an invalid key; use a name such as team or example.com/team"

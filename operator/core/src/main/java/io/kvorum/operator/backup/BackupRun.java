@@ -93,7 +93,8 @@ final class BackupRun {
     }
     KvorumBackupSpec spec = seen.backup().getSpec();
     Optional<String> refusal =
-        seen.cluster().filter(_ -> spec.destination() != null).flatMap(cluster -> DestinationRules.refusal(cluster, spec.destination(), spec.encryptionKeySecretRef()));
+        seen.cluster().filter(_ -> spec.destination() != null).flatMap(cluster ->
+            DestinationRules.refusal(cluster, spec.destination(), spec.encryptionKeySecretRef()).or(() -> DestinationRules.unsupported(cluster, spec.destination())));
     if (refusal.isPresent()) {
       refuse(NOT_ALLOWED, refusal.get());
       return;

@@ -58,7 +58,8 @@ public final class VersionPath {
     return version.startsWith("0.4.");
   }
 
-  private static boolean isBefore04(String version) {
+  /** Whether this is the version of one of the releases 0.1.0 to 0.3.0. */
+  public static boolean isBefore04(String version) {
     return version.matches("0[.][123][.].*");
   }
 }

@@ -3,6 +3,8 @@ package io.kvorum.operator.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.operator.api.Condition;
+import io.kvorum.operator.api.KvorumClusterStatus;
+import io.kvorum.operator.api.KvorumClusterStatusBuilder;
 import io.kvorum.operator.crd.KvorumBackupSpec.Type;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
@@ -359,6 +361,15 @@ class BackupPlannerTest {
       assertThat(condition.message()).contains("only to its own spec.backup.destination");
     });
     assertThat(told()).containsExactly(EventReason.BACKUP_FAILED);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0.1.0, FAILED", "0.4.0, RUNNING"})
+  void anOptionOfVersion04NeedsAClusterOfThatVersion(String version, Phase expected) {
+    world.cluster.setSpec(Specs.with(world.cluster.getSpec(), "version", version));
+    world.cluster.setStatus(KvorumClusterStatusBuilder.builder(world.cluster.getStatus()).version(new KvorumClusterStatus.Version(version, version)).build());
+
+    assertThat(begin(Map.of("destination", Map.of("s3", Map.of("bucket", "b", "kmsKeyID", "key")))).phase()).isEqualTo(expected);
   }
 
   @Test

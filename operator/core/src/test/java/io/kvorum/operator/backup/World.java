@@ -47,7 +47,7 @@ final class World {
 
   World() {
     cluster.setMetadata(new ObjectMetaBuilder().withName("c").withUid("u").withGeneration(1L).withCreationTimestamp("2026-01-01T00:00:00Z").build());
-    cluster.setSpec(Specs.with(Specs.base(), "backup", Map.of("destination", Map.of("s3", Map.of("bucket", "b", "prefix", "/p/")))));
+    cluster.setSpec(Specs.with(Specs.with(Specs.base(), "version", "0.4.0"), "backup", Map.of("destination", Map.of("s3", Map.of("bucket", "b", "prefix", "/p/")))));
     members("c-0 LEADER 0", "c-1 VOTER 7", "c-2 VOTER 3");
   }
 

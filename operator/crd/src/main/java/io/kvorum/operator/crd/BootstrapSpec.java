@@ -122,7 +122,9 @@ public record BootstrapSpec(
                   + " 2026-01-02T03:04:05Z. Set it if backups in a bucket with versioning were"
                   + " deleted or overwritten. It needs version 0.4.0 or later.")
           @Size(max = 64)
-          @Pattern(Target.TIME)
+          @Pattern(
+              "^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3])(:[0-5][0-9]){2}"
+                  + "(\\.[0-9]{1,9})?(Z|[+-][0-9]{2}:[0-9]{2})$")
           String asOf,
       @JsonPropertyDescription(
               "How much the revision is raised, so that no client has seen a higher revision than"

@@ -107,7 +107,8 @@ public record ServicesSpec(
           List<IpFamily> ipFamilies) {
     /** CEL's isCIDR would need Kubernetes 1.31. */
     static final String CIDR =
-        "^([0-9]{1,3}([.][0-9]{1,3}){3}/([12]?[0-9]|3[0-2])|[0-9a-fA-F]*:[0-9a-fA-F:]+/[0-9]{1,3})$";
+        "^(((25[0-5]|(2[0-4]|1[0-9]|[1-9]?)[0-9])[.]){3}(25[0-5]|(2[0-4]|1[0-9]|[1-9]?)[0-9])"
+            + "/([12]?[0-9]|3[0-2])|[0-9a-fA-F]*:[0-9a-fA-F:]+/([0-9]{1,2}|1[01][0-9]|12[0-8]))$";
 
     /** A Service with Kubernetes' defaults for load balancing and IP families. */
     public ServiceSpec(Type type, Map<String, String> annotations, Map<String, String> labels) {

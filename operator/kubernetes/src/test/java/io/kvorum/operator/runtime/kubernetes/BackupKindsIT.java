@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** The rules of the kinds of backups, both ways, on the API server. */
@@ -69,6 +70,21 @@ class BackupKindsIT extends ApiServerFixture {
     refused(SCHEDULE, fresh(), DAILY + "retention: {keepLast: 0}", "keepLast");
     refused(SCHEDULE, fresh(), DAILY + "retention: {keepFor: soon}", "keepFor");
     refused(SCHEDULE, fresh(), DAILY + "suspend: true", "retention");
+  }
+
+  @Test
+  void fieldsOfVersion04NeedThatVersion() {
+    for (String field : List.of(
+        "backup: {destination: {azure: {account: shop, container: safe}}}",
+        "backup: {destination: {s3: {bucket: safe, kmsKeyID: key}}}",
+        "backup: {destination: {s3: {bucket: safe, serverSideEncryption: AES256}}}",
+        "backup: {compress: true, destination: {s3: {bucket: safe}}}",
+        "bootstrap: {recovery: {location: 's3://safe/p', asOf: '2026-01-02T03:04:05Z'}}")) {
+      String name = fresh();
+      refused("KvorumCluster", name, "version: 0.1.0, storage: {size: 1Gi}, " + field, "need version 0.4.0 or later");
+      passes("KvorumCluster", name, "version: 0.4.0, storage: {size: 1Gi}, " + field);
+      refused("KvorumCluster", name, "version: 0.1.0, storage: {size: 1Gi}, " + field, "need version 0.4.0 or later");
+    }
   }
 
   @Test
