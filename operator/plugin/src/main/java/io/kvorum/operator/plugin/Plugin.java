@@ -7,6 +7,7 @@ import io.kvorum.operator.api.KvorumOperationSpec;
 import io.kvorum.operator.api.KvorumOperationSpecBuilder;
 import io.kvorum.operator.api.KvorumOperationStatus;
 import io.kvorum.operator.api.StandbyStatus;
+import io.kvorum.operator.api.TlsSpec;
 import io.kvorum.operator.crd.BootstrapSpec;
 import io.kvorum.operator.crd.KvorumBackupSpec;
 import io.kvorum.operator.crd.KvorumCluster;
@@ -272,6 +273,10 @@ public final class Plugin {
         BootstrapSpec.Target target = revision == null && time == null ? null : new BootstrapSpec.Target(revision, time);
         out().print(BackupCommands.manifest(found, into, backup, target));
         out().flush();
+        if (List.of(found.getSpec().tls().client().mode(), found.getSpec().tls().peer().mode()).contains(TlsSpec.Mode.SECRET)) {
+          spec.commandLine().getErr().println(
+              "warning: the manifest names the TLS Secrets of " + cluster + "; replace them unless their certificates also have the DNS names of " + into);
+        }
         return 0;
       }
     }
