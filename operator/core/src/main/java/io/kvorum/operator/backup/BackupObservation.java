@@ -15,7 +15,7 @@ import java.util.Optional;
  * @param backups all of the namespace, this one among them
  * @param jobs of this backup
  * @param namespaceEnds the namespace is being deleted: no Job can be made any more
- * @param strayJobs names of Jobs that were made for an earlier backup of this name, for example those that Velero restored
+ * @param strayJobs names of Jobs that were made for an earlier backup of this name, for example those that Velero restored, or that wait with an old pod template
  * @param orphaned the backup was deleted with {@code --cascade=orphan}
  */
 public record BackupObservation(

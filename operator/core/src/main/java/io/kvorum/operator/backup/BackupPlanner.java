@@ -21,7 +21,7 @@ public final class BackupPlanner {
     } else if (stored.isPresent()) {
       new BackupRun(pass).restored(stored.get());
     } else if (!seen.strayJobs().isEmpty()) {
-      // Nobody would read their results, and they have the names that this backup's own Jobs need.
+      // They are restored, or wait with an old pod template, and have the names that this backup's own Jobs need.
       pass.act(new BackupAction.DeleteJob(seen.strayJobs().getFirst()));
     } else {
       new BackupRun(pass).plan();

@@ -51,8 +51,9 @@ final class Removal {
     pass.condition(KvorumBackupStatus.DELETES_DATA, Condition.Status.TRUE, "DeletionPolicy", "");
     Optional<JobState> active = pass.seen.jobs().stream()
         .filter(job -> job.kind() != Kind.DELETE && (job.phase() == JobState.Phase.WAITING || job.phase() == JobState.Phase.RUNNING)).findFirst();
-    if (active.isPresent()) {
-      pass.act(new BackupAction.DeleteJob(active.get().name()));
+    Optional<String> obsolete = active.map(JobState::name).or(() -> pass.seen.strayJobs().stream().findFirst());
+    if (obsolete.isPresent()) {
+      pass.act(new BackupAction.DeleteJob(obsolete.get()));
       return;
     }
     Optional<KvorumBackup> dependent = new Chains(pass.seen.backups()).dependents(pass.seen.backup()).stream().findFirst();

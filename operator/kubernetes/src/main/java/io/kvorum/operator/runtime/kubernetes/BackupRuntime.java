@@ -9,6 +9,7 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.NamespacedKubernetesClient;
 import io.fabric8.kubernetes.client.RequestConfig;
 import io.fabric8.kubernetes.client.RequestConfigBuilder;
+import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.KvorumBackupScheduleStatus;
 import io.kvorum.operator.backup.BackupAction;
 import io.kvorum.operator.backup.BackupObservation;
@@ -37,6 +38,9 @@ import java.util.Optional;
 public final class BackupRuntime {
   /** Label by which the Job controller marks pods. */
   private static final String JOB_NAME = "batch.kubernetes.io/job-name";
+
+  /** Annotation of a Job: the UID and the generation of the cluster that it was created from. */
+  private static final String SPEC_REVISION = Api.GROUP + "/cluster-generation";
 
   /** The Job controller makes a pod within this, if it can. */
   private static final Duration POD_AWAITED = Duration.ofSeconds(5);
@@ -73,10 +77,23 @@ public final class BackupRuntime {
     boolean deleting = backup.getMetadata().getDeletionTimestamp() != null;
     List<Job> found = jobs(backup, deleting);
     List<JobState> jobs = found.stream().filter(job -> Owners.isOwner(backup, job)).map(this::state).toList();
-    List<String> stray = found.stream().filter(job -> isStray(backup, job)).map(job -> job.getMetadata().getName()).toList();
+    Optional<KvorumCluster> cluster = cluster(namespace, backup.getSpec().clusterRef());
+    List<String> stray =
+        found.stream().filter(job -> isStray(backup, job) || waitsWithOldSpec(job, jobs, cluster)).map(job -> job.getMetadata().getName()).toList();
     return new BackupObservation(
-        clock.instant(), backup, cluster(namespace, backup.getSpec().clusterRef()), caches.backups(namespace), jobs, deleting && BackupObjects.namespaceEnds(client, namespace),
+        clock.instant(), backup, cluster, caches.backups(namespace), jobs, deleting && BackupObjects.namespaceEnds(client, namespace),
         stray, deleting && markers.isOrphaned(backup));
+  }
+
+  /** A Job's pod template is immutable, so a correction of the cluster's spec reaches only a new Job. */
+  private static boolean waitsWithOldSpec(Job job, List<JobState> states, Optional<KvorumCluster> cluster) {
+    String revision = job.getMetadata().getAnnotations().get(SPEC_REVISION);
+    return revision != null && cluster.filter(now -> !specRevision(now).equals(revision)).isPresent()
+        && states.stream().anyMatch(state -> state.name().equals(job.getMetadata().getName()) && state.phase() == JobState.Phase.WAITING);
+  }
+
+  private static String specRevision(KvorumCluster cluster) {
+    return cluster.getMetadata().getUid() + "/" + cluster.getMetadata().getGeneration();
   }
 
   /** The operator made it for an earlier backup of this name. */
@@ -175,7 +192,7 @@ public final class BackupRuntime {
     StoredStatus.update(backup, status).ifPresent(text -> {
       RefusedException.tolerate(() -> {
         if (status.artefact() != null) {
-          markers.ensure(backup);
+          markers.ensure(backup, () -> cluster(backup.getMetadata().getNamespace(), backup.getSpec().clusterRef()));
         }
       });
       // The uid keeps the patch off a new object of the same name.
@@ -206,7 +223,7 @@ public final class BackupRuntime {
 
   /** A Job can be made: its image is known, from the cluster or from what was taken of one that is gone. */
   public boolean canRun(BackupObservation seen) {
-    return seen.cluster().isPresent() || StandIn.of(seen).isPresent();
+    return seen.cluster().isPresent() || StandIn.version(seen).isPresent();
   }
 
   /** Carries out what the plan of a backup wants; {@link BackupAction.Release} is the reconciler's. */
@@ -215,9 +232,10 @@ public final class BackupRuntime {
     switch (action) {
       case BackupAction.CreateJob create -> {
         if (create.kind() == BackupJob.Kind.BACKUP) {
-          RefusedException.tolerate(() -> markers.ensure(backup));
+          RefusedException.tolerate(() -> markers.ensure(backup, seen::cluster));
         }
-        writes.create(create.shared() ? BackupJob.allowSharedRepository(job(create, seen)) : job(create, seen));
+        Job job = create.shared() ? BackupJob.allowSharedRepository(job(create, seen)) : job(create, seen);
+        writes.create(seen.cluster().map(cluster -> job.edit().editMetadata().addToAnnotations(SPEC_REVISION, specRevision(cluster)).endMetadata().build()).orElse(job));
       }
       case BackupAction.DeleteJob delete -> delete(backup, delete.name());
       case BackupAction.CreateBackup create -> BackupObjects.create(writes, backup.getMetadata().getNamespace(), create);
@@ -236,7 +254,8 @@ public final class BackupRuntime {
 
   private Job job(BackupAction.CreateJob create, BackupObservation seen) {
     KvorumBackup backup = seen.backup();
-    KvorumCluster cluster = seen.cluster().or(() -> StandIn.of(seen)).orElseThrow(() -> new IllegalStateException("no image is known for " + create.name()));
+    KvorumCluster cluster = seen.cluster().or(() -> StandIn.version(seen).map(version -> StandIn.of(backup, version, markers.jobSettings(backup))))
+        .orElseThrow(() -> new IllegalStateException("no image is known for " + create.name()));
     BackupJob.Run run =
         new BackupJob.Run(create.name(), backup.getMetadata().getName(), create.id(), create.storage(), create.deadline(), Owners.controlledBy(backup));
     Defaults images = images(cluster);

@@ -1,26 +1,33 @@
 package io.kvorum.operator.runtime.kubernetes;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.apps.ControllerRevision;
 import io.fabric8.kubernetes.api.model.apps.ControllerRevisionBuilder;
 import io.fabric8.kubernetes.api.model.runtime.RawExtension;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.api.Api;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec.DeletionPolicy;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.runtime.Owners;
 import java.net.HttpURLConnection;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
- * Tells whether a KvorumBackup was deleted with {@code --cascade=orphan}.
+ * Tells whether a KvorumBackup was deleted with {@code --cascade=orphan}, and keeps the settings of
+ * its Jobs for the time after its cluster.
  *
  * <p>The garbage collector removes the finalizer {@code orphan} within moments, possibly while the
  * operator is down. The only lasting trace is that dependents lose their owner reference. So each
- * backup whose deletion would delete stored data owns a marker. The marker is an empty
- * ControllerRevision, the kind that Kubernetes offers for a controller's bookkeeping.
+ * backup owns a marker. The marker is a ControllerRevision, the kind that Kubernetes offers for a
+ * controller's bookkeeping.
  */
 final class OrphanMarkers {
   /** Annotation of a marker: the UID of the backup that it was created for. */
@@ -35,15 +42,25 @@ final class OrphanMarkers {
   }
 
   /** Creates the marker, in place of one that an earlier backup of the same name has left. */
-  void ensure(KvorumBackup backup) {
-    if (backup.getSpec().deletionPolicy() != DeletionPolicy.DELETE) {
-      return;
-    }
+  void ensure(KvorumBackup backup, Supplier<Optional<KvorumCluster>> cluster) {
     Optional<ControllerRevision> found = find(backup);
     if (found.filter(marker -> isFor(backup, marker)).isEmpty()) {
       found.ifPresent(this::delete);
-      writes.createOnce(marker(backup));
+      ControllerRevision marker = marker(backup);
+      cluster.get().map(StandIn::jobSettings).map(RawExtension::new).ifPresent(marker::setData);
+      writes.createOnce(marker);
     }
+  }
+
+  /** Returns the {@link StandIn#jobSettings} at the time of the backup, or an empty object. */
+  ObjectNode jobSettings(KvorumBackup backup) {
+    ObjectMapper json = Serialization.jsonMapper();
+    return find(backup)
+        .filter(marker -> isFor(backup, marker))
+        .map(marker -> json.<JsonNode>valueToTree(marker.getData()))
+        .filter(ObjectNode.class::isInstance)
+        .map(ObjectNode.class::cast)
+        .orElseGet(json::createObjectNode);
   }
 
   boolean isOrphaned(KvorumBackup backup) {
@@ -54,9 +71,7 @@ final class OrphanMarkers {
 
   /** Deletes the marker of an orphaned backup, which the garbage collector leaves behind. */
   void release(KvorumBackup backup) {
-    if (backup.getSpec().deletionPolicy() == DeletionPolicy.DELETE) {
-      find(backup).ifPresent(this::delete);
-    }
+    find(backup).ifPresent(this::delete);
   }
 
   private Optional<ControllerRevision> orphanedMarker(KvorumBackup backup) {

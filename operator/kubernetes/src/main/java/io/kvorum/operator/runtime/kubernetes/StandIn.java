@@ -1,5 +1,6 @@
 package io.kvorum.operator.runtime.kubernetes;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.backup.BackupObservation;
@@ -7,12 +8,11 @@ import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus.Artefact;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterSpec;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** In place of a cluster that is gone, for Jobs about what it left: the version that took the backup, of the installation's repository, and room to restore. */
+/** In place of a cluster that is gone, for Jobs about what it left: the version that took the backup, the settings of its Jobs, and room to restore. */
 final class StandIn {
   private static final long ROOM = 1L << 30;
 
@@ -21,25 +21,32 @@ final class StandIn {
 
   private StandIn() {}
 
+  /** The part of a cluster's spec that its Jobs need to be admitted, scheduled and pulled. */
+  static ObjectNode jobSettings(KvorumCluster cluster) {
+    ObjectNode spec = Serialization.jsonMapper().valueToTree(cluster.getSpec());
+    spec.withObjectProperty("backup").retain("resources", "scratchStorageClassName");
+    return spec.retain("image", "podTemplate", "jobTemplate", "resources", "backup");
+  }
+
   /** Empty when neither this backup nor another one of the cluster says which version took it. */
-  static Optional<KvorumCluster> of(BackupObservation seen) {
+  static Optional<String> version(BackupObservation seen) {
     KvorumBackup backup = seen.backup();
-    Artefact own = backup.known().artefact();
     return Stream.concat(Stream.of(backup), seen.backups().stream().filter(other -> other.getSpec().clusterRef().equals(backup.getSpec().clusterRef())))
         .map(one -> one.known().artefact())
         .filter(Objects::nonNull)
         .map(Artefact::version)
         .filter(version -> !version.isEmpty())
-        .findFirst()
-        .map(version -> cluster(backup, version, ROOM + TIMES * (own == null ? 0 : own.sizeBytes())));
+        .findFirst();
   }
 
-  private static KvorumCluster cluster(KvorumBackup backup, String version, long bytes) {
+  /** @param settings {@link #jobSettings}, which this call completes */
+  static KvorumCluster of(KvorumBackup backup, String version, ObjectNode settings) {
+    Artefact own = backup.known().artefact();
+    settings.put("version", version).putObject("storage").put("size", Long.toString(ROOM + TIMES * (own == null ? 0 : own.sizeBytes())));
+    settings.withObjectProperty("backup").put("serviceAccountName", backup.known().jobServiceAccount());
     KvorumCluster cluster = new KvorumCluster();
     cluster.setMetadata(new ObjectMetaBuilder().withName(backup.getSpec().clusterRef()).withNamespace(backup.getMetadata().getNamespace()).build());
-    cluster.setSpec(Serialization.jsonMapper().convertValue(
-        Map.of("version", version, "storage", Map.of("size", Long.toString(bytes)), "backup", Map.of("serviceAccountName", backup.known().jobServiceAccount())),
-        KvorumClusterSpec.class));
+    cluster.setSpec(Serialization.jsonMapper().convertValue(settings, KvorumClusterSpec.class));
     return cluster;
   }
 }

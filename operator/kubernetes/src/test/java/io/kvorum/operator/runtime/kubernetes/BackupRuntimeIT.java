@@ -223,6 +223,37 @@ class BackupRuntimeIT extends ApiServerFixture {
   }
 
   @Test
+  void aWaitingJobIsReplacedWhenItsClusterChanges() {
+    BackupAction.CreateJob create = job(BackupJob.Kind.BACKUP);
+    backups.execute(create, backups.observe(read()));
+    assertThat(backups.observe(read()).strayJobs()).isEmpty();
+
+    apply("auth: {enabled: true}, podTemplate: {labels: {team: shop}}");
+    assertThat(backups.observe(read()).strayJobs()).containsExactly(create.name());
+    await(() -> deletesStray(create.name()));
+    backups.execute(create, backups.observe(read()));
+    await(() -> !client.pods().inNamespace(namespace).withLabel("team", "shop").list().getItems().isEmpty());
+    assertThat(backups.observe(read()).strayJobs()).isEmpty();
+  }
+
+  @Test
+  void jobsKeepTheSettingsOfTheirDeletedCluster() {
+    apply("auth: {enabled: true}, image: {repository: mirror/kvorum}, podTemplate: {labels: {team: shop}, nodeSelector: {pool: data}}, jobTemplate: {labels: {cost: ops}}");
+    backups.execute(job(BackupJob.Kind.BACKUP), backups.observe(read()));
+    backups.write(read(), Serialization.unmarshal("phase: Completed\nartefact: {id: i, version: 0.7.0, sizeBytes: 100}\n", KvorumBackupStatus.class));
+    client.resource(runtime.surroundings().cluster()).delete();
+    assertThat(backups.observe(read()).cluster()).isEmpty();
+
+    for (BackupJob.Kind kind : List.of(BackupJob.Kind.VERIFY, BackupJob.Kind.DELETE)) {
+      backups.execute(job(kind), backups.observe(read()));
+      var pod = client.batch().v1().jobs().inNamespace(namespace).withName(job(kind).name()).get().getSpec().getTemplate();
+      assertThat(pod.getMetadata().getLabels()).containsEntry("team", "shop").containsEntry("cost", "ops");
+      assertThat(pod.getSpec().getNodeSelector()).containsEntry("pool", "data");
+      assertThat(pod.getSpec().getContainers().getFirst().getImage()).isEqualTo("mirror/kvorum:0.7.0");
+    }
+  }
+
+  @Test
   void withoutItsClusterABackupIsRunWithTheVersionThatTookIt() {
     client.resource(runtime.surroundings().cluster()).delete();
     assertThat(backups.canRun(backups.observe(read()))).as("nothing was taken").isFalse();
