@@ -206,6 +206,8 @@
                 <delete dir="${project.build.directory}/operator"/>
                 <delete dir="${project.build.directory}/both"/>
                 <delete dir="${project.build.directory}/native"/>
+                <!-- Jib recognizes a cached layer by the names and times of its files, and those never change here. -->
+                <delete dir="${project.build.directory}/jib-cache"/>
                 <exec executable="${java.home}/bin/jlink" failonerror="true">
                   <arg line="--add-modules ${runtime.modules} --strip-debug --no-header-files --no-man-pages --output '${runtime}'"/>
                 </exec>
