@@ -1,7 +1,5 @@
 package io.kvorum.operator.runtime.kubernetes;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.apps.ControllerRevision;
 import io.fabric8.kubernetes.api.model.apps.ControllerRevisionBuilder;
@@ -33,6 +31,12 @@ final class OrphanMarkers {
   /** Annotation of a marker: the UID of the backup that it was created for. */
   private static final String BACKUP_UID = Api.GROUP + "/backup-uid";
 
+  /**
+   * Annotation of a marker. The immutable data cannot hold the settings: a patch encodes it anew,
+   * so the API server would reject the garbage collector's removal of the owner.
+   */
+  private static final String JOB_SETTINGS = Api.GROUP + "/job-settings";
+
   private final KubernetesClient client;
   private final Writes writes;
 
@@ -47,20 +51,24 @@ final class OrphanMarkers {
     if (found.filter(marker -> isFor(backup, marker)).isEmpty()) {
       found.ifPresent(this::delete);
       ControllerRevision marker = marker(backup);
-      cluster.get().map(StandIn::jobSettings).map(RawExtension::new).ifPresent(marker::setData);
+      cluster
+          .get()
+          .map(StandIn::jobSettings)
+          .ifPresent(
+              settings ->
+                  marker.getMetadata().getAnnotations().put(JOB_SETTINGS, settings.toString()));
       writes.createOnce(marker);
     }
   }
 
   /** Returns the {@link StandIn#jobSettings} at the time of the backup, or an empty object. */
   ObjectNode jobSettings(KvorumBackup backup) {
-    ObjectMapper json = Serialization.jsonMapper();
-    return find(backup)
-        .filter(marker -> isFor(backup, marker))
-        .map(marker -> json.<JsonNode>valueToTree(marker.getData()))
-        .filter(ObjectNode.class::isInstance)
-        .map(ObjectNode.class::cast)
-        .orElseGet(json::createObjectNode);
+    return Serialization.unmarshal(
+        find(backup)
+            .filter(marker -> isFor(backup, marker))
+            .map(marker -> marker.getMetadata().getAnnotations().get(JOB_SETTINGS))
+            .orElse("{}"),
+        ObjectNode.class);
   }
 
   boolean isOrphaned(KvorumBackup backup) {
