@@ -37,7 +37,11 @@ record RawResources(KubernetesClient client, String group, String namespace, Str
 
   /** Deletes the objects, which an operator in a later test would reconcile. */
   void deleteAll() {
-    call("DELETE", "", JsonNodeFactory.instance.objectNode());
+    // The API server deletes one object after the other, so a request has only a page of them.
+    JsonNode page;
+    do {
+      page = call("DELETE", "?limit=20", JsonNodeFactory.instance.objectNode());
+    } while (!page.at("/metadata/continue").asText().isEmpty());
   }
 
   /** Returns the messages of the validation rules that reject a request. */
