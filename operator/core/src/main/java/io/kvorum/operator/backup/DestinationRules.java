@@ -5,7 +5,7 @@ import io.kvorum.operator.crd.BackupSpec.AllowedDestinations;
 import io.kvorum.operator.crd.BackupSpec.Destination;
 import io.kvorum.operator.crd.BootstrapSpec;
 import io.kvorum.operator.crd.KvorumCluster;
-import io.kvorum.operator.plan.VersionPath;
+import io.kvorum.operator.crd.KvorumClusterSpec;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -47,7 +47,7 @@ final class DestinationRules {
             && !(destination.s3().serverSideEncryption().isEmpty()
                 && destination.s3().kmsKeyID().isEmpty());
     if ((encrypts || destination.azure() != null)
-        && VersionPath.isBefore04(cluster.acceptedVersion())) {
+        && KvorumClusterSpec.isBefore04(cluster.acceptedVersion())) {
       return Optional.of(
           "azure, serverSideEncryption and kmsKeyID need version 0.4.0 or later, but KvorumCluster "
               + cluster.getMetadata().getName()

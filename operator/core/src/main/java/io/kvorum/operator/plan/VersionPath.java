@@ -1,5 +1,7 @@
 package io.kvorum.operator.plan;
 
+import static io.kvorum.operator.crd.KvorumClusterSpec.isBefore04;
+
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -56,10 +58,5 @@ public final class VersionPath {
 
   private static boolean is04(String version) {
     return version.startsWith("0.4.");
-  }
-
-  /** Whether this is the version of one of the releases 0.1.0 to 0.3.0. */
-  public static boolean isBefore04(String version) {
-    return version.matches("0[.][123][.].*");
   }
 }

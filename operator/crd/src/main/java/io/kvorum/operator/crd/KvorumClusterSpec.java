@@ -231,4 +231,9 @@ public record KvorumClusterSpec(
   public boolean wantsFinalBackup() {
     return deletion != null && deletion.finalBackup();
   }
+
+  /** Whether this is the version of one of the releases 0.1.0 to 0.3.0. */
+  public static boolean isBefore04(String version) {
+    return version.matches("0[.][123][.].*");
+  }
 }
