@@ -27,6 +27,7 @@ type change struct {
 
 const (
 	small  = "version: 0.1.0, storage: {size: 1Gi}"
+	recent = "version: 0.4.0, storage: {size: 1Gi}"
 	daily  = "clusterRef: c, schedule: '0 3 * * *'"
 	reader = "clusterRef: c, permissions: [{prefix: a/, access: Read}]"
 	writer = "clusterRef: c, permissions: [{prefix: a/, access: Write}]"
@@ -132,8 +133,11 @@ var rules = append([]rule{
 		[]change{cluster(small + ", backup: {destination: {}}"), cluster(small + ", backup: {destination: {s3: {bucket: safe}, gcs: {bucket: safe}}}")},
 		[]change{cluster(small + ", backup: {destination: {pvc: {claimName: c}}}"), cluster(small + ", backup: {destination: {gcs: {bucket: safe}}}")}},
 	{"serverSideEncryption AES256 uses no kmsKeyID",
-		[]change{cluster(small + ", backup: {destination: {s3: {bucket: safe, serverSideEncryption: AES256, kmsKeyID: k}}}")},
-		[]change{cluster(small + ", backup: {destination: {s3: {bucket: safe, kmsKeyID: k}}}"), cluster(small + ", backup: {destination: {s3: {bucket: safe, serverSideEncryption: AES256}}}")}},
+		[]change{cluster(recent + ", backup: {destination: {s3: {bucket: safe, serverSideEncryption: AES256, kmsKeyID: k}}}")},
+		[]change{cluster(recent + ", backup: {destination: {s3: {bucket: safe, kmsKeyID: k}}}"), cluster(recent + ", backup: {destination: {s3: {bucket: safe, serverSideEncryption: AES256}}}")}},
+	{"need version 0.4.0 or later",
+		[]change{cluster(small + ", backup: {compress: true}"), edit(recent+", backup: {compress: true}", small+", backup: {compress: true}")},
+		[]change{cluster(recent + ", backup: {compress: true}"), cluster(small + ", backup: {compress: false}")}},
 	{"storage.size cannot be lowered",
 		[]change{edit("version: 0.1.0, storage: {size: 2Gi}", "version: 0.1.0, storage: {size: 1Gi}")},
 		[]change{edit("version: 0.1.0, storage: {size: 1Gi}", "version: 0.1.0, storage: {size: 2Gi}"), edit("version: 0.1.0, storage: {size: 1Gi}", "version: 0.1.0, storage: {size: 1024Mi}"),
