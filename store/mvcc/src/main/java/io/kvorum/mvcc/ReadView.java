@@ -39,7 +39,7 @@ public interface ReadView extends AutoCloseable {
    */
   Record getAt(byte[] key, long revision);
 
-  /** Asks the disk for those of these records that are not in memory, all at once, and does not wait. */
+  /** Asks the disk for those of these records that are not in memory, all at once. It waits only for the tables that locate them. */
   default void prefetch(List<Record> records, Record.Part part) {}
 
   /**

@@ -31,6 +31,11 @@ public interface RevisionLog extends AutoCloseable {
     /** The record at a revision, or null if it is not (or no longer) held. */
     Record find(long main, int sub);
 
+    /** As {@link #find}, for a put that the index names. It reads nothing from the disk before the record is used. */
+    default Record findPut(long main, int sub, int length) {
+      return find(main, sub);
+    }
+
     /** Records with main revision in {@code [from, to]} in revision order, until the visitor says stop. */
     void forEach(long from, long to, Visitor visitor);
 

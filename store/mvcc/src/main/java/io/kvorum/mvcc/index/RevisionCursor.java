@@ -112,7 +112,7 @@ public final class RevisionCursor {
   }
 
   /** Bytes of the revision's record. */
-  int length() {
+  public int length() {
     return length;
   }
 

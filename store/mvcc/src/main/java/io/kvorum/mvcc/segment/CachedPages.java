@@ -1,7 +1,6 @@
 package io.kvorum.mvcc.segment;
 
 import java.lang.foreign.MemorySegment;
-import java.util.function.LongSupplier;
 
 /**
  * Tells whether a part of a mapped file is in the page cache.
@@ -15,24 +14,21 @@ final class CachedPages {
   private static final int PERIOD_NANOS_SHIFT = 30;
 
   private final MemorySegment file;
-  private final LongSupplier nanoTime;
 
   /** For each block, the period in which it was last seen in the page cache. */
   private final int[] seen;
 
-  CachedPages(MemorySegment file, LongSupplier nanoTime) {
+  CachedPages(MemorySegment file) {
     this.file = file;
-    this.nanoTime = nanoTime;
     this.seen = new int[(int) (file.byteSize() >> BLOCK_SHIFT) + 1];
   }
 
   /** Returns true for a range outside the file, which the checksum then rejects. */
-  boolean contains(long offset, int length) {
+  boolean contains(long offset, int length, long nanoTime) {
     if (length == 0 || offset + length > file.byteSize()) {
       return true;
     }
-    // The sign bit distinguishes every period from a block that was never seen.
-    int period = (int) (nanoTime.getAsLong() >> PERIOD_NANOS_SHIFT) | Integer.MIN_VALUE;
+    int period = period(nanoTime);
     int last = (int) ((offset + length - 1) >> BLOCK_SHIFT);
     for (int block = (int) (offset >> BLOCK_SHIFT); block <= last; block++) {
       if (seen[block] != period) {
@@ -44,5 +40,10 @@ final class CachedPages {
       }
     }
     return true;
+  }
+
+  /** The sign bit distinguishes every period from the zero that stands for "never". */
+  static int period(long nanoTime) {
+    return (int) (nanoTime >> PERIOD_NANOS_SHIFT) | Integer.MIN_VALUE;
   }
 }

@@ -16,6 +16,9 @@ import java.lang.invoke.MethodHandle;
 final class MemoryAdvice {
   private static final int WILL_NEED = 3;
 
+  /** Linux cuts a request to the device's readahead size, and this is its default. */
+  private static final int REQUEST_BYTES_MAX = 128 << 10;
+
   /** Linux has it since 5.14. */
   private static final int POPULATE_READ = 22;
 
@@ -27,7 +30,9 @@ final class MemoryAdvice {
 
   /** Starts to read exactly these pages, and does not wait. */
   static void willNeed(MemorySegment file, long offset, long length) {
-    advise(file, offset, length, WILL_NEED);
+    for (long done = 0; done < length; done += REQUEST_BYTES_MAX) {
+      advise(file, offset + done, Math.min(REQUEST_BYTES_MAX, length - done), WILL_NEED);
+    }
   }
 
   /**

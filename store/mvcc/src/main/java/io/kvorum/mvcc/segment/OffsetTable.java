@@ -24,6 +24,19 @@ interface OffsetTable {
   /** 0 for none. */
   long lease(int position);
 
+  /** The first record's main revision. This method and the next two read nothing from the disk. */
+  default long firstMain() {
+    return main(0);
+  }
+
+  default int firstSub() {
+    return sub(0);
+  }
+
+  default boolean mayHaveLeases() {
+    return true;
+  }
+
   /** Position of a revision, -1 if it is not here. */
   default int positionOf(long main, int sub) {
     int count = count();

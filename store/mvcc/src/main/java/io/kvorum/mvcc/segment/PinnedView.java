@@ -20,6 +20,11 @@ final class PinnedView implements RevisionLog.View {
   }
 
   @Override
+  public Record findPut(long main, int sub, int length) {
+    return set.findPut(main, sub, length);
+  }
+
+  @Override
   public void forEach(long from, long to, RevisionLog.Visitor visitor) {
     set.forEach(from, 0, to, false, visitor);
   }

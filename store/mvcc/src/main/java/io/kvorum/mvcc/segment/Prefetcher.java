@@ -3,20 +3,23 @@ package io.kvorum.mvcc.segment;
 import io.kvorum.mvcc.Record;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /** Starts the disk reads for many records at once, so that the disk serves them in parallel. */
 public final class Prefetcher {
   /** Records that are this close to each other are read with one request. */
   private static final int GAP_BYTES_MAX = 4 << 10;
 
-  /** Linux cuts a request to the device's readahead size, and this is its default. */
-  private static final int REQUEST_BYTES_MAX = 128 << 10;
-
   private Prefetcher() {}
 
-  /** The caller keeps the records' view open. */
+  /**
+   * Waits for the tables that locate the records, but not for the records. The caller keeps the
+   * records' view open.
+   */
   public static void prefetch(List<Record> records, Record.Part part) {
+    loadTables(records, part);
     List<SegmentRecord> cold = new ArrayList<>();
     for (Record record : records) {
       if (record instanceof SegmentRecord stored && !stored.isInMemory(part)) {
@@ -36,9 +39,20 @@ public final class Prefetcher {
         end = Math.max(end, cold.get(next).offset() + cold.get(next).length());
         next++;
       }
-      for (long at = start; at < end; at += REQUEST_BYTES_MAX) {
-        MemoryAdvice.willNeed(segment.bytes(), at, Math.min(REQUEST_BYTES_MAX, end - at));
+      MemoryAdvice.willNeed(segment.bytes(), start, end - start);
+    }
+  }
+
+  private static void loadTables(List<Record> records, Record.Part part) {
+    Set<MappedTable> tables = new HashSet<>();
+    for (Record record : records) {
+      if (record instanceof SegmentRecord stored) {
+        tables.addAll(stored.segment().tables(part));
       }
     }
+    long now = System.nanoTime();
+    tables.removeIf(table -> table.isInMemory(now));
+    tables.forEach(MappedTable::request);
+    tables.forEach(MappedTable::await);
   }
 }

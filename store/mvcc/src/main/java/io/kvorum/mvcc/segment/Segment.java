@@ -4,6 +4,7 @@ import io.kvorum.mvcc.Record;
 import io.kvorum.mvcc.StoreCorruptException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
@@ -20,6 +21,8 @@ final class Segment {
   private final Consumer<Segment> onFree;
   private final CachedPages pages;
   private final VersionTable versions;
+  private final List<MappedTable> valueTables;
+  private final List<MappedTable> metadataTables;
   private final AtomicInteger references = new AtomicInteger(1);
   private volatile boolean deleted;
 
@@ -34,8 +37,10 @@ final class Segment {
     this.info = info;
     this.checksums = checksums;
     this.onFree = onFree;
-    this.pages = info == null ? null : new CachedPages(bytes, System::nanoTime);
+    this.pages = info == null ? null : new CachedPages(bytes);
     this.versions = table instanceof SideFile side && side.hasVersionTable() ? new VersionTable(side, bytes) : null;
+    this.valueTables = table instanceof SideFile side ? List.of(side.columns()) : List.of();
+    this.metadataTables = versions == null ? valueTables : List.of(valueTables.getFirst(), versions.rows());
   }
 
   OffsetTable table() {
@@ -62,14 +67,33 @@ final class Segment {
     return new SegmentRecord(this, position);
   }
 
+  /** Finds a record that the index names. If it is missing, the likely cause is a damaged side file. */
+  int positionOfIndexed(long main, int sub) {
+    int position = table.positionOf(main, sub);
+    if (position >= 0) {
+      return position;
+    }
+    try {
+      verifySideFile();
+    } catch (StoreCorruptException damage) {
+      throw damage.unchecked();
+    }
+    throw new IllegalStateException("the index names revision " + main + "." + sub + " but its segment does not hold it");
+  }
+
   /** Null while the segment is unsealed, and if a version before 0.4.0 has sealed it. */
   VersionTable versions() {
     return versions;
   }
 
+  /** Returns the tables on disk that a read of this part of a record uses. */
+  List<MappedTable> tables(Record.Part part) {
+    return part == Record.Part.VALUE ? valueTables : metadataTables;
+  }
+
   /** An unsealed segment was written moments ago, so it counts as cached. */
-  boolean isInMemory(int position) {
-    return pages == null || pages.contains(table.offset(position), table.length(position));
+  boolean isInMemory(int position, long nanoTime) {
+    return pages == null || pages.contains(table.offset(position), table.length(position), nanoTime);
   }
 
   MemorySegment encoding(int position) {
@@ -78,7 +102,7 @@ final class Segment {
 
   /** Compares one record with its checksum; a mismatch is reported to the store. */
   void verify(int position) throws StoreCorruptException {
-    if (!isInMemory(position)) {
+    if (!isInMemory(position, System.nanoTime())) {
       MemoryAdvice.populate(bytes, table.offset(position), table.length(position));
     }
     verifyInMemory(position);

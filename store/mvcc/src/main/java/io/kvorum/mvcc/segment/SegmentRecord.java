@@ -13,13 +13,15 @@ import java.util.function.Supplier;
  * that the side file, the {@link VersionTable} and the index do not have. Not thread-safe.
  */
 final class SegmentRecord implements Record {
+  private static final int UNKNOWN = -1;
+
   private final Segment segment;
-  private final int position;
   private final long main;
   private final int sub;
   private final int length;
   private final boolean tombstone;
 
+  private int position;
   private Supplier<byte[]> indexedKey;
   private boolean seenInMemory;
   private EncodedRecord verified;
@@ -35,12 +37,29 @@ final class SegmentRecord implements Record {
     this.tombstone = table.tombstone(position);
   }
 
+  /** Creates a put that the index names. The side file is first read when the record is used. */
+  SegmentRecord(Segment segment, long main, int sub, int length) {
+    this.segment = segment;
+    this.position = UNKNOWN;
+    this.main = main;
+    this.sub = sub;
+    this.length = length;
+    this.tombstone = false;
+  }
+
+  int position() {
+    if (position == UNKNOWN) {
+      position = segment.positionOfIndexed(main, sub);
+    }
+    return position;
+  }
+
   Segment segment() {
     return segment;
   }
 
   long offset() {
-    return segment.table().offset(position);
+    return segment.table().offset(position());
   }
 
   @Override
@@ -71,10 +90,21 @@ final class SegmentRecord implements Record {
 
   @Override
   public boolean isInMemory(Part part) {
+    if (verified != null
+        || !segment.sealed()
+        || (part == Part.METADATA && entry != null && indexedKey != null)) {
+      return true;
+    }
+    long now = System.nanoTime();
+    for (MappedTable table : segment.tables(part)) {
+      if (!table.isInMemory(now)) {
+        return false;
+      }
+    }
     if (!needsEncoding(part)) {
       return true;
     }
-    seenInMemory = seenInMemory || segment.isInMemory(position);
+    seenInMemory = seenInMemory || segment.isInMemory(position(), now);
     return seenInMemory;
   }
 
@@ -91,7 +121,7 @@ final class SegmentRecord implements Record {
 
   private boolean hasEntry() {
     if (entry == null && segment.versions() != null) {
-      entry = segment.versions().entry(position);
+      entry = segment.versions().entry(position());
     }
     return entry != null;
   }
@@ -100,14 +130,14 @@ final class SegmentRecord implements Record {
     if (verified == null) {
       try {
         if (seenInMemory) {
-          segment.verifyInMemory(position);
+          segment.verifyInMemory(position());
         } else {
-          segment.verify(position);
+          segment.verify(position());
         }
       } catch (StoreCorruptException damage) {
         throw damage.unchecked();
       }
-      verified = new EncodedRecord(main, sub, tombstone, segment.encoding(position));
+      verified = new EncodedRecord(main, sub, tombstone, segment.encoding(position()));
     }
     return verified;
   }
@@ -130,11 +160,11 @@ final class SegmentRecord implements Record {
   /** The entry's checksum covers the lease in the side file, so a bad entry casts doubt on it. */
   @Override
   public long lease() {
-    if (tombstone) {
+    if (tombstone || !segment.table().mayHaveLeases()) {
       return 0;
     }
     return verified == null && (segment.versions() == null || hasEntry())
-        ? segment.table().lease(position)
+        ? segment.table().lease(position())
         : encoding().lease();
   }
 

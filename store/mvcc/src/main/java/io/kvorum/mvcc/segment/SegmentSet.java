@@ -25,7 +25,7 @@ final class SegmentSet {
   SegmentSet(List<Segment> segments) {
     this.segments = List.copyOf(segments);
     this.segments.forEach(Segment::retain);
-    this.firstMains = this.segments.stream().mapToLong(segment -> segment.table().count() == 0 ? UNKNOWN : segment.table().main(0)).toArray();
+    this.firstMains = this.segments.stream().mapToLong(segment -> segment.table().count() == 0 ? UNKNOWN : segment.table().firstMain()).toArray();
     this.sealedBytes = this.segments.stream().filter(Segment::sealed).mapToLong(Segment::payloadBytes).sum();
     this.unsealed = this.segments.stream().filter(segment -> !segment.sealed()).toArray(Segment[]::new);
   }
@@ -68,6 +68,11 @@ final class SegmentSet {
     return position < 0 ? null : segment.record(position);
   }
 
+  Record findPut(long main, int sub, int length) {
+    int place = placeOf(main, sub);
+    return place < 0 ? null : new SegmentRecord(segments.get(place), main, sub, length);
+  }
+
   /** The last segment that begins at or before a revision, -1 if there is none. One transaction may reach over a cut, so sub-revisions count. */
   int placeOf(long main, int sub) {
     int low = 0;
@@ -92,7 +97,7 @@ final class SegmentSet {
       }
       first = table.main(0);
     }
-    return first < main || first == main && table.sub(0) <= sub;
+    return first < main || first == main && table.firstSub() <= sub;
   }
 
   /** @param verified whether each record is compared with its checksum before the visitor sees it */

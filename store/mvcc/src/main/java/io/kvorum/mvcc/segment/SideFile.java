@@ -48,6 +48,7 @@ final class SideFile implements OffsetTable {
   private final MemorySegment file;
   private final int count;
   private final long firstMain;
+  private final int firstSub;
   private final int startCount;
   private final boolean leased;
   private final boolean dense;
@@ -88,6 +89,27 @@ final class SideFile implements OffsetTable {
     if (count < 1 || startCount < 0 || keysAt > file.byteSize() || longAt(file, AT_KEYS_OFFSET) != keysAt || keysAt + longAt(file, AT_KEYS_BYTES) != file.byteSize()) {
       throw new StoreCorruptException(path, "the header contradicts the length of the file");
     }
+    this.firstSub = sub(0);
+  }
+
+  @Override
+  public long firstMain() {
+    return firstMain;
+  }
+
+  @Override
+  public int firstSub() {
+    return firstSub;
+  }
+
+  @Override
+  public boolean mayHaveLeases() {
+    return leased;
+  }
+
+  /** Returns the part of the file that a read of a record needs, which is all but the keys. */
+  MappedTable columns() {
+    return new MappedTable(file, 0, startsAt + 4L * startCount);
   }
 
   @Override

@@ -45,6 +45,10 @@ final class VersionTable {
     return ENTRY_BYTES * records;
   }
 
+  MappedTable rows() {
+    return new MappedTable(file, start, bytes(table.count()));
+  }
+
   /** Returns null if the entry is damaged, or if the version has more than 31 bits. */
   Entry entry(int position) {
     long at = start + bytes(position);

@@ -31,9 +31,9 @@ final class AppendedRecords implements Reader.Records {
   }
 
   @Override
-  public Record find(long main, int sub) {
+  public Record findPut(long main, int sub, int length) {
     if (main <= published.revision()) {
-      return published.log().find(main, sub);
+      return published.log().findPut(main, sub, length);
     }
     boolean current = coveredMain == appendedMain && coveredSub == appendedSub;
     boolean covered = !opened.isEmpty() && (current || main < coveredMain || main == coveredMain && sub <= coveredSub);
@@ -42,7 +42,7 @@ final class AppendedRecords implements Reader.Records {
       coveredMain = appendedMain;
       coveredSub = appendedSub;
     }
-    return opened.getLast().find(main, sub);
+    return opened.getLast().findPut(main, sub, length);
   }
 
   void release() {

@@ -17,8 +17,8 @@ final class Reader {
   /** Where records come from. */
   @FunctionalInterface
   interface Records {
-    /** Null if the log does not hold it. */
-    Record find(long main, int sub);
+    /** As {@link io.kvorum.mvcc.RevisionLog.View#findPut}. */
+    Record findPut(long main, int sub, int length);
   }
 
   /** Revision that means the present: what the index holds as newest, unpublished changes included. */
@@ -121,14 +121,14 @@ final class Reader {
   }
 
   private Record existing(RevisionCursor at) {
-    return existing(records, at.main(), at.sub());
+    return existing(records, at);
   }
 
   /** A record that the index names: the log must hold it. */
-  static Record existing(Records records, long main, int sub) {
-    Record record = records.find(main, sub);
+  static Record existing(Records records, RevisionCursor at) {
+    Record record = records.findPut(at.main(), at.sub(), at.length());
     if (record == null) {
-      throw new IllegalStateException("the index names revision " + main + "." + sub + " but the log does not hold it");
+      throw new IllegalStateException("the index names revision " + at.main() + "." + at.sub() + " but the log does not hold it");
     }
     return record;
   }

@@ -81,7 +81,7 @@ final class Transaction implements WriteTxn {
     long version = 1;
     long previousLease = 0;
     if (index.seek(key, cursor) && cursor.next() && !cursor.tombstone()) {
-      Record previous = Reader.existing(records, cursor.main(), cursor.sub());
+      Record previous = Reader.existing(records, cursor);
       createRevision = previous.createRevision();
       version = previous.version() + 1;
       previousLease = previous.lease();
@@ -124,7 +124,7 @@ final class Transaction implements WriteTxn {
     if (!index.seek(key, cursor) || !cursor.next() || cursor.tombstone()) {
       return false;
     }
-    long previousLease = Reader.existing(records, cursor.main(), cursor.sub()).lease();
+    long previousLease = Reader.existing(records, cursor).lease();
     long main = base + 1;
     byte[] encoded = KeyValueCodec.tombstone(key, main);
     append(new Change(true, key, main, changes, encoded, 0, 0, 0, previousLease));

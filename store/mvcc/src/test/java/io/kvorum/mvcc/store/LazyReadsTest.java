@@ -171,10 +171,7 @@ class LazyReadsTest {
   @Test
   @EnabledOnOs(OS.LINUX)
   void anEvictedValueIsReportedAsSuchUntilItIsPrefetched() throws Exception {
-    for (Path segment : segments()) {
-      var evict = new ProcessBuilder("dd", "if=" + segment, "iflag=nocache", "count=0");
-      assertThat(evict.start().waitFor()).isZero();
-    }
+    evictSegments();
     try (MvccStore store = VersionedStore.open(directory, LARGE);
         ReadView view = store.view()) {
       List<Record> records = view.range(ALL).records();
@@ -190,6 +187,39 @@ class LazyReadsTest {
       Record between = records.get(12);
       assertThat(between.isInMemory(Record.Part.VALUE)).isFalse();
       assertThat(Arrays.copyOf(between.value(), 5)).asString(ISO_8859_1).isEqualTo("value");
+    }
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void askingWhetherMetadataIsCachedReadsNothingFromTheDisk() throws Exception {
+    evictSegments();
+    try (MvccStore store = VersionedStore.open(directory, LARGE);
+        ReadView view = store.view()) {
+      List<Record> records = view.range(ALL).records();
+      assertThat(records).noneMatch(record -> record.isInMemory(Record.Part.METADATA));
+      view.prefetch(records.subList(0, 1), Record.Part.METADATA);
+      assertThat(records).allMatch(record -> record.isInMemory(Record.Part.METADATA));
+      assertMetadata(view);
+    }
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void findingARecordDoesNotWaitForAnEvictedSideFile() throws Throwable {
+    try (MvccStore store = VersionedStore.open(directory, LARGE);
+        ReadView view = store.view()) {
+      PageCache.evictMapped(directory, ".side");
+      List<Record> records = view.range(ALL).records();
+      assertThat(records).hasSize(KEYS).noneMatch(record -> record.isInMemory(Record.Part.VALUE));
+      view.prefetch(records, Record.Part.VALUE);
+      assertThat(records).allMatch(record -> record.isInMemory(Record.Part.VALUE));
+    }
+  }
+
+  private void evictSegments() throws Exception {
+    for (Path segment : segments()) {
+      PageCache.evict(segment);
     }
   }
 }
