@@ -20,6 +20,11 @@ public interface RevisionLog extends AutoCloseable {
    */
   void append(long main, int sub, byte[] key, byte[] encoded, boolean tombstone, long lease);
 
+  /** Appends consecutive changes of one main revision. It fails like {@link #append}, except that the first changes may have been appended. */
+  default void appendAll(List<Change> changes) {
+    changes.forEach(change -> append(change.main(), change.sub(), change.key(), change.encoded(), change.delete(), change.lease()));
+  }
+
   /**
    * All records appended so far, pinned until closed. Cheap: one reference count. Any thread. Records appended later may be seen too, or not: the reader bounds
    * its revisions.

@@ -1,5 +1,6 @@
 package io.kvorum.mvcc.index;
 
+import io.kvorum.mvcc.Change;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -84,11 +85,16 @@ public final class KeyIndex {
         position >= 0
             ? leaf.withRevision(position, main, sub, tombstone, recordBytes)
             : leaf.withKey(-position - 1, soughtKey, main, sub, tombstone, recordBytes);
+    liveKeyBytes += (next.live() - leaf.live()) * soughtKey.length;
+    longestKeyBytes = Math.max(longestKeyBytes, soughtKey.length);
+    grownBytes += spilledBytesAdded(next);
+    replaceSought(next, main);
+  }
+
+  private void replaceSought(Leaf next, long main) {
     int delta = (int) (next.live() - leaf.live());
     live += delta;
-    liveKeyBytes += (long) delta * soughtKey.length;
-    longestKeyBytes = Math.max(longestKeyBytes, soughtKey.length);
-    grownBytes += next.heapBytes() - leaf.heapBytes() + spilledBytesAdded(next);
+    grownBytes += next.heapBytes() - leaf.heapBytes();
     if (next.oversized()) {
       boolean appended = -position - 1 == leaf.size();
       split(next, appended);
@@ -97,6 +103,29 @@ public final class KeyIndex {
     }
     leaf = null;
     soughtKey = null;
+  }
+
+  /** Deletes consecutive live keys, and copies each of their leaves only once. */
+  public void addTombstones(List<Change> tombstones) {
+    RevisionCursor cursor = new RevisionCursor();
+    LeafBuilder builder = new LeafBuilder();
+    for (int done = 0; done < tombstones.size(); ) {
+      Change first = tombstones.get(done);
+      if (!seek(first.key(), cursor) || !leaf.liveNewest(position)) {
+        throw new IllegalStateException("the key of revision " + first.main() + "." + first.sub() + " is not live");
+      }
+      for (int i = 0; i < leaf.size(); i++) {
+        if (i >= position && done < tombstones.size() && leaf.liveNewest(i)) {
+          liveKeyBytes -= tombstones.get(done).key().length;
+          builder.addDeleted(leaf, i, tombstones.get(done++));
+        } else {
+          builder.addFrom(leaf, i);
+        }
+      }
+      Leaf next = builder.build();
+      grownBytes += next.spilledBytes() - leaf.spilledBytes();
+      replaceSought(next, first.main());
+    }
   }
 
   private long spilledBytesAdded(Leaf next) {

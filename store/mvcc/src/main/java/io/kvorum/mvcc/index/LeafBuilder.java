@@ -1,5 +1,6 @@
 package io.kvorum.mvcc.index;
 
+import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.KeyValueCodec;
 import java.util.Arrays;
 
@@ -59,6 +60,22 @@ final class LeafBuilder {
 
   void addFrom(Leaf leaf, int i) {
     add(leaf.keyAt(i), leaf.data(), leaf.listStart(i), leaf.end(i), leaf.spilled(i));
+  }
+
+  /** Adds a key of a leaf, with a tombstone as its newest revision. */
+  void addDeleted(Leaf leaf, int i, Change tombstone) {
+    int length = tombstone.encoded().length;
+    if (leaf.spilled(i) != null) {
+      add(tombstone.key(), Bytes.EMPTY, 0, 0, leaf.spilled(i).append(tombstone.main(), tombstone.sub(), true, length));
+      return;
+    }
+    byte[] list = RevisionList.prepend(leaf.data(), leaf.listStart(i), leaf.end(i), tombstone.main(), tombstone.sub(), true, length);
+    if (list.length > RevisionList.MAX_PACKED_BYTES) {
+      cursor.packed(list, 0, list.length);
+      add(tombstone.key(), Bytes.EMPTY, 0, 0, History.of(cursor));
+    } else {
+      add(tombstone.key(), list, 0, list.length, null);
+    }
   }
 
   void addAll(Leaf leaf, int from, int to) {

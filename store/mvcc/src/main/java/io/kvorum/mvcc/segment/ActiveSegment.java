@@ -1,11 +1,14 @@
 package io.kvorum.mvcc.segment;
 
+import io.kvorum.mvcc.Change;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
@@ -54,9 +57,32 @@ final class ActiveSegment {
 
   void append(long main, int sub, byte[] encoded, int length, boolean tombstone, long lease) {
     long offset = file.put(main, sub, encoded, 0, length);
+    table.add(main, sub, offset, length, tombstone, crc(encoded, length), lease);
+  }
+
+  /** Appends as many changes as fit, at least the first, with one put into the map. Returns their number. */
+  int appendSome(List<Change> changes) {
+    int count = 0;
+    int bytes = 0;
+    while (count < changes.size() && file.tryReserve(changes.get(count).encoded().length)) {
+      bytes += changes.get(count++).encoded().length;
+    }
+    List<Change> taken = changes.subList(0, count);
+    ByteBuffer joined = ByteBuffer.allocate(bytes);
+    taken.forEach(change -> joined.put(change.encoded()));
+    long offset = file.putReserved(taken.getFirst().main(), taken.getFirst().sub(), joined.array(), 0, bytes);
+    for (Change change : taken) {
+      int length = change.encoded().length;
+      table.add(change.main(), change.sub(), offset, length, change.delete(), crc(change.encoded(), length), change.lease());
+      offset += length;
+    }
+    return count;
+  }
+
+  private int crc(byte[] encoded, int length) {
     crc.reset();
     crc.update(encoded, 0, length);
-    table.add(main, sub, offset, length, tombstone, (int) crc.getValue(), lease);
+    return (int) crc.getValue();
   }
 
   Segment segment() {
@@ -103,10 +129,9 @@ final class ActiveSegment {
     if (!mapOpen) {
       return;
     }
-    for (int i = 0; i < table.count(); i++) {
-      if (!file.holds(table.main(i), table.sub(i), segment.encoding(i))) {
-        throw new IllegalStateException("Chronicle reads another record at revision " + table.main(i) + "." + table.sub(i));
-      }
+    int i = file.firstMismatch(table, segment.bytes());
+    if (i >= 0) {
+      throw new IllegalStateException("Chronicle reads another record at revision " + table.main(i) + "." + table.sub(i));
     }
   }
 

@@ -91,7 +91,8 @@ final class ChronicleSegmentFile implements AutoCloseable {
         .actualChunksPerSegmentTier(size.chunks())
         .maxBloatFactor(1)
         .allowSegmentTiering(false)
-        .checksumEntries(true)
+        // The side file has a checksum of each record, and nothing would verify a second one.
+        .checksumEntries(false)
         .putReturnsNull(true)
         .removeReturnsNull(true)
         .skipCloseOnExitHook(true)
@@ -122,6 +123,20 @@ final class ChronicleSegmentFile implements AutoCloseable {
    */
   long put(long main, int sub, byte[] source, int offset, int length) {
     budget.take(length);
+    return putReserved(main, sub, source, offset, length);
+  }
+
+  /** Reserves the room that a record takes as an entry of its own, because a rewrite or a snapshot stores it that way. */
+  boolean tryReserve(int length) {
+    boolean fits = budget.fits(length);
+    if (fits) {
+      budget.take(length);
+    }
+    return fits;
+  }
+
+  /** Stores consecutive records, whose room is reserved, as one entry under the first one's revision. */
+  long putReserved(long main, int sub, byte[] source, int offset, int length) {
     value.source = source;
     value.offset = offset;
     value.length = length;
@@ -130,12 +145,21 @@ final class ChronicleSegmentFile implements AutoCloseable {
     return value.address - baseAddress;
   }
 
-  /**
-   * The reference path: whether Chronicle's own look-up gives exactly these bytes.
-   *
-   * @param expected what the offset table points at
-   */
-  boolean holds(long main, int sub, MemorySegment expected) {
+  /** Returns the first position at which Chronicle's own look-up differs from the offset table, or -1. Records without a gap between them share an entry. */
+  int firstMismatch(OffsetTable table, MemorySegment bytes) {
+    for (int first = 0, next = 0; first < table.count(); first = next) {
+      long end = table.offset(first);
+      while (next < table.count() && table.offset(next) == end) {
+        end += table.length(next++);
+      }
+      if (!holds(table.main(first), table.sub(first), bytes.asSlice(table.offset(first), end - table.offset(first)))) {
+        return first;
+      }
+    }
+    return -1;
+  }
+
+  private boolean holds(long main, int sub, MemorySegment expected) {
     ChronicleValue found = map.getUsing(key(main, sub), new ChronicleValue());
     return found != null
         && found.length == expected.byteSize()

@@ -7,8 +7,6 @@ package io.kvorum.mvcc.segment;
 final class ChunkBudget {
   static final int CHUNK_BYTES = 16;
   private static final int KEY_BYTES = 16;
-  private static final int CHECKSUM_BYTES = 4;
-
   private final long chunks;
   private final long entries;
   private long chunksUsed;
@@ -19,9 +17,9 @@ final class ChunkBudget {
     this.entries = entries;
   }
 
-  /** Chunks that a record of this many value bytes takes: key, length of the value (7 bits a byte), value, checksum. */
+  /** Chunks that a record of this many value bytes takes: key, length of the value (7 bits a byte), value. */
   static long chunksOf(int valueBytes) {
-    return ((long) KEY_BYTES + lengthBytes(valueBytes) + valueBytes + CHECKSUM_BYTES + CHUNK_BYTES - 1) / CHUNK_BYTES;
+    return ((long) KEY_BYTES + lengthBytes(valueBytes) + valueBytes + CHUNK_BYTES - 1) / CHUNK_BYTES;
   }
 
   private static int lengthBytes(int length) {

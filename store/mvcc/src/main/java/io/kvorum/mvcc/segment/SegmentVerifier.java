@@ -49,10 +49,9 @@ final class SegmentVerifier {
         channel.write(java.nio.ByteBuffer.allocate(1), side.mapBytes() - 1);
       }
       try (ChronicleSegmentFile chronicle = ChronicleSegmentFile.openCopy(copy, side.mapSize())) {
-        for (int i = 0; i < side.count(); i++) {
-          if (!chronicle.holds(side.main(i), side.sub(i), segment.encoding(i))) {
-            throw new StoreCorruptException(data, "Chronicle reads another record at revision " + side.main(i) + "." + side.sub(i));
-          }
+        int i = chronicle.firstMismatch(side, segment.bytes());
+        if (i >= 0) {
+          throw new StoreCorruptException(data, "Chronicle reads another record at revision " + side.main(i) + "." + side.sub(i));
         }
       }
     } finally {

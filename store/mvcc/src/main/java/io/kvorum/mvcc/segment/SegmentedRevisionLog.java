@@ -1,5 +1,6 @@
 package io.kvorum.mvcc.segment;
 
+import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.DiskSpace;
 import io.kvorum.mvcc.IncomingSnapshot;
 import io.kvorum.mvcc.MvccOptions;
@@ -161,26 +162,46 @@ public final class SegmentedRevisionLog implements RevisionLog {
   @Override
   public void append(long main, int sub, byte[] key, byte[] encoded, boolean tombstone, long lease) {
     synchronized (appending) {
-      checkpointer.requireSound();
-      if (main < lastMain || main == lastMain && sub <= lastSub) {
-        throw new IllegalArgumentException("revision " + main + "." + sub + " after " + lastMain + "." + lastSub);
-      }
-      if (active == null || !active.fits(encoded.length, main) || active.table().count() >= ACTIVE_RECORDS_MAX) {
-        awaitSealing();
-        next(encoded.length, main);
-      }
+      makeRoom(main, sub, encoded.length);
       active.append(main, sub, encoded, encoded.length, tombstone, lease);
-      lastMain = main;
-      lastSub = sub;
-      if (active.payloadBytes() - forcedBytes >= FORCE_STEP_BYTES) {
-        forcedBytes = active.payloadBytes();
-        checkpointer.forceEarly(active);
+      appended(main, sub);
+    }
+  }
+
+  @Override
+  public void appendAll(List<Change> changes) {
+    synchronized (appending) {
+      for (int done = 0; done < changes.size(); ) {
+        Change first = changes.get(done);
+        makeRoom(first.main(), first.sub(), first.encoded().length);
+        done += active.appendSome(changes.subList(done, changes.size()));
+        appended(first.main(), changes.get(done - 1).sub());
       }
-      boolean halfFull = active.file().fill() >= PREPARE_FILL || active.table().count() >= ACTIVE_RECORDS_MAX / 2;
-      if (halfFull && (!prepared || space.allocationFailed())) {
-        prepared = true;
-        spares.prepare(nextSize());
-      }
+    }
+  }
+
+  private void makeRoom(long main, int sub, int length) {
+    checkpointer.requireSound();
+    if (main < lastMain || main == lastMain && sub <= lastSub) {
+      throw new IllegalArgumentException("revision " + main + "." + sub + " after " + lastMain + "." + lastSub);
+    }
+    if (active == null || !active.fits(length, main) || active.table().count() >= ACTIVE_RECORDS_MAX) {
+      awaitSealing();
+      next(length, main);
+    }
+  }
+
+  private void appended(long main, int sub) {
+    lastMain = main;
+    lastSub = sub;
+    if (active.payloadBytes() - forcedBytes >= FORCE_STEP_BYTES) {
+      forcedBytes = active.payloadBytes();
+      checkpointer.forceEarly(active);
+    }
+    boolean halfFull = active.file().fill() >= PREPARE_FILL || active.table().count() >= ACTIVE_RECORDS_MAX / 2;
+    if (halfFull && (!prepared || space.allocationFailed())) {
+      prepared = true;
+      spares.prepare(nextSize());
     }
   }
 

@@ -1,5 +1,6 @@
 package io.kvorum.mvcc.store;
 
+import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.Record;
 import io.kvorum.mvcc.RevisionLog;
 import java.util.ArrayList;
@@ -28,6 +29,12 @@ final class AppendedRecords implements Reader.Records {
     log.append(main, sub, key, encoded, tombstone, lease);
     appendedMain = main;
     appendedSub = sub;
+  }
+
+  void appendAll(List<Change> changes) {
+    log.appendAll(changes);
+    appendedMain = changes.getLast().main();
+    appendedSub = changes.getLast().sub();
   }
 
   @Override

@@ -107,28 +107,45 @@ final class Transaction implements WriteTxn {
   /** Deletes the first live keys of a range. Returns where to go on, or null when none is left. */
   private byte[] deleteStep(byte[] from, byte[] to) {
     // The scan must be over before the first change, which may alter nodes in place.
-    List<byte[]> keys = new ArrayList<>();
+    List<Change> tombstones = new ArrayList<>();
     Scan scan = index.current().scan(from, to);
     long bytes = 0;
     boolean full = false;
     while (!full && scan.nextLive(Reader.NEWEST, cursor)) {
-      keys.add(scan.key());
-      bytes += keys.getLast().length;
-      full = keys.size() == STEP_KEYS || bytes >= STEP_BYTES;
+      tombstones.add(tombstone(scan.key(), changes + tombstones.size()));
+      bytes += tombstones.getLast().key().length;
+      full = tombstones.size() == STEP_KEYS || bytes >= STEP_BYTES;
     }
-    keys.forEach(this::delete);
-    return full ? keys.getLast() : null;
+    if (tombstones.isEmpty()) {
+      return null;
+    }
+    try {
+      records.appendAll(tombstones);
+    } catch (UncheckedIOException e) {
+      store.abandon();
+      throw e;
+    }
+    index.addTombstones(tombstones);
+    for (Change change : tombstones) {
+      count(change);
+      changes++;
+      listener.accept(change);
+    }
+    return full ? tombstones.getLast().key() : null;
   }
 
   private boolean delete(byte[] key) {
     if (!index.seek(key, cursor) || !cursor.next() || cursor.tombstone()) {
       return false;
     }
-    long previousLease = Reader.existing(records, cursor).lease();
-    long main = base + 1;
-    byte[] encoded = KeyValueCodec.tombstone(key, main);
-    append(new Change(true, key, main, changes, encoded, 0, 0, 0, previousLease));
+    append(tombstone(key, changes));
     return true;
+  }
+
+  /** Returns the deletion of the live key at which the cursor stands. */
+  private Change tombstone(byte[] key, int sub) {
+    long main = base + 1;
+    return new Change(true, key, main, sub, KeyValueCodec.tombstone(key, main), 0, 0, 0, Reader.existing(records, cursor).lease());
   }
 
   /** Takes a change of the key that the index last sought. */
@@ -147,6 +164,10 @@ final class Transaction implements WriteTxn {
       throw e;
     }
     index.add(change.main(), change.sub(), change.delete(), change.encoded().length);
+    count(change);
+  }
+
+  private void count(Change change) {
     store.added(change.encoded().length);
     countLease(change);
   }

@@ -3,6 +3,7 @@ package io.kvorum.mvcc.index;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.KeySizes;
 import io.kvorum.mvcc.RangeSize;
 import io.kvorum.mvcc.index.IndexModel.Version;
@@ -92,6 +93,9 @@ class KeyIndexModelTest {
     void run(int steps) {
       for (int step = 0; step < steps; step++) {
         write();
+        if (random.nextInt(60) == 0) {
+          deleteRange();
+        }
         if (random.nextInt(3) == 0) {
           IndexView view = index.publish();
           if (step % 10 == 0) {
@@ -128,6 +132,20 @@ class KeyIndexModelTest {
         index.add(main, sub, delete, recordBytes(main, sub));
         model.add(key, main, sub, delete);
       }
+    }
+
+    private void deleteRange() {
+      main++;
+      List<Change> tombstones = new ArrayList<>();
+      for (byte[] key : model.live(keys.key(random), keys.key(random), Long.MAX_VALUE)) {
+        int sub = tombstones.size();
+        tombstones.add(new Change(true, key, main, sub, new byte[recordBytes(main, sub)], 0, 0, 0, 0));
+        model.add(key, main, sub, true);
+      }
+      index.addTombstones(tombstones);
+      TreeInvariants.check(index.current());
+      assertThat(index.liveKeyBytes()).as(name).isEqualTo(model.live(null, null, Long.MAX_VALUE).stream().mapToLong(key -> key.length).sum());
+      readBoth(index.current(), model, main);
     }
 
     private void keepOrCheck() {

@@ -14,7 +14,7 @@ class ChunkBudgetTest {
 
   /** Lengths around each step of the length's own encoding and of the chunks. */
   @ParameterizedTest
-  @ValueSource(ints = {0, 1, 11, 12, 27, 28, 127, 128, 300, 16_383, 16_384, 65_000, 2_097_151, 2_097_152})
+  @ValueSource(ints = {0, 1, 15, 16, 31, 32, 127, 128, 300, 16_383, 16_384, 65_000, 2_097_151, 2_097_152})
   void theFormulaIsExactToTheLastChunk(int valueBytes) throws Exception {
     long perRecord = ChunkBudget.chunksOf(valueBytes);
     int records = 3;

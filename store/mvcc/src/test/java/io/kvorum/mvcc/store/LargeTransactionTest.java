@@ -73,6 +73,36 @@ class LargeTransactionTest {
   }
 
   @Test
+  void aDeleteThatFillsSeveralSegmentsStoresTheSameHistoryAsSingleDeletes() throws IOException {
+    MvccOptions comparing = new MvccOptions(0, true, OPTIONS.failPoint());
+    ReadView.HashResult oneByOne;
+    try (MvccStore store = VersionedStore.open(temp.resolve("one-by-one"), comparing)) {
+      fill(store, 7);
+      WriteTxn txn = store.begin();
+      IntStream.range(0, KEYS).forEach(i -> txn.deleteRange(name(i).getBytes(UTF_8), null));
+      txn.end();
+      store.publish();
+      try (ReadView view = store.view()) {
+        oneByOne = view.hash(0);
+      }
+    }
+    try (MvccStore store = VersionedStore.open(temp.resolve("range"), comparing)) {
+      fill(store, 7);
+      WriteTxn txn = store.begin();
+      txn.deleteRange(ALL, name(1_024).getBytes(UTF_8));
+      txn.deleteRange(ALL, ALL);
+      assertThat(txn.end()).hasSize(KEYS).allMatch(change -> change.previousLease() == 7);
+      store.publish();
+      store.checkpoint(1, 1, new byte[0]);
+    }
+    try (MvccStore store = VersionedStore.open(temp.resolve("range"), comparing);
+        ReadView view = store.view()) {
+      assertLiveKeys(store, 0);
+      assertThat(view.hash(0)).isEqualTo(oneByOne);
+    }
+  }
+
+  @Test
   void theHeapEstimateSurvivesARestartAndFallsWithACompaction() throws IOException {
     long filled;
     try (MvccStore store = VersionedStore.open(temp, OPTIONS)) {
