@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.file.Path;
+import java.util.function.IntFunction;
 
 /**
  * The mapped side file of a sealed segment: all that reading and the rebuilding of the index need, so that no value is touched and no map is opened.
@@ -196,6 +197,25 @@ final class SideFile implements OffsetTable {
     return keySamples;
   }
 
+  /** Reads the list of keys once, and returns a function that gives the key of the record at a position. */
+  IntFunction<byte[]> keysByPosition() {
+    long[] offsets = new long[count];
+    for (long at = longAt(file, AT_KEYS_OFFSET); at < file.byteSize(); ) {
+      long key = at;
+      at += 8 + intAt(file, key);
+      for (int left = intAt(file, key + 4); left > 0; left--, at += 4) {
+        offsets[intAt(file, at)] = key;
+      }
+    }
+    return position -> keyAt(offsets[position]);
+  }
+
+  private byte[] keyAt(long offset) {
+    byte[] key = new byte[intAt(file, offset)];
+    MemorySegment.copy(file, ValueLayout.JAVA_BYTE, offset + 8, key, 0, key.length);
+    return key;
+  }
+
   /** All keys in order, each with its positions ascending. */
   KeyCursor keys() {
     return keysFrom(longAt(file, AT_KEYS_OFFSET));
@@ -215,9 +235,8 @@ final class SideFile implements OffsetTable {
         if (next >= end) {
           return false;
         }
-        key = new byte[intAt(file, next)];
+        key = keyAt(next);
         positions = intAt(file, next + 4);
-        MemorySegment.copy(file, ValueLayout.JAVA_BYTE, next + 8, key, 0, key.length);
         positionsAt = next + 8 + key.length;
         next = positionsAt + 4L * positions;
         return true;

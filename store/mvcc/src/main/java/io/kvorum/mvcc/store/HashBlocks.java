@@ -5,20 +5,24 @@ import io.kvorum.mvcc.Record;
 import io.kvorum.mvcc.RevisionSet;
 import io.kvorum.mvcc.index.RevisionCursor;
 import io.kvorum.mvcc.index.Scan;
+import io.kvorum.mvcc.segment.SideFileRows;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.BooleanSupplier;
-import java.util.function.Predicate;
 
 /**
  * Computes a hash that covers nearly the same rows as the previous one. The checksums of the rows
- * are kept in small blocks, and only the blocks that have lost a row are read again. An instance
- * serves either {@link #hash} or {@link #hashNewest}, and one thread at a time.
+ * are kept in small blocks, and only the blocks that have lost a row are read again. If that would
+ * be much of the store, as after a start, the checksums come from the side files instead. An
+ * instance serves either {@link #hash} or {@link #hashNewest}, and one thread at a time.
  */
 final class HashBlocks {
   private static final int BLOCK_ROWS = 32;
   private static final long BLOCK_BYTES = 64 << 10;
+
+  /** With values of 2 KiB, the side files are about this many times smaller than the records. */
+  private static final int SIDE_FILE_RATIO = 16;
 
   /**
    * The surviving rows after the previous block, up to main revision {@code last}.
@@ -58,8 +62,7 @@ final class HashBlocks {
     Hasher hasher = new Hasher(view);
     Crc32cSum sum =
         update(
-            new BlockReader(view, hasher, record -> hasher.isNewest(record, view.floor()), stopped),
-            earlierFloor);
+            new BlockReader(view, hasher, view.floor(), prefersSideFiles(), stopped), earlierFloor);
     view.log()
         .forEachVerified(
             earlierFloor + 1,
@@ -74,17 +77,22 @@ final class HashBlocks {
   /**
    * Computes HashKV at the view's revision, where {@link Hasher#isRegular} must hold. Neither the
    * revision nor the floor may be lower than in the previous call.
+   *
+   * @param readAll whether to read and verify every row
    */
-  HashResult hashNewest(StoreView view) {
-    if (blocks.isEmpty()) {
+  HashResult hashNewest(StoreView view, boolean readAll) {
+    if (readAll) {
+      clear();
       view.log().verifySideFiles();
-    } else if (view.floor() > 0) {
+    } else if (!blocks.isEmpty() && view.floor() > 0) {
       invalidateSuperseded(view);
     }
     Hasher hasher = new Hasher(view);
-    Predicate<Record> hashed =
-        record -> record.main() > view.floor() || hasher.isNewest(record, view.revision());
-    Crc32cSum sum = update(new BlockReader(view, hasher, hashed, () -> false), view.revision());
+    Crc32cSum sum =
+        update(
+            new BlockReader(
+                view, hasher, view.revision(), !readAll && prefersSideFiles(), () -> false),
+            view.revision());
     return new HashResult(sum.crc(), view.floor(), view.revision());
   }
 
@@ -108,8 +116,16 @@ final class HashBlocks {
     }
   }
 
+  private boolean prefersSideFiles() {
+    return blocks.stream().filter(block -> block.sum() == null).count() * SIDE_FILE_RATIO
+        >= blocks.size();
+  }
+
   /** Reads the invalid blocks and the new rows up to a revision, and returns the sum of all. */
   private Crc32cSum update(BlockReader reader, long last) {
+    if (reader.fromSideFiles) {
+      reader.view.log().verifySideFiles();
+    }
     List<Block> known = blocks;
     blocks = new ArrayList<>(known.size());
     long first = 0;
@@ -154,22 +170,27 @@ final class HashBlocks {
   private final class BlockReader {
     private final StoreView view;
     private final Hasher hasher;
-    private final Predicate<Record> hashed;
+    private final long asOf;
+    private final boolean fromSideFiles;
+    private final SideFileRows sideFiles = new SideFileRows();
     private final BooleanSupplier stopped;
     private long main;
     private int rows;
     private long bytes;
 
-    BlockReader(StoreView view, Hasher hasher, Predicate<Record> hashed, BooleanSupplier stopped) {
+    /** Hashes the rows above the floor, and those that are the newest at revision {@code asOf}. */
+    BlockReader(
+        StoreView view, Hasher hasher, long asOf, boolean fromSideFiles, BooleanSupplier stopped) {
       this.view = view;
       this.hasher = hasher;
-      this.hashed = hashed;
+      this.asOf = asOf;
+      this.fromSideFiles = fromSideFiles;
       this.stopped = stopped;
     }
 
     void read(long first, long last) {
       view.log()
-          .forEachVerified(
+          .forEach(
               first,
               last,
               record -> {
@@ -184,8 +205,13 @@ final class HashBlocks {
         endBlock(main);
       }
       main = record.main();
-      if (hashed.test(record)) {
-        hasher.feed(record);
+      if (main > view.floor()
+          || hasher.isNewest(record, fromSideFiles ? sideFiles.key(record) : record.key(), asOf)) {
+        if (fromSideFiles) {
+          hasher.feedChecksum(record);
+        } else {
+          hasher.feed(record);
+        }
         rows++;
         bytes += record.length();
       }

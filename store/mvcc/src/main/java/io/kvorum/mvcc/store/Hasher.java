@@ -6,9 +6,11 @@ import io.kvorum.mvcc.Record;
 import io.kvorum.mvcc.WorkListener;
 import io.kvorum.mvcc.WorkStep;
 import io.kvorum.mvcc.index.RevisionCursor;
+import io.kvorum.mvcc.segment.SideFileRows;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.zip.CRC32C;
 
@@ -31,6 +33,8 @@ final class Hasher {
   private final ByteBuffer rowKey = ByteBuffer.allocate(ROW_KEY_BYTES + 1);
   private final RevisionCursor at = new RevisionCursor();
   private long fedBytes;
+  /** The sum of the rows before those in {@link #crc}. */
+  private Crc32cSum joined = Crc32cSum.EMPTY;
 
   Hasher(StoreView view) {
     this.view = view;
@@ -76,7 +80,8 @@ final class Hasher {
 
   /** The sum of the rows that were fed since the last call. */
   Crc32cSum takeSum() {
-    Crc32cSum sum = Crc32cSum.of((int) crc.getValue(), fedBytes);
+    Crc32cSum sum = joined.then(Crc32cSum.of((int) crc.getValue(), fedBytes));
+    joined = Crc32cSum.EMPTY;
     crc.reset();
     fedBytes = 0;
     return sum;
@@ -86,7 +91,7 @@ final class Hasher {
   private Set<ByteBuffer> deletedAndPutAgain(long revision) {
     Set<ByteBuffer> keys = new HashSet<>();
     view.log()
-        .forEachVerified(
+        .forEach(
             revision,
             revision,
             record -> {
@@ -99,20 +104,40 @@ final class Hasher {
   }
 
   boolean isNewest(Record record, long asOf) {
+    return isNewest(record, record.key(), asOf);
+  }
+
+  boolean isNewest(Record record, byte[] key, long asOf) {
     return !record.tombstone()
-        && view.index().find(record.key(), asOf, at)
+        && view.index().find(key, asOf, at)
         && at.main() == record.main()
         && at.sub() == record.sub();
   }
 
+  /** As {@link #feed} for {@link #takeSum}, but joins a put's stored checksum instead of reading its value. */
+  void feedChecksum(Record record) {
+    OptionalInt stored = SideFileRows.crc(record);
+    if (record.tombstone() || stored.isEmpty()) {
+      feed(record);
+      return;
+    }
+    feedRowKey(record);
+    joined = takeSum().then(Crc32cSum.of(stored.getAsInt(), record.length()));
+  }
+
   void feed(Record record) {
+    feedRowKey(record);
+    ByteBuffer value = KeyValueCodec.row(record).asByteBuffer();
+    fedBytes += value.remaining();
+    crc.update(value);
+  }
+
+  private void feedRowKey(Record record) {
     rowKey.clear().putLong(record.main()).put((byte) '_').putLong(record.sub());
     if (record.tombstone()) {
       rowKey.put((byte) 't');
     }
     crc.update(rowKey.array(), 0, rowKey.position());
-    ByteBuffer value = KeyValueCodec.row(record).asByteBuffer();
-    fedBytes += rowKey.position() + value.remaining();
-    crc.update(value);
+    fedBytes += rowKey.position();
   }
 }

@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /**
  * Computes HashKV of successive states of a store, and reads only the rows that have changed since
  * the previous one, with their neighbours. The first hash, and the first after a received snapshot,
- * reads everything. Thread-safe.
+ * reads the side files. Thread-safe.
  */
 public final class IncrementalHash {
   private final VersionedStore store;
@@ -40,16 +40,13 @@ public final class IncrementalHash {
     if (!hasher.isRegular(view.revision())) {
       return hasher.hash(view.revision(), WorkListener.NONE);
     }
-    if (readAll
-        || viewGeneration != generation
-        || view.revision() < revision
-        || view.floor() < floor) {
+    if (viewGeneration != generation || view.revision() < revision || view.floor() < floor) {
       blocks.clear();
     }
     generation = viewGeneration;
     revision = view.revision();
     floor = view.floor();
-    return blocks.hashNewest(view);
+    return blocks.hashNewest(view, readAll);
   }
 
   /** A state whose files stay readable until it is closed. */

@@ -112,6 +112,35 @@ class LazyReadsTest {
   }
 
   @Test
+  void theFirstHashesAfterAStartReadNoOldValue() throws IOException {
+    List<ReadView.HashResult> expected;
+    try (MvccStore store = VersionedStore.open(directory, LARGE)) {
+      putAndCompact(store);
+      store.checkpoint(2, 1, new byte[0]);
+      try (ReadView view = store.view()) {
+        expected = List.of(view.hash(0), putAndCompact(store));
+      }
+    }
+    edit(text -> text.replace("value", "wrong"));
+    try (MvccStore store = VersionedStore.open(directory, LARGE);
+        IncrementalHash.Pinned state = new IncrementalHash(store).pin()) {
+      assertThat(List.of(state.hash(false), putAndCompact(store))).isEqualTo(expected);
+      assertThat(store.damage()).isEmpty();
+      assertThatThrownBy(() -> state.hash(true)).hasMessageContaining("checksum mismatch");
+    }
+  }
+
+  private static ReadView.HashResult putAndCompact(MvccStore store) {
+    WriteTxn txn = store.begin();
+    txn.put(key((int) store.revision()), new byte[1], 0);
+    txn.end();
+    store.compact(txn.revision());
+    store.publish();
+    store.physicalCompaction().join();
+    return store.compactionHash(txn.revision()).orElseThrow();
+  }
+
+  @Test
   void aDamagedValueIsNeverReturnedAndPreventsTheNextStart() throws IOException {
     edit(text -> text.replace("value", "wrong"));
     try (MvccStore store = VersionedStore.open(directory, LARGE);
