@@ -2,6 +2,8 @@ package io.kvorum.server.runtime;
 
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.VolumeBudget;
+import io.kvorum.mvcc.segment.Preallocation;
+import io.kvorum.raft.log.FileDisk;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.log.LogVolume;
 import io.kvorum.raft.log.SegmentedLog;
@@ -43,7 +45,9 @@ final class WalBudget {
     LongSupplier heldBytesMax = () -> Math.min(freeBytes.getAsLong(), indexedBytesMax);
     return SegmentedLog.open(
         walDir,
-        options.withSegmentBytes(options.firstSegmentBytes(), volume.fileBytes()),
+        options
+            .withSegmentBytes(options.firstSegmentBytes(), volume.fileBytes())
+            .withDisk(new FileDisk(new Preallocation()::tryAllocate)),
         new LogVolume(
             volume.fileBytes(),
             () -> freeBytes.getAsLong() < headroom,

@@ -21,7 +21,7 @@ import java.util.Optional;
  * Gives a file its disk blocks before it is written through a mapping: a store into a hole on a full disk would be a fault in the middle of a put. Uses
  * fallocate(2); where that is missing, writes the bytes once.
  */
-final class Preallocation {
+public final class Preallocation {
   private static final int KEEP_SIZE = 1;
   private static final int OPEN_READ_WRITE = 2;
   private static final int NO_SPACE = 28;
@@ -39,17 +39,21 @@ final class Preallocation {
    * @throws NoSpaceException when the disk is full; the file stays as it was, its owner deletes it
    */
   void allocate(Path path, long bytes) throws IOException {
-    Optional<Native> calls = nativeCalls(bytes);
-    if (calls.isEmpty() || !calls.get().allocate(path, bytes)) {
+    if (!tryAllocate(path, bytes)) {
       requireUsable(path, bytes);
     }
+  }
+
+  /** As {@link #allocate}, but returns false and does nothing for a small file, or if the file system cannot allocate. */
+  public boolean tryAllocate(Path path, long bytes) throws IOException {
+    Optional<Native> calls = nativeCalls(bytes);
+    return calls.isPresent() && calls.get().allocate(path, bytes);
   }
 
   /** As {@link #allocate} for a file that already has its length; writes it once where the system cannot allocate. */
   void allocateExisting(Path path) throws IOException {
     try (FileChannel file = FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-      Optional<Native> calls = nativeCalls(file.size());
-      if (calls.isPresent() && calls.get().allocate(path, file.size())) {
+      if (tryAllocate(path, file.size())) {
         return;
       }
       ByteBuffer block = ByteBuffer.allocateDirect(COPY_BYTES);

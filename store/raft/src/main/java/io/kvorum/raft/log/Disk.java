@@ -15,6 +15,11 @@ public interface Disk {
   /** Creates a file for reading and writing; an existing one is emptied. */
   DiskFile create(Path file) throws IOException;
 
+  /** Reserves blocks for an empty file without writing them or changing its size. Returns false if the file system cannot do that. */
+  default boolean allocate(Path file, long bytes) throws IOException {
+    return false;
+  }
+
   /** Opens an existing file; read-only when {@code writable} is false. */
   DiskFile open(Path file, boolean writable) throws IOException;
 

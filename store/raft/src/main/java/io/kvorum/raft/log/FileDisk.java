@@ -25,6 +25,27 @@ public final class FileDisk implements Disk {
   private static final Set<OpenOption> NEW =
       Set.of(StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.READ, StandardOpenOption.WRITE);
 
+  /** Implements {@link Disk#allocate}, for which the JDK has no method. */
+  @FunctionalInterface
+  public interface Allocator {
+    boolean allocate(Path file, long bytes) throws IOException;
+  }
+
+  private final Allocator allocator;
+
+  public FileDisk() {
+    this((_, _) -> false);
+  }
+
+  public FileDisk(Allocator allocator) {
+    this.allocator = allocator;
+  }
+
+  @Override
+  public boolean allocate(Path file, long bytes) throws IOException {
+    return allocator.allocate(file, bytes);
+  }
+
   @Override
   public void createDirectory(Path directory) throws IOException {
     Files.createDirectories(directory, OWNERS_DIRECTORY);

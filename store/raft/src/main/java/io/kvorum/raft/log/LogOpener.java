@@ -59,7 +59,7 @@ final class LogOpener {
       // After the death of the process alone, the tail may be in the page cache and nowhere else: it counts from here on, so it must be durable.
       file.force();
       MemoryTail tail = recovered.tail();
-      return new SegmentWriter.Position(last, file, bytes, found.end(), found.chain(), recovered.state(), tail.lastIndex(), tail.term(tail.lastIndex()));
+      return new SegmentWriter.Position(last, file, bytes, found.end(), found.end(), found.chain(), recovered.state(), tail.lastIndex(), tail.term(tail.lastIndex()));
     } catch (IOException | RuntimeException e) {
       file.close();
       throw e;

@@ -28,7 +28,7 @@ final class SegmentWriter implements Closeable {
   }
 
   /** Where the writing goes on. */
-  record Position(Segment segment, DiskFile file, int fileBytes, long offset, int chain, HardState state, long lastIndex, long lastTerm) {}
+  record Position(Segment segment, DiskFile file, int fileBytes, long writtenBytes, long offset, int chain, HardState state, long lastIndex, long lastTerm) {}
 
   private static final int RECORD_BYTES_MAX = 1 << 20;
   private static final int BUFFER_BYTES_MIN = 64 << 10;
@@ -39,10 +39,13 @@ final class SegmentWriter implements Closeable {
   private final FailPoint failPoint;
   private final SpareFiles spares;
   private final Listener listener;
+  private final ZeroFill zeros = new ZeroFill();
 
   private Segment segment;
   private DiskFile file;
   private int fileBytes;
+  /** The blocks of the file may be allocated but never written from here on. */
+  private long writtenBytes;
   private long offset;
   private int chain;
   private long forced;
@@ -67,6 +70,7 @@ final class SegmentWriter implements Closeable {
     segment = position.segment;
     file = position.file;
     fileBytes = position.fileBytes;
+    writtenBytes = position.writtenBytes;
     offset = position.offset;
     chain = position.chain;
     forced = position.offset;
@@ -157,6 +161,9 @@ final class SegmentWriter implements Closeable {
   void force() throws IOException {
     flush();
     if (forced < offset) {
+      long target = Math.min(fileBytes, zeros.target(offset - forced, offset, writtenBytes));
+      zeros.write(file, Math.max(offset, writtenBytes), target);
+      writtenBytes = target;
       failPoint.reached("raft.log.before-sync");
       long began = System.nanoTime();
       file.force();
@@ -191,7 +198,7 @@ final class SegmentWriter implements Closeable {
     options.disk().rename(spare.path(), path);
     options.disk().syncDirectory(directory);
     return new Position(
-        new Segment(path, header), spare.file(), spare.bytes(), SegmentHeader.BYTES, header.seed(), header.hardState(), header.baseIndex(), header.baseTerm());
+        new Segment(path, header), spare.file(), spare.bytes(), spare.writtenBytes(), SegmentHeader.BYTES, header.seed(), header.hardState(), header.baseIndex(), header.baseTerm());
   }
 
   private void writeEnd() throws IOException {

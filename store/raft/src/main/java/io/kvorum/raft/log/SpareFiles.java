@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Keeps the next segment file ready, written with zeros or recycled, and disposes of old ones; all on one background thread. That a file cannot be
+ * Keeps the next segment file ready, allocated or recycled, and disposes of old ones; all on one background thread. That a file cannot be
  * made ready is noticed here, while the
  * current one still has room: {@link #spaceLow} says so until it succeeds.
  */
@@ -25,13 +25,14 @@ final class SpareFiles implements Closeable {
   private static final Logger LOG = System.getLogger(SpareFiles.class.getName());
   private static final int CHUNK_BYTES = 1 << 20;
 
-  /** Linux caches a file in folios as large as the writes that filled it, and each append and each force goes through all blocks of its folio. */
-  private static final int WRITE_BYTES = 32 << 10;
-
   private static final long RETRY_MILLIS = 1000;
 
-  /** A file full of zeros, or of records of an earlier use. */
-  record Spare(Path path, DiskFile file, int bytes) {}
+  /**
+   * A file that reads as zeros, or as records of an earlier use.
+   *
+   * @param writtenBytes its blocks are only allocated from here on
+   */
+  record Spare(Path path, DiskFile file, int bytes, int writtenBytes) {}
 
   private final Path directory;
   private final Disk disk;
@@ -207,7 +208,7 @@ final class SpareFiles implements Closeable {
     }
     Path path = newPath();
     disk.rename(file, path);
-    return new Spare(path, opened, recycledBytes);
+    return new Spare(path, opened, recycledBytes, recycledBytes);
   }
 
   private void prepare(int bytes) {
@@ -242,17 +243,19 @@ final class SpareFiles implements Closeable {
     Path path = newPath();
     DiskFile file = disk.create(path);
     try {
-      ByteBuffer zeros = ByteBuffer.allocateDirect(WRITE_BYTES);
-      for (int at = 0; at < bytes; ) {
-        int length = Math.min(WRITE_BYTES, bytes - at);
-        file.write(zeros.position(0).limit(length), at);
-        at += length;
-        // In pieces, so that a commit that comes in between does not wait for the whole file.
-        if (at % CHUNK_BYTES == 0 || at == bytes) {
-          file.force();
-        }
+      if (disk.allocate(path, bytes)) {
+        // This gives the file its size, which the next start takes as its capacity.
+        file.write(ByteBuffer.allocate(1), bytes - 1);
+        file.force();
+        return new Spare(path, file, bytes, 0);
       }
-      return new Spare(path, file, bytes);
+      ZeroFill zeros = new ZeroFill();
+      // In pieces, so that a commit that comes in between does not wait for the whole file.
+      for (int at = 0; at < bytes; at += CHUNK_BYTES) {
+        zeros.write(file, at, Math.min(at + CHUNK_BYTES, bytes));
+        file.force();
+      }
+      return new Spare(path, file, bytes, bytes);
     } catch (IOException e) {
       file.close();
       disk.delete(path);

@@ -27,6 +27,8 @@ public final class FaultDisk implements Disk {
   private boolean failForces;
   private long room = Long.MAX_VALUE;
   private int forces;
+  private boolean allocates;
+  private long writtenBytes;
 
   public synchronized void failForces(boolean fail) {
     failForces = fail;
@@ -35,6 +37,21 @@ public final class FaultDisk implements Disk {
   /** Bytes that may still be allocated. */
   public synchronized void room(long bytes) {
     room = bytes;
+  }
+
+  /** Whether {@link #allocate} works. The room is taken when the file gets its size. */
+  synchronized FaultDisk allocating(boolean works) {
+    allocates = works;
+    return this;
+  }
+
+  @Override
+  public synchronized boolean allocate(Path file, long bytes) {
+    return allocates;
+  }
+
+  synchronized long writtenBytes() {
+    return writtenBytes;
   }
 
   synchronized int forces() {
@@ -176,6 +193,7 @@ public final class FaultDisk implements Disk {
         }
         room -= room == Long.MAX_VALUE ? 0 : growth;
         node.now = Arrays.copyOf(node.now, Math.max(end, node.now.length));
+        writtenBytes += bytes.remaining();
         bytes.get(node.now, (int) position, bytes.remaining());
         node.unforced.add(new long[] {position, end});
       }

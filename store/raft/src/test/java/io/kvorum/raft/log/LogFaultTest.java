@@ -163,7 +163,7 @@ class LogFaultTest {
 
     private LogOptions options() {
       return LogOptions.defaults()
-          .withDisk(disk)
+          .withDisk(disk.allocating(random.nextBoolean()))
           .withSegmentBytes(4096, 8192)
           .withCacheBytes(random.nextInt(4000))
           .withRetention(1 + random.nextInt(3), random.nextInt(20))
