@@ -9,6 +9,10 @@ import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.protocol.mvccpb.Event;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.function.Supplier;
 
 /**
  * One change as watchers receive it: the field {@code events} of a WatchResponse, tag and length included, encoded once and shared by all streams. There
@@ -57,15 +61,47 @@ final class EncodedEvent {
   /** The form with the pair at the revision before, if the event is no creation and that revision can still be read. */
   byte[] withPrevious(ReadView view) {
     if (withPrevious == null) {
-      Record previous = creation ? null : previous(view, key, main);
-      withPrevious = previous == null ? plain() : encode(previous.toByteArray());
+      setPrevious(creation ? null : previous(view, key, main));
     }
     return withPrevious;
   }
 
-  /** Whether {@link #withPrevious} has yet to copy a pair. */
-  boolean needsPrevious() {
-    return !creation && withPrevious == null;
+  private void setPrevious(Record previous) {
+    withPrevious = previous == null ? plain() : encode(previous.toByteArray());
+  }
+
+  /**
+   * Prepares {@link #withPrevious} for many events, and reads their previous pairs from the disk in parallel.
+   *
+   * @return the bytes of the pairs that were copied; empty, with nothing copied, if those before the last event exceed the limit
+   */
+  static OptionalLong copyPrevious(List<EncodedEvent> events, Supplier<ReadView> view, long bytesMax) {
+    List<EncodedEvent> waiting = new ArrayList<>();
+    List<Record> pairs = new ArrayList<>();
+    long bytes = 0;
+    for (EncodedEvent event : events) {
+      if (event.creation || event.withPrevious != null) {
+        continue;
+      }
+      if (bytes > bytesMax) {
+        return OptionalLong.empty();
+      }
+      Record pair = previous(view.get(), event.key, event.main);
+      if (pair == null) {
+        event.setPrevious(null);
+      } else {
+        waiting.add(event);
+        pairs.add(pair);
+        bytes += (long) event.kv.length + pair.length();
+      }
+    }
+    if (!pairs.isEmpty()) {
+      view.get().prefetch(pairs, Record.Part.VALUE);
+    }
+    for (int i = 0; i < pairs.size(); i++) {
+      waiting.get(i).setPrevious(pairs.get(i));
+    }
+    return OptionalLong.of(bytes);
   }
 
   /** The pair that a change replaced; null for a creation, and when the revision before is compacted. */

@@ -103,6 +103,10 @@ final class HistoryReader {
     }
     byte[] head = core.header(lazy.get().revision());
     for (Watcher watcher : cohort) {
+      if (watcher.options.previous()) {
+        // The slice has already bounded their size.
+        EncodedEvent.copyPrevious(watcher.pending, lazy::get, Long.MAX_VALUE);
+      }
       if (watcher.pending.isEmpty() || core.send(watcher, head, lazy)) {
         core.advance(watcher, to);
       } else if (watcher.stream.keepsUp()) {

@@ -7,7 +7,9 @@ import io.kvorum.server.base.MemoryShares;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * Delivers revisions that are too large for the heap, such as the deletion of a million keys. Each
@@ -26,6 +28,9 @@ import java.util.List;
 final class LargeRevisions {
   /** An upper bound for the size of a response without its events. */
   private static final int HEAD_BYTES = 128;
+
+  /** So many previous pairs are requested from the disk at once. */
+  private static final int PREFETCH_RECORDS_MAX = 128;
 
   private final WatchCore core;
   private final WatchBounds bounds;
@@ -168,19 +173,40 @@ final class LargeRevisions {
   }
 
   private static void write(ReadView view, Watcher watcher, int last, OutputStream out) {
+    List<Record> batch = new ArrayList<>();
     forEachEvent(
         view,
         watcher,
         last,
         record -> {
-          EncodedEvent event = EncodedEvent.of(record, record.key());
-          try {
-            out.write(watcher.options.previous() ? event.withPrevious(view) : event.plain());
-          } catch (IOException e) {
-            throw new UncheckedIOException(e);
+          batch.add(record);
+          if (batch.size() == PREFETCH_RECORDS_MAX) {
+            writeBatch(view, watcher, batch, out);
+            batch.clear();
           }
           return true;
         });
+    writeBatch(view, watcher, batch, out);
+  }
+
+  private static void writeBatch(
+      ReadView view, Watcher watcher, List<Record> batch, OutputStream out) {
+    if (watcher.options.previous()) {
+      view.prefetch(
+          batch.stream()
+              .map(record -> EncodedEvent.previous(view, record))
+              .filter(Objects::nonNull)
+              .toList(),
+          Record.Part.VALUE);
+    }
+    for (Record record : batch) {
+      EncodedEvent event = EncodedEvent.of(record, record.key());
+      try {
+        out.write(watcher.options.previous() ? event.withPrevious(view) : event.plain());
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
   }
 
   private static void forEachEvent(

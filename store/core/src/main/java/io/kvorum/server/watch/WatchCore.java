@@ -8,6 +8,7 @@ import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
@@ -304,16 +305,12 @@ final class WatchCore {
 
   /** Copies the previous pairs that a watcher needs; false when the revision has too many bytes of them. */
   private boolean copyPrevious(Watcher watcher, LazyView view) {
-    for (int i = 0; watcher.options.previous() && i < watcher.pending.size(); i++) {
-      EncodedEvent event = watcher.pending.get(i);
-      if (event.needsPrevious()) {
-        if (previousBytes > bounds.revisionBytes()) {
-          return false;
-        }
-        previousBytes += event.withPrevious(view.get()).length;
-      }
+    if (!watcher.options.previous()) {
+      return true;
     }
-    return true;
+    OptionalLong copied = EncodedEvent.copyPrevious(watcher.pending, view::get, bounds.revisionBytes() - previousBytes);
+    previousBytes += copied.orElse(0);
+    return copied.isPresent();
   }
 
   /** Sends what is pending for a watcher as one response (or its fragments); false when the stream refused it. Empties pending in either case. */

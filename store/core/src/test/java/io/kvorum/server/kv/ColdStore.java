@@ -17,12 +17,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
  * Wraps a store so that its views find no value in the page cache until it has been read, and
  * records which threads read one. {@code LazyReadsTest} checks the store against the real cache.
  */
-final class ColdStore {
+public final class ColdStore {
   private static final Set<String> READ_VALUE = Set.of("bytes", "value", "toByteArray", "writeTo");
 
-  final MvccStore store;
+  public final MvccStore store;
   final List<String> diskReadThreads = new CopyOnWriteArrayList<>();
-  final List<Integer> prefetchSizes = new CopyOnWriteArrayList<>();
+  public final List<Integer> prefetchSizes = new CopyOnWriteArrayList<>();
   volatile Runnable duringDiskRead = () -> {};
   private final Set<Long> cached = ConcurrentHashMap.newKeySet();
 
@@ -30,7 +30,7 @@ final class ColdStore {
     Object call(Method method, Object[] arguments) throws Throwable;
   }
 
-  ColdStore(MvccStore real) {
+  public ColdStore(MvccStore real) {
     store =
         proxy(
             MvccStore.class,

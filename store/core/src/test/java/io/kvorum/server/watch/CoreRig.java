@@ -2,6 +2,7 @@ package io.kvorum.server.watch;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.Change;
+import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
@@ -11,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.function.UnaryOperator;
 
 /** A core over the model store, driven step by step. */
 final class CoreRig {
@@ -36,10 +38,14 @@ final class CoreRig {
   }
 
   CoreRig(WatchBounds bounds, long progressNanos) {
+    this(bounds, progressNanos, UnaryOperator.identity());
+  }
+
+  CoreRig(WatchBounds bounds, long progressNanos, UnaryOperator<MvccStore> wrap) {
     this.bounds = bounds;
     core =
         new WatchCore(
-            store,
+            wrap.apply(store),
             revision -> ResponseHeader.newBuilder().setClusterId(7).setMemberId(8).setRevision(revision).setRaftTerm(2).build(),
             bounds,
             new ProgressTimer(progressNanos, new Random(1)));
