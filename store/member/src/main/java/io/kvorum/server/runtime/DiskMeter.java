@@ -1,6 +1,8 @@
 package io.kvorum.server.runtime;
 
 import io.kvorum.mvcc.StoreObserver;
+import io.kvorum.mvcc.WorkListener;
+import io.kvorum.mvcc.WorkStep;
 import io.kvorum.raft.log.SyncObserver;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.Histogram;
@@ -21,6 +23,7 @@ final class DiskMeter implements SyncObserver, StoreObserver, MetricSource {
   private static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final LongSupplier clockMillis;
+  private final WorkListener work;
   private final Histogram forces = new Histogram(FIRST_SECONDS, BOUNDS);
   private final Histogram writes = new Histogram(FIRST_SECONDS, BOUNDS);
   private final Histogram checkpoints = new Histogram(FIRST_SECONDS, BOUNDS);
@@ -32,8 +35,14 @@ final class DiskMeter implements SyncObserver, StoreObserver, MetricSource {
   /**
    * @param clockMillis milliseconds since the epoch
    */
-  DiskMeter(LongSupplier clockMillis) {
+  DiskMeter(LongSupplier clockMillis, WorkListener work) {
     this.clockMillis = clockMillis;
+    this.work = work;
+  }
+
+  @Override
+  public void recovered(long bytes) {
+    work.advance(WorkStep.OPEN, bytes);
   }
 
   @Override

@@ -195,7 +195,7 @@ final class Member implements AutoCloseable {
    */
   static Member open(CurrentConfig current, DataDirectory directory, Genesis genesis, PeerNetwork network, WorkProgress progress) throws StartException, IOException {
     HaltingFailPoint failPoint = HaltingFailPoint.of(System.getenv(HaltingFailPoint.VARIABLE));
-    DiskMeter disk = new DiskMeter(System::currentTimeMillis);
+    DiskMeter disk = new DiskMeter(System::currentTimeMillis, progress);
     Threads threads = Threads.create(Runtime.getRuntime().availableProcessors());
     MvccStore store = null;
     SegmentedLog log = null;

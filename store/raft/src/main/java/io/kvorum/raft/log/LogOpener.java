@@ -20,7 +20,7 @@ final class LogOpener {
     if (directory.toAbsolutePath().getParent() != null) {
       disk.syncDirectory(directory.toAbsolutePath().getParent());
     }
-    RecoveredLog recovered = new RecoveredLog(options.cacheBytes());
+    RecoveredLog recovered = new RecoveredLog(options.cacheBytes(), options.observer());
     LogRecovery.Result found = new LogRecovery(disk, directory, recovered).run();
     recovered.committed(CommitMark.read(disk, directory));
     for (String name : disk.list(directory)) {

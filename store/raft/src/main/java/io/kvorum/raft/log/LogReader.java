@@ -38,7 +38,7 @@ public final class LogReader {
    */
   public static Summary read(Path directory, Consumer<Entry> sink) throws IOException {
     Disk disk = new FileDisk();
-    RecoveredLog found = new RecoveredLog(0);
+    RecoveredLog found = new RecoveredLog(0, SyncObserver.NONE);
     new LogRecovery(disk, directory, found).run();
     found.committed(CommitMark.read(disk, directory));
     MemoryTail tail = found.tail();

@@ -7,13 +7,15 @@ import java.nio.ByteBuffer;
 
 /** Builds the picture of a log from its records. */
 final class RecoveredLog implements LogRecovery.Visitor {
+  private final SyncObserver observer;
   private final MemoryTail tail;
   private final DiskIndex index = new DiskIndex();
   private HardState state = HardState.EMPTY;
   private long marked;
   private boolean begun;
 
-  RecoveredLog(long cacheBytes) {
+  RecoveredLog(long cacheBytes, SyncObserver observer) {
+    this.observer = observer;
     this.tail = new MemoryTail(cacheBytes, 0, 0);
   }
 
@@ -48,6 +50,7 @@ final class RecoveredLog implements LogRecovery.Visitor {
 
   @Override
   public void entries(Segment segment, long offset, ByteBuffer in) throws IOException {
+    observer.recovered(in.remaining());
     long first = in.getLong();
     int count = in.getInt();
     if (first != tail.lastIndex() + 1) {

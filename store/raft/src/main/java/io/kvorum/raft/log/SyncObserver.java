@@ -17,4 +17,7 @@ public interface SyncObserver {
    * @param nanos how long that took
    */
   default void written(long nanos) {}
+
+  /** Opening the log has read and verified so many more bytes of entries. */
+  default void recovered(long bytes) {}
 }

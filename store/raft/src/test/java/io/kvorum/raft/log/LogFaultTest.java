@@ -310,4 +310,25 @@ class LogFaultTest {
       return from > model.size() ? Collections.emptyList() : model.subList(from, model.size());
     }
   }
+
+  @Test
+  void openingALongLogReportsItsProgress() throws IOException {
+    LogOptions options = LogOptions.defaults().withDisk(new FaultDisk()).withSegmentBytes(4096, 4096);
+    try (SegmentedLog log = SegmentedLog.open(DIRECTORY, options)) {
+      log.append(null, entries(1, 1, 30, 3_000));
+    }
+    List<Long> steps = new ArrayList<>();
+    SyncObserver observer =
+        new SyncObserver() {
+          @Override
+          public void synced(long bytes, long nanos) {}
+
+          @Override
+          public void recovered(long bytes) {
+            steps.add(bytes);
+          }
+        };
+    SegmentedLog.open(DIRECTORY, options.withObserver(observer)).close();
+    assertThat(steps).hasSize(30).allMatch(bytes -> bytes >= 3_000);
+  }
 }
