@@ -1,9 +1,14 @@
-"""Puts of 2 KiB from 50 clients over mTLS, with and without authentication, and from two load generators."""
+"""Puts of 2 KiB from 50 clients over mTLS, with and without authentication, and from two load generators.
+
+Without authentication, as Kubernetes runs its store, it also measures new clusters, large puts and lists.
+"""
 
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
 from contextlib import ExitStack
+from functools import partial
 
 from bench import Bench
 from cluster import BenchError, Cluster
@@ -11,6 +16,9 @@ from production import MEMBERS, WARM_UP_ROUNDS, certificates, secured, tls_flags
 
 # As many as the workload put-2k of peerbench has.
 PUTS = 20_000
+FIRST_PUTS = 12_000
+
+Load = Callable[[Bench, Cluster, float], tuple[float, float]]
 
 
 def etcd_benchmark(bench: Bench, cluster: Cluster, scale: float) -> tuple[float, float]:
@@ -27,13 +35,26 @@ def etcd_benchmark(bench: Bench, cluster: Cluster, scale: float) -> tuple[float,
     return float(rate[1]), total
 
 
-def peerbench(bench: Bench, cluster: Cluster, scale: float) -> tuple[float, float]:
-    line = bench.first(cluster, "put-2k", scale)
+def peerbench(bench: Bench, cluster: Cluster, scale: float, workload: str = "put-2k") -> tuple[float, float]:
+    line = bench.first(cluster, workload, scale)
     return line["ops_s"], line["ops"]
 
 
+def run_load(bench: Bench, server: str, cluster: Cluster, name: str, load: Load, scale: float) -> None:
+    cluster.await_idle()
+    cpu = cluster.cpu_seconds()
+    rate, requests = load(bench, cluster, scale)
+    cluster.await_idle()
+    bench.note(server, MEMBERS, **{name: rate, f"{name}-cpu": (cluster.cpu_seconds() - cpu) * 1e6 / requests})
+
+
 def measure(bench: Bench, rounds: int) -> None:
-    """All clusters stay up, and they take turns."""
+    """The warm clusters stay up, and they take turns."""
+    for turn in range(rounds):
+        for server in bench.turns(turn):
+            with bench.cluster(server, MEMBERS, certificates(bench)) as cluster:
+                cluster.start()
+                run_load(bench, server, cluster, "open-new", etcd_benchmark, FIRST_PUTS / PUTS / bench.scale)
     with ExitStack() as stack:
         plain = {server: stack.enter_context(bench.cluster(server, MEMBERS, certificates(bench))) for server in bench.programs}
         for cluster in plain.values():
@@ -41,13 +62,14 @@ def measure(bench: Bench, rounds: int) -> None:
         with_users = {server: stack.enter_context(secured(bench, server)) for server in bench.programs}
         for cluster in (*plain.values(), *with_users.values()):
             peerbench(bench, cluster, WARM_UP_ROUNDS / bench.scale)
-        setups = (("open-benchmark", plain, etcd_benchmark), ("open-peerbench", plain, peerbench), ("auth-peerbench", with_users, peerbench))
-        for turn in range(rounds):
-            for name, clusters, load in setups:
+        setups: tuple[tuple[str, dict[str, Cluster], Load], ...] = (
+            ("open-benchmark", plain, etcd_benchmark),
+            ("open-peerbench", plain, peerbench),
+            ("auth-peerbench", with_users, peerbench),
+            ("open-list", plain, partial(peerbench, workload="list")),
+            ("open-large", plain, partial(peerbench, workload="put-100k")),
+        )
+        for name, clusters, load in setups:
+            for turn in range(rounds):
                 for server in bench.turns(turn):
-                    cluster = clusters[server]
-                    cluster.await_idle()
-                    cpu = cluster.cpu_seconds()
-                    rate, puts = load(bench, cluster, 1)
-                    cluster.await_idle()
-                    bench.note(server, MEMBERS, **{name: rate, f"{name}-cpu": (cluster.cpu_seconds() - cpu) * 1e6 / puts})
+                    run_load(bench, server, clusters[server], name, load, 1)
