@@ -6,6 +6,9 @@ import java.util.List;
 
 /** The files of one checkpoint, pinned: they stay readable until closed whatever compaction does. */
 public interface SnapshotFiles extends AutoCloseable {
+  /** The size of the messages that carry these files. The native executable maps fresh memory for each array of 128 KiB or more. */
+  int CHUNK_BYTES = 120 << 10;
+
   MvccStore.Checkpoint checkpoint();
 
   /** The manifest and the sealed segments, with their side files. */

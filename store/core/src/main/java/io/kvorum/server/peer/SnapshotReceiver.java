@@ -41,7 +41,7 @@ import java.util.stream.Stream;
 
 /**
  * Receives snapshots, one at a time: a new offer ends the transfer before it (the sender has given up, or there is a new leader). All disk work is
- * done on one thread; eight chunks at most are on their way to it.
+ * done on one thread; 16 chunks at most are on their way to it.
  *
  * <ol>
  *   <li>Offer: answer with the files that the store still needs. While an earlier snapshot is being installed, the offer is refused.
@@ -53,7 +53,7 @@ import java.util.stream.Stream;
  */
 public final class SnapshotReceiver implements AutoCloseable {
   private static final Log LOG = Log.of(SnapshotReceiver.class);
-  private static final int CHUNKS_AHEAD = 8;
+  private static final int CHUNKS_AHEAD = 16;
   private static final long CLOSE_SECONDS = 5;
   private static final String DIRECTORY_PREFIX = "incoming-";
 

@@ -59,7 +59,7 @@ import java.util.function.Consumer;
  */
 public final class SnapshotSender implements Consumer<Message>, AutoCloseable {
   private static final Log LOG = Log.of(SnapshotSender.class);
-  static final int CHUNK_BYTES = 256 << 10;
+  static final int CHUNK_BYTES = SnapshotFiles.CHUNK_BYTES;
   private static final long STALL_SECONDS = 30;
   private static final long INSTALL_SECONDS = 600;
 

@@ -57,7 +57,7 @@ final class ActiveSegment {
 
   void append(long main, int sub, byte[] encoded, int length, boolean tombstone, long lease) {
     long offset = file.put(main, sub, encoded, 0, length);
-    table.add(main, sub, offset, length, tombstone, crc(encoded, length), lease);
+    table.add(main, sub, offset, length, tombstone, crc(encoded, 0, length), lease);
   }
 
   /** Appends as many changes as fit, at least the first, with one put into the map. Returns their number. */
@@ -73,15 +73,23 @@ final class ActiveSegment {
     long offset = file.putReserved(taken.getFirst().main(), taken.getFirst().sub(), joined.array(), 0, bytes);
     for (Change change : taken) {
       int length = change.encoded().length;
-      table.add(change.main(), change.sub(), offset, length, change.delete(), crc(change.encoded(), length), change.lease());
+      table.add(change.main(), change.sub(), offset, length, change.delete(), crc(change.encoded(), 0, length), change.lease());
       offset += length;
     }
     return count;
   }
 
-  private int crc(byte[] encoded, int length) {
+  /** Appends the records of some rows with one put into the map, which must have been sized for them. */
+  void append(StreamRows rows, int from, int to, byte[] joined, int bytes) {
+    long offset = file.put(rows.main(from), rows.sub(from), joined, 0, bytes);
+    for (int i = from, at = 0; i < to; at += rows.length(i++)) {
+      table.add(rows.main(i), rows.sub(i), offset + at, rows.length(i), rows.tombstone(i), crc(joined, at, rows.length(i)), rows.lease(i));
+    }
+  }
+
+  private int crc(byte[] encoded, int offset, int length) {
     crc.reset();
-    crc.update(encoded, 0, length);
+    crc.update(encoded, offset, length);
     return (int) crc.getValue();
   }
 

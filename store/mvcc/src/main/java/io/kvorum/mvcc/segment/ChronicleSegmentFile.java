@@ -126,7 +126,7 @@ final class ChronicleSegmentFile implements AutoCloseable {
     return putReserved(main, sub, source, offset, length);
   }
 
-  /** Reserves the room that a record takes as an entry of its own, because a rewrite or a snapshot stores it that way. */
+  /** Reserves the room that a record takes as an entry of its own, because a rewrite stores it that way. */
   boolean tryReserve(int length) {
     boolean fits = budget.fits(length);
     if (fits) {

@@ -11,11 +11,14 @@ import java.util.zip.CRC32C;
 /**
  * Rebuilds one segment from its {@link RecordStream} while the bytes arrive. It checks the checksum
  * of each record and of the whole stream, and takes the segment's name from the sender's manifest.
- * It holds the rows and one record on the heap. Not thread-safe.
+ * It holds the rows and one map entry on the heap. Not thread-safe.
  */
 final class StreamDecoder implements AutoCloseable {
   /** Skips no record. */
   static final long KEEP_ALL = Long.MIN_VALUE;
+
+  /** Small records share a map entry up to this size, because a put costs more than their bytes. */
+  private static final int ENTRY_BYTES_MAX = 32 << 10;
 
   /** Creates the file for the records, once their size is known. */
   @FunctionalInterface
@@ -32,7 +35,7 @@ final class StreamDecoder implements AutoCloseable {
   private final StreamRows rows;
   private final CRC32C crc = new CRC32C();
   private Optional<ActiveSegment> target = Optional.empty();
-  private ByteBuffer record = ByteBuffer.allocate(0);
+  private ByteBuffer records = ByteBuffer.allocate(ENTRY_BYTES_MAX);
   private int position;
   private long receivedBytes;
   private long bytesToSkip;
@@ -91,26 +94,26 @@ final class StreamDecoder implements AutoCloseable {
 
   private void append(ByteBuffer data, ActiveSegment segment) throws StoreCorruptException {
     while (position < rows.count()) {
+      int end = position + 1;
       int length = rows.length(position);
-      if (length > record.capacity()) {
-        record = ByteBuffer.allocate(length);
+      while (end < rows.count() && rows.length(end) <= ENTRY_BYTES_MAX - length) {
+        length += rows.length(end++);
       }
-      if (!fill(record.limit(length), data)) {
+      if (length > records.capacity()) {
+        records = ByteBuffer.allocate(length);
+      }
+      if (!fill(records.limit(length), data)) {
         return;
       }
-      crc.update(record.array(), 0, length);
-      segment.append(
-          rows.main(position),
-          rows.sub(position),
-          record.array(),
-          length,
-          rows.tombstone(position),
-          rows.lease(position));
-      if (segment.table().crc(segment.table().count() - 1) != rows.crc(position)) {
-        throw new StoreCorruptException(origin, "checksum mismatch of record " + position);
+      crc.update(records.array(), 0, length);
+      int stored = segment.table().count();
+      segment.append(rows, position, end, records.array(), length);
+      for (; position < end; position++) {
+        if (segment.table().crc(stored++) != rows.crc(position)) {
+          throw new StoreCorruptException(origin, "checksum mismatch of record " + position);
+        }
       }
-      record.clear();
-      position++;
+      records.clear();
     }
   }
 

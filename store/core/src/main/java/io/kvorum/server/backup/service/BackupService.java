@@ -50,7 +50,7 @@ import java.util.random.RandomGenerator;
 /** kvorum.v1.Backup: frozen states of this member, read by callers that ship them somewhere. What reads files or waits runs on threads of its own, never on those of writers. */
 public final class BackupService extends BackupGrpc.BackupImplBase implements AutoCloseable {
   private static final Log LOG = Log.of(BackupService.class);
-  static final int CHUNK_BYTES = 256 << 10;
+  static final int CHUNK_BYTES = SnapshotFiles.CHUNK_BYTES;
   private static final long LOG_MESSAGE_BYTES = 1 << 20;
   private static final long SWEEP_SECONDS = 5;
 
