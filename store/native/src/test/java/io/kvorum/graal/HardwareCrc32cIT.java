@@ -33,7 +33,7 @@ class HardwareCrc32cIT {
     Crc32cLibrary.compile(directory);
     Crc32cLibrary.run(directory, "gcc", "-shared", "-o", "crc32c.so", "crc32c.o");
     Random random = new Random(1);
-    byte[] bytes = new byte[300];
+    byte[] bytes = new byte[2_200];
     random.nextBytes(bytes);
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment memory = arena.allocateFrom(JAVA_BYTE, bytes);

@@ -42,8 +42,8 @@ public final class PendingCalls implements WaitingCalls {
   private final LeadershipHistory leadership;
   private final RequestTimes times;
   private volatile boolean closed;
-  private long sweptAt;
-  private boolean sweptPending;
+  /** No waiting call began before this time, so none times out until a request limit later. */
+  private long oldestNanos;
 
   /** Written by the sweeping timer alone. */
   private volatile long timedOut;
@@ -70,7 +70,7 @@ public final class PendingCalls implements WaitingCalls {
     this.nanoTime = nanoTime;
     this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(limits.requestMillis());
     this.leadership = new LeadershipHistory(nanoTime.getAsLong(), TimeUnit.MILLISECONDS.toNanos(limits.electionMillis()));
-    this.sweptAt = counter.get();
+    this.oldestNanos = nanoTime.getAsLong();
   }
 
   /**
@@ -127,13 +127,11 @@ public final class PendingCalls implements WaitingCalls {
 
   /** Gives up what waits for longer than the request limit. Called by one timer, every few hundred milliseconds. */
   void sweep(Supplier<RaftStatus> status) {
-    long registered = counter.get();
-    if (registered == sweptAt && !sweptPending) {
+    long now = nanoTime.getAsLong();
+    if (now - oldestNanos < timeoutNanos) {
       return;
     }
-    sweptAt = registered;
-    sweptPending = false;
-    long now = nanoTime.getAsLong();
+    oldestNanos = now;
     for (int slot = 0; slot < CAPACITY; slot++) {
       Call call = slots.get(slot);
       if (call == null) {
@@ -142,8 +140,8 @@ public final class PendingCalls implements WaitingCalls {
       if (now - call.startNanos >= timeoutNanos) {
         timedOut++;
         call.givenUp(leadership.reason(call.startNanos, status.get()));
-      } else {
-        sweptPending = true;
+      } else if (call.startNanos - oldestNanos < 0) {
+        oldestNanos = call.startNanos;
       }
     }
   }
