@@ -74,4 +74,7 @@ public interface WriteTxn {
    * @return all changes in order; empty when nothing was changed (the revision then does not move), and when a listener has received them
    */
   List<Change> end();
+
+  /** As {@link ReadView#prefetch}. */
+  default void prefetch(List<Record> records, Record.Part part) {}
 }

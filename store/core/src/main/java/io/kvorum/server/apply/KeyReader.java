@@ -56,6 +56,11 @@ public interface KeyReader {
       public Record get(byte[] key) {
         return txn.get(key);
       }
+
+      @Override
+      public Iterator<Record> fetch(Iterator<Record> records, Record.Part part) {
+        return new PrefetchingIterator(records, part, batch -> txn.prefetch(batch, part));
+      }
     };
   }
 }

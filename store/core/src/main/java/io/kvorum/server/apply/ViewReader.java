@@ -4,8 +4,6 @@ import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.RangeResult;
 import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.Record;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 
@@ -16,9 +14,6 @@ import java.util.List;
  * together with the next ones. Any other reader throws {@link NotInMemoryException}.
  */
 public final class ViewReader implements KeyReader {
-  private static final int PREFETCH_RECORDS_MAX = 512;
-  private static final long PREFETCH_BYTES_MAX = 8L << 20;
-
   private final ReadView view;
   private boolean mayWait;
 
@@ -63,38 +58,14 @@ public final class ViewReader implements KeyReader {
 
   @Override
   public Iterator<Record> fetch(Iterator<Record> records, Record.Part part) {
-    return new Iterator<>() {
-      private Iterator<Record> requested = Collections.emptyIterator();
-
-      @Override
-      public boolean hasNext() {
-        return requested.hasNext() || records.hasNext();
-      }
-
-      @Override
-      public Record next() {
-        boolean wasRequested = requested.hasNext();
-        Record record = wasRequested ? requested.next() : records.next();
-        if (!wasRequested && !record.isInMemory(part)) {
-          requested = prefetch(record, records, part).listIterator(1);
-        }
-        record.load(part);
-        return record;
-      }
-    };
-  }
-
-  private List<Record> prefetch(Record first, Iterator<Record> rest, Record.Part part) {
-    if (!mayWait) {
-      throw new NotInMemoryException();
-    }
-    List<Record> batch = new ArrayList<>(List.of(first));
-    long bytes = first.length();
-    while (batch.size() < PREFETCH_RECORDS_MAX && bytes < PREFETCH_BYTES_MAX && rest.hasNext()) {
-      batch.add(rest.next());
-      bytes += batch.getLast().length();
-    }
-    view.prefetch(batch, part);
-    return batch;
+    return new PrefetchingIterator(
+        records,
+        part,
+        batch -> {
+          if (!mayWait) {
+            throw new NotInMemoryException();
+          }
+          view.prefetch(batch, part);
+        });
   }
 }

@@ -313,7 +313,7 @@ public final class KvService {
    */
   private void prepare(Caller caller, TxnRequest write, StreamObserver<?> observer, Runnable propose, boolean onDisk) {
     boolean large = WriteResponseCheck.isNeeded(write);
-    if ((large || WriteResponseCheck.readsFewValues(write)) && access.readTxn(caller, write) == null) {
+    if ((large || WriteResponseCheck.readsValues(write)) && access.readTxn(caller, write) == null) {
       try (ReadView view = store.view()) {
         WriteResponseCheck.run(new ViewReader(view, onDisk), write, large ? responses.totalBytes() : Long.MAX_VALUE, responses);
       } catch (NotInMemoryException cold) {

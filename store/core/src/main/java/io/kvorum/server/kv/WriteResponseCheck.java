@@ -11,6 +11,7 @@ import io.kvorum.server.apply.Selection;
 import io.kvorum.server.apply.TxnPath;
 import io.kvorum.server.apply.ViewReader;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Measures the response to a write before the write is proposed, so that a write whose response
@@ -29,14 +30,18 @@ final class WriteResponseCheck {
   }
 
   /**
-   * Whether the transaction reads the values of single keys when it is applied. Running the check
-   * first brings them into the page cache, so that the Raft thread does not wait for the disk.
+   * Whether the transaction may read values when it is applied. Running the check first brings them
+   * into the page cache, so that the Raft thread does not wait for the disk.
    */
-  static boolean readsFewValues(TxnRequest txn) {
-    return (mostPairs(txn) > 0
-            || txn.getCompareList().stream()
-                .anyMatch(compare -> compare.getTarget() == CompareTarget.VALUE))
-        && TxnKind.isSmall(txn);
+  static boolean readsValues(TxnRequest txn) {
+    return mostPairs(txn) > 0 || comparesValues(txn);
+  }
+
+  private static boolean comparesValues(TxnRequest txn) {
+    return txn.getCompareList().stream()
+            .anyMatch(compare -> compare.getTarget() == CompareTarget.VALUE)
+        || Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())
+            .anyMatch(op -> op.hasRequestTxn() && comparesValues(op.getRequestTxn()));
   }
 
   private static long mostPairs(TxnRequest txn) {

@@ -133,6 +133,26 @@ class ColdReadsTest {
   }
 
   @Test
+  void aWriteAlsoLoadsTheValuesOfRangesAndNestedComparisons() {
+    RequestOp write = RequestOp.newBuilder().setRequestPut(put(0)).build();
+    Compare.Builder hundred =
+        valueOf(1)
+            .setKey(key(100))
+            .setRangeEnd(key(200))
+            .setResult(Compare.CompareResult.NOT_EQUAL);
+    server.kv().txn(TxnRequest.newBuilder().addCompare(hundred).addSuccess(write).build());
+    server.kv().txn(txn(list().setKey(key(300)).setLimit(2).build()).addSuccess(write).build());
+    TxnRequest.Builder nested = TxnRequest.newBuilder().addCompare(valueOf(400)).addSuccess(write);
+    server
+        .kv()
+        .txn(
+            TxnRequest.newBuilder()
+                .addSuccess(RequestOp.newBuilder().setRequestTxn(nested))
+                .build());
+    assertThat(cold.diskReadThreads).hasSize(103).containsOnly(KvServer.DISK_READER);
+  }
+
+  @Test
   void onlyTheValuesOfTheResponseAreRead() {
     server.kv().range(list().setKeysOnly(true).build());
     server.kv().range(list().setCountOnly(true).build());

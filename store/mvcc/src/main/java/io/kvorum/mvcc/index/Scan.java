@@ -64,7 +64,7 @@ public final class Scan {
     return leaf.keyAt(position);
   }
 
-  /** Returns the current key when asked, even after the scan has moved on. The index must not change meanwhile. */
+  /** Returns the current key when asked, even after the scan has moved on or the index has changed, because leaves are immutable. */
   public Supplier<byte[]> deferredKey() {
     Leaf current = leaf;
     int slot = position;

@@ -30,7 +30,7 @@ final class PinnedView implements ReadView {
     this.work = work;
     this.view = view;
     this.onClose = onClose;
-    this.reader = Reader.ofPublished(view.index(), view.log()::findPut);
+    this.reader = new Reader(view.index(), view.log()::findPut);
   }
 
   @Override

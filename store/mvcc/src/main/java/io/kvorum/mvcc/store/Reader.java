@@ -28,22 +28,10 @@ final class Reader {
 
   private final IndexView index;
   private final Records records;
-  private final boolean published;
 
-  /** For the index of a running transaction, whose nodes change in place. */
   Reader(IndexView index, Records records) {
-    this(index, records, false);
-  }
-
-  private Reader(IndexView index, Records records, boolean published) {
     this.index = index;
     this.records = records;
-    this.published = published;
-  }
-
-  /** The nodes of a published index never change, so its records can take their keys from it later. */
-  static Reader ofPublished(IndexView index, Records records) {
-    return new Reader(index, records, true);
   }
 
   /**
@@ -117,7 +105,7 @@ final class Reader {
   }
 
   private Record existing(RevisionCursor at, Scan scan) {
-    return published ? existing(at).withKey(scan.deferredKey()) : existing(at);
+    return existing(at).withKey(scan.deferredKey());
   }
 
   private Record existing(RevisionCursor at) {

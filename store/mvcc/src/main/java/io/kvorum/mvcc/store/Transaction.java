@@ -10,6 +10,7 @@ import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.mvcc.index.KeyIndex;
 import io.kvorum.mvcc.index.RevisionCursor;
 import io.kvorum.mvcc.index.Scan;
+import io.kvorum.mvcc.segment.Prefetcher;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -238,6 +239,11 @@ final class Transaction implements WriteTxn {
   public Iterator<Record> scan(byte[] key, byte[] end, long revision) {
     checkOpen();
     return reader().scan(KeyRange.of(key, end), resolve(revision));
+  }
+
+  @Override
+  public void prefetch(List<Record> wanted, Record.Part part) {
+    Prefetcher.prefetch(wanted, part);
   }
 
   private long resolve(long revision) {

@@ -105,6 +105,7 @@ class LazyReadsTest {
       Change put = txn.put(key(5), new byte[1], 0);
       assertThat(List.of(put.createRevision(), put.version(), put.previousLease()))
           .containsExactly(7L, 3L, 5L);
+      assertThat(txn.range(ALL).records().getLast().key()).isEqualTo(key(KEYS - 1));
       assertThat(txn.deleteRange(key(6), new byte[1])).isEqualTo(KEYS - 6);
       assertThat(txn.end().getLast().previousLease()).isEqualTo(KEYS - 1);
       assertThat(store.damage()).isEmpty();
