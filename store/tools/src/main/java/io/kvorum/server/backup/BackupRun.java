@@ -93,7 +93,7 @@ final class BackupRun {
         source = sources.best(readBefore());
         return run(source);
       } catch (Source.LostException lost) {
-        if (attempt == ATTEMPTS_MAX) {
+        if (attempt >= ATTEMPTS_MAX) {
           throw new BackupException(Reason.SOURCE_UNAVAILABLE, lost.getMessage(), lost);
         }
         settings.err.println("backup: " + lost.getMessage() + "; trying again");
@@ -104,7 +104,8 @@ final class BackupRun {
           continue;
         }
         failed(source);
-        if (gap.reason() != Reason.DELTA_GAP || source == null || !sources.others()) {
+        boolean ofThisMember = gap.reason() == Reason.DELTA_GAP || gap.reason() == Reason.SOURCE_UNAVAILABLE;
+        if (!ofThisMember || source == null || !sources.others()) {
           throw gap;
         }
         settings.err.println("backup: " + gap.getMessage() + "; trying another member");

@@ -3,6 +3,7 @@ package io.kvorum.server.backup;
 import io.kvorum.client.Address;
 import io.kvorum.client.Cluster;
 import io.kvorum.client.ConnectionLimits;
+import io.kvorum.protocol.etcdserverpb.AlarmType;
 import io.kvorum.protocol.v1.DescribeResponse;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.cluster.MemberIds;
@@ -36,16 +37,21 @@ final class Sources {
   private record Candidate(Source source, DescribeResponse facts) {}
 
   /**
-   * Followers, leader, learners; within them the one that was read before when it lags little, then the one that has applied most.
+   * Followers, leader, learners; within them the one that was read before when it lags little, then the one that has applied most. A member with a CORRUPT alarm is last.
    *
    * @param newest the highest index that any of them has applied
    * @param before id of the member that was read before, hexadecimal; empty for none
    */
   static Comparator<DescribeResponse> bestFirst(long newest, String before) {
-    return Comparator.comparing(DescribeResponse::getIsLearner)
+    return Comparator.comparing(Sources::isCorrupt)
+        .thenComparing(DescribeResponse::getIsLearner)
         .thenComparing(Sources::leads)
         .thenComparing(facts -> !(MemberIds.hex(facts.getHeader().getMemberId()).equals(before) && newest - facts.getAppliedIndex() <= LITTLE_ENTRIES))
         .thenComparing(DescribeResponse::getAppliedIndex, Comparator.reverseOrder());
+  }
+
+  private static boolean isCorrupt(DescribeResponse facts) {
+    return facts.getAlarmsList().stream().anyMatch(alarm -> alarm.getAlarm() == AlarmType.CORRUPT && alarm.getMemberID() == facts.getHeader().getMemberId());
   }
 
   private static boolean leads(DescribeResponse facts) {

@@ -87,6 +87,22 @@ class LargeBackupTest {
         });
   }
 
+  @Test
+  void aBackupContinuesWithAnotherMemberIfOneCannotReadItsFiles() throws IOException {
+    AtomicInteger chunks = new AtomicInteger();
+    Consumer<Object> firstFails =
+        response -> {
+          if (response instanceof BackupSegmentChunk && chunks.getAndIncrement() == 0) {
+            throw Status.UNKNOWN.withDescription("checksum mismatch").asRuntimeException();
+          }
+        };
+    try (BackupProxy one = new BackupProxy(member.channel, firstFails);
+        BackupProxy other = new BackupProxy(member.channel, firstFails)) {
+      backup(0, one.url() + "," + other.url(), "full", "full");
+    }
+    world.run(0, "verify", "--id=full", "--scratch=" + temp);
+  }
+
   /** A member ends a stream that is not read for two minutes, as during a slow upload. */
   @Test
   void aLogStreamThatKeepsEndingIsResumedWithoutFreezingAgain() throws IOException {

@@ -2,6 +2,8 @@ package io.kvorum.server.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.protocol.etcdserverpb.AlarmMember;
+import io.kvorum.protocol.etcdserverpb.AlarmType;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.v1.DescribeResponse;
 import io.kvorum.server.cluster.MemberIds;
@@ -29,5 +31,16 @@ class SourcesTest {
     assertThat(Stream.of(near, before).sorted(Sources.bestFirst(99_500, MemberIds.hex(3)))).containsExactly(before, near);
     assertThat(Stream.of(near, before).sorted(Sources.bestFirst(99_501, MemberIds.hex(3)))).containsExactly(near, before);
     assertThat(Stream.of(near, before).sorted(Sources.bestFirst(99_500, MemberIds.hex(1)))).as("now the leader").containsExactly(near, before);
+  }
+
+  @Test
+  void a_member_with_a_corrupt_alarm_comes_last() {
+    AlarmMember alarm = AlarmMember.newBuilder().setMemberID(2).setAlarm(AlarmType.CORRUPT).build();
+    assertThat(
+            Stream.of(member("damaged", 2, 100, false), member("leader", 1, 100, false))
+                .map(facts -> facts.toBuilder().addAlarms(alarm).build())
+                .sorted(Sources.bestFirst(100, MemberIds.hex(2)))
+                .map(DescribeResponse::getName))
+        .containsExactly("leader", "damaged");
   }
 }
