@@ -182,6 +182,9 @@ public final class Server implements AutoCloseable {
     try {
       HaltingFailPoint failPoint = HaltingFailPoint.of(System.getenv(HaltingFailPoint.VARIABLE));
       new EtcdConversion(config, urls -> requireNoEtcd(config, urls), path -> path.toFile().getUsableSpace(), failPoint, progress).runIfNeeded();
+      if (!config.cluster().existing()) {
+        StagedDirectory.requireNoUnfinished(config.dataDir());
+      }
       DataDirectory directory = DataDirectory.open(config.dataDir(), config.walDir());
       for (String name : directory.strangers()) {
         LOG.warn("found invalid file under data directory", "filename", name, "data-dir", config.dataDir().toString());

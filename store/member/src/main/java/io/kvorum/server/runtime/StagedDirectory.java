@@ -47,7 +47,7 @@ public final class StagedDirectory implements AutoCloseable {
     if (Files.exists(whole) && !(Files.isDirectory(whole) && DataDirectory.isEmpty(whole, SUFFIX))) {
       throw new DataDirectory.RefusedException("data-dir " + target + " is not empty");
     }
-    Path beside = whole.resolveSibling(whole.getFileName() + SUFFIX);
+    Path beside = beside(whole);
     Path inside = whole.resolve(SUFFIX);
     for (Path left : List.of(beside, inside)) {
       if (Files.exists(left)) {
@@ -59,6 +59,21 @@ public final class StagedDirectory implements AutoCloseable {
     StagedDirectory staged = new StagedDirectory(whole, staging);
     staged.open();
     return staged;
+  }
+
+  /** Refuses to start a new, empty cluster in a directory that a restore or an import was meant to fill. */
+  static void requireNoUnfinished(Path target) throws DataDirectory.RefusedException {
+    Path whole = target.toAbsolutePath().normalize();
+    for (Path left : List.of(beside(whole), whole.resolve(SUFFIX))) {
+      if (Files.exists(left) && !DataDirectory.isMember(whole)) {
+        throw new DataDirectory.RefusedException(
+            "a restore or import into " + target + " has not finished, so this member would start empty; run that command again, or delete " + left + " to start without its data");
+      }
+    }
+  }
+
+  private static Path beside(Path whole) {
+    return whole.resolveSibling(whole.getFileName() + SUFFIX);
   }
 
   private synchronized void open() throws IOException, DataDirectory.RefusedException {
