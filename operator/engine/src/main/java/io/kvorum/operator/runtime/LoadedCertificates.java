@@ -40,6 +40,10 @@ record LoadedCertificates(Plane plane, List<StoreState.MemberAnswer> answers, Li
     return plane == Plane.PEER || !cas(answer).isEmpty();
   }
 
+  boolean anyMayVerify() {
+    return firstWithout(member -> !verifies(member)).isPresent();
+  }
+
   boolean trusts(StoreState.MemberAnswer answer, Bundle cas) {
     return !verifies(answer) || cas(answer).containsAll(cas.fingerprints());
   }

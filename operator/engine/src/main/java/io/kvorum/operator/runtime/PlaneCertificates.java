@@ -24,6 +24,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Reads the source of one plane's certificates, and writes what {@link TrustChange} decides. Not
@@ -90,13 +91,42 @@ final class PlaneCertificates {
     }
     holders.forEach(
         holder ->
-            RefusedException.tolerate(() -> mounted.write(holder, source.pair(holder), state)));
+            RefusedException.tolerate(
+                () ->
+                    mounted.write(
+                        holder,
+                        source
+                            .pair(holder)
+                            .filter(pair -> !locksOut(holder, pair, parties, state, now)),
+                        state)));
     if (plane == Plane.CLIENT && !state.trusted().isEmpty()) {
       ConfigMap published = Secrets.trust(cluster, state.trusted().pem());
       published.getMetadata().setOwnerReferences(List.of(Owners.controlledBy(cluster)));
       RefusedException.tolerate(() -> secrets.store().apply(published));
     }
     return result.progress();
+  }
+
+  /**
+   * Without mTLS, the source may have a certificate for servers only. A member demands a client
+   * certificate until it restarts, so the operator and its Jobs keep theirs that long.
+   */
+  private static boolean locksOut(
+      CertificateHolder holder,
+      KeyPairPem offered,
+      TrustChange.Parties parties,
+      TrustState state,
+      Instant now) {
+    Predicate<KeyPairPem> accepted =
+        pair ->
+            CertificateHolder.rejection(pair.certificate(), state.trusted(), Purpose.CLIENT, now)
+                .isEmpty();
+    KeyPairPem present = parties.mounted().pair(holder);
+    return !holder.isMember()
+        && !offered.equals(present)
+        && parties.members().anyMayVerify()
+        && !accepted.test(offered)
+        && accepted.test(present);
   }
 
   private CertificateOffer offer(
@@ -148,10 +178,7 @@ final class PlaneCertificates {
             .filter(ca -> before.trusted().containsAll(Bundle.parse(ca.signer().certificate())))
             .isPresent()
         && (tls(cluster).clientAuth() == TlsSpec.ClientAuth.REQUIRED
-            || parties
-                .members()
-                .firstWithout(member -> !parties.members().verifies(member))
-                .isPresent())
+            || parties.members().anyMayVerify())
         && parties.clients().exist();
   }
 

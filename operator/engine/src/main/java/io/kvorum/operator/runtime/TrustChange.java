@@ -180,7 +180,7 @@ final class TrustChange {
   private void retire(Bundle wanted) {
     phase = Phase.REISSUE_LEAVES;
     Optional<String> missing = withOldCertificate().map(who -> who + " to get its new certificate");
-    if (missing.isEmpty() && clientPlane && !required) {
+    if (clientPlane && !required && members.answers().stream().anyMatch(members::verifies)) {
       missing =
           members
               .firstWithout(member -> !members.verifies(member))

@@ -111,6 +111,12 @@ final class ModelSecrets implements SecretStore {
         Map.of());
   }
 
+  void giveForServersOnly(String name, String ca) {
+    give(name, ca);
+    KeyPairPem pair = ServerCertificates.restrict(Secrets.pair(secrets.get(name)), signers.get(ca));
+    put(name, pair, ca(ca).certificate(), Map.of());
+  }
+
   Secret sign(String name, String ca, Leaf leaf, Map<String, String> labels) {
     String trusted = ca(ca).certificate();
     return put(

@@ -79,6 +79,7 @@ final class ModelTrust {
   private final Map<String, Member> members = new TreeMap<>();
   private final Map<String, Mount> clients = new TreeMap<>();
   private final Map<TlsFiles, Boolean> verified = new HashMap<>();
+  private final Map<String, Boolean> forClients = new HashMap<>();
 
   ModelTrust(ModelWorld world) {
     this.world = world;
@@ -182,6 +183,11 @@ final class ModelTrust {
           accepts(client, files, name, member.client.files);
           if (member.demandsCertificates && !client.equals(Names.trust("c"))) {
             accepts(name, member.client.files, client, files);
+            assertThat(
+                    forClients.computeIfAbsent(
+                        files.certificate, ServerCertificates::allowsClients))
+                .as("%s accepts the key usage of %s at %s", name, client, world.now)
+                .isTrue();
           }
         });
   }

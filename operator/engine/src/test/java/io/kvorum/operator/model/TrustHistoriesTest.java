@@ -277,6 +277,22 @@ class TrustHistoriesTest {
     cluster.settle();
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {MANAGED, SECRET})
+  void theOperatorKeepsItsClientCertificateWhileAMemberDemandsOne(String from) {
+    TlsCluster cluster = new TlsCluster(SEED, "{client: {" + from + ", clientAuth: Required}}");
+    cluster.history.spec("update", Map.of("strategy", "Manual"));
+    cluster.api.giveForServersOnly("b", "a");
+    cluster.change("{client: {" + OTHER_SECRET + "}}");
+    cluster.passes(30);
+    if (from.equals(MANAGED)) {
+      assertThat(cluster.condition("CertificatesValid").message())
+          .contains("to restart with the new clientAuth");
+    }
+    cluster.history.spec("update", Map.of());
+    cluster.settle();
+  }
+
   @Test
   void membersJoinWhileTheIssuerIsMissing() {
     TlsCluster cluster = new TlsCluster(SEED, "{}");
