@@ -72,7 +72,11 @@ final class ChangeRules {
   /** Older images would fail on these fields, or ignore them. No earlier release accepted them. */
   private static void needVersion04(JSONSchemaProps spec) {
     List<String> used = new ArrayList<>();
-    for (String place : List.of("self.backup.destination", "self.bootstrap.recovery.source")) {
+    for (String place :
+        List.of(
+            "self.backup.destination",
+            "self.bootstrap.recovery.source",
+            "self.bootstrap.etcdSnapshot.source")) {
       for (String field : List.of("azure", "s3.serverSideEncryption", "s3.kmsKeyID")) {
         used.add(has(place + "." + field));
       }

@@ -79,6 +79,8 @@ class BackupKindsIT extends ApiServerFixture {
         "backup: {destination: {s3: {bucket: safe, kmsKeyID: key}}}",
         "backup: {destination: {s3: {bucket: safe, serverSideEncryption: AES256}}}",
         "backup: {compress: true, destination: {s3: {bucket: safe}}}",
+        "bootstrap: {etcdSnapshot: {location: 'azblob://safe/etcd.db', source: {azure: {account: shop, container: safe}}}}",
+        "bootstrap: {etcdSnapshot: {location: 's3://safe/etcd.db', source: {s3: {bucket: safe, kmsKeyID: key}}}}",
         "bootstrap: {recovery: {location: 's3://safe/p', asOf: '2026-01-02T03:04:05Z'}}")) {
       String name = fresh();
       refused("KvorumCluster", name, "version: 0.1.0, storage: {size: 1Gi}, " + field, "need version 0.4.0 or later");
