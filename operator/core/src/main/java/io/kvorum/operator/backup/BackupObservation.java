@@ -17,13 +17,15 @@ import java.util.Optional;
  * @param namespaceEnds the namespace is being deleted: no Job can be made any more
  * @param strayJobs names of Jobs that were made for an earlier backup of this name, for example those that Velero restored, or that wait with an old pod template
  * @param orphaned the backup was deleted with {@code --cascade=orphan}
+ * @param restores the kind and name of each unfinished restore that names this backup; read only while the backup is being deleted
  */
 public record BackupObservation(
     Instant at, KvorumBackup backup, Optional<KvorumCluster> cluster, List<KvorumBackup> backups, List<JobState> jobs, boolean namespaceEnds,
-    List<String> strayJobs, boolean orphaned) {
+    List<String> strayJobs, boolean orphaned, List<String> restores) {
   public BackupObservation {
     backups = List.copyOf(backups);
     jobs = List.copyOf(jobs);
     strayJobs = List.copyOf(strayJobs);
+    restores = List.copyOf(restores);
   }
 }

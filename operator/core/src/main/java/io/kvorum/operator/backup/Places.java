@@ -1,5 +1,6 @@
 package io.kvorum.operator.backup;
 
+import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.crd.BackupSpec;
 import io.kvorum.operator.crd.BackupSpec.Destination;
 import io.kvorum.operator.crd.BootstrapSpec.EtcdSnapshot;
@@ -132,6 +133,9 @@ public final class Places {
     KvorumBackupStatus status = backup.get().known();
     if (status.phase() == KvorumBackupStatus.Phase.FAILED) {
       return Found.problem("KvorumBackup " + name + " has failed: " + status.message());
+    }
+    if (backup.get().isMarkedForDeletion() && Removal.deletesData(status, Condition.Status.TRUE)) {
+      return Found.problem("KvorumBackup " + name + " is being deleted with its data; choose another backup");
     }
     if (status.artefact() == null || status.destination() == null) {
       return Found.problem("KvorumBackup " + name + " is not completed yet");

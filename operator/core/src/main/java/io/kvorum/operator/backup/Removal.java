@@ -28,6 +28,10 @@ final class Removal {
   void plan() {
     pass.requeue = Pass.WATCHING;
     KvorumBackupStatusBuilder status = pass.status;
+    if (neededByRestore()) {
+      status.message("the deletion waits for " + pass.seen.restores().getFirst() + ", which restores this backup");
+      return;
+    }
     // A run that was cut off may have published what nobody has read yet.
     boolean nothing = status.destination() == null || (status.artefact() == null && status.phase() != Phase.RUNNING);
     if (pass.seen.backup().getSpec().deletionPolicy() == DeletionPolicy.RETAIN || nothing) {
@@ -70,6 +74,12 @@ final class Removal {
     } else if (pass.rested()) {
       pass.start(Kind.DELETE);
     }
+  }
+
+  /** A restore finds the data through this object, so it stays with either policy. Once the deletion of the data is decided, {@link Places} refuses restores. */
+  private boolean neededByRestore() {
+    KvorumBackupStatus status = pass.status.build();
+    return !pass.seen.restores().isEmpty() && status.usable() && !pass.seen.namespaceEnds() && !deletesData(status, Condition.Status.TRUE);
   }
 
   /** The condition DeletesData has this value. */

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.operator.desired.BackupJob.Kind;
 import io.kvorum.operator.event.EventReason;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** What becomes of an artefact when its object is deleted. */
@@ -46,6 +48,35 @@ class RemovalTest {
     world.fail("f", "NotFound");
     world.pass("f");
     assertThat(world.removed).as("what is gone already is gone").containsExactly("d", "f");
+  }
+
+  @Test
+  void noRestoreBeginsFromDataThatIsBeingDeleted() {
+    world.backup("x", Map.of("deletionPolicy", "Delete"));
+    world.complete("x", "full", 42, "");
+    world.delete("x");
+    world.pass("x");
+    assertThat(restoreFrom("x").problem()).contains("is being deleted");
+  }
+
+  @Test
+  void aRestoreKeepsItsBackupAndTheChainBelowIt() {
+    world.backup("f", Map.of("deletionPolicy", "Delete"));
+    world.complete("f", "full", 10, "");
+    world.backup("d", Map.of("type", "Delta"));
+    world.complete("d", "delta", 20, "f");
+    world.delete("f");
+    world.delete("d");
+    assertThat(world.pass("f").action()).isEmpty();
+    world.restores.add("KvorumOperation back");
+    assertThat(world.pass("d").action()).isEmpty();
+    assertThat(restoreFrom("d").restore()).isPresent();
+    world.namespaceEnds = true;
+    assertThat(world.pass("d").action()).contains(new BackupAction.Release());
+  }
+
+  private Places.Found restoreFrom(String backup) {
+    return Places.of(backup, Optional.empty(), Optional.empty(), List.copyOf(world.backups.values()), 0, false);
   }
 
   @Test

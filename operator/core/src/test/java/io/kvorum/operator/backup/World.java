@@ -34,6 +34,7 @@ final class World {
   final List<PlannedEvent> events = new ArrayList<>();
   final List<String> removed = new ArrayList<>();
   final List<String> strayJobs = new ArrayList<>();
+  final List<String> restores = new ArrayList<>();
   final List<String> orphaned = new ArrayList<>();
 
   /** What the Jobs that list the repository print. They end at once and are not among {@link #actions}; with null, they are like other Jobs. */
@@ -141,7 +142,7 @@ final class World {
   BackupObservation observe(String name) {
     return new BackupObservation(
         now, backups.get(name), clusterExists ? Optional.of(cluster) : Optional.empty(), List.copyOf(backups.values()),
-        List.copyOf(jobs.getOrDefault(name, Map.of()).values()), namespaceEnds, List.copyOf(strayJobs), orphaned.contains(name));
+        List.copyOf(jobs.getOrDefault(name, Map.of()).values()), namespaceEnds, List.copyOf(strayJobs), orphaned.contains(name), restores);
   }
 
   /** One pass over a schedule; @param crash the operator dies between the action and the status */

@@ -11,10 +11,12 @@ import io.fabric8.kubernetes.client.RequestConfig;
 import io.fabric8.kubernetes.client.RequestConfigBuilder;
 import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.KvorumBackupScheduleStatus;
+import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.backup.BackupAction;
 import io.kvorum.operator.backup.BackupObservation;
 import io.kvorum.operator.backup.Chains;
 import io.kvorum.operator.backup.JobState;
+import io.kvorum.operator.backup.PendingRestores;
 import io.kvorum.operator.backup.ScheduleObservation;
 import io.kvorum.operator.backup.StoredStatus;
 import io.kvorum.operator.crd.KvorumBackup;
@@ -82,7 +84,16 @@ public final class BackupRuntime {
         found.stream().filter(job -> isStray(backup, job) || waitsWithOldSpec(job, jobs, cluster)).map(job -> job.getMetadata().getName()).toList();
     return new BackupObservation(
         clock.instant(), backup, cluster, caches.backups(namespace), jobs, deleting && BackupObjects.namespaceEnds(client, namespace),
-        stray, deleting && markers.isOrphaned(backup));
+        stray, deleting && markers.isOrphaned(backup), deleting ? restores(backup) : List.of());
+  }
+
+  /** Reads from the API server, because a cache could miss a restore that was requested just before the deletion. */
+  private List<String> restores(KvorumBackup backup) {
+    String namespace = backup.getMetadata().getNamespace();
+    return PendingRestores.of(
+        backup.getMetadata().getName(),
+        client.resources(KvorumCluster.class).inNamespace(namespace).list().getItems(),
+        client.resources(KvorumOperation.class).inNamespace(namespace).list().getItems());
   }
 
   /** A Job's pod template is immutable, so a correction of the cluster's spec reaches only a new Job. */

@@ -15,6 +15,8 @@ import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.api.Api;
 import io.kvorum.operator.backup.BackupAction;
 import io.kvorum.operator.backup.BackupObservation;
+import io.kvorum.operator.backup.BackupPlan;
+import io.kvorum.operator.backup.BackupPlanner;
 import io.kvorum.operator.backup.JobResult;
 import io.kvorum.operator.backup.JobState;
 import io.kvorum.operator.backup.StoredStatus;
@@ -36,6 +38,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Backups on a real API server whose Job controller runs, without nodes: the test plays the kubelet. */
@@ -176,6 +179,25 @@ class BackupRuntimeIT extends ApiServerFixture {
     assertThat(seen.orphaned()).isEqualTo(cascade == DeletionPropagation.ORPHAN);
     backups.execute(new BackupAction.Release(), seen);
     assertThat(client.apps().controllerRevisions().inNamespace(namespace).list().getItems()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource(delimiter = '|', textBlock = """
+      KvorumOperation | clusterRef: kv, restoreInPlace: {backupRef: nightly, acknowledgeDataLoss: true}   | {"phase": "Succeeded"}
+      KvorumCluster   | version: 0.1.0, storage: {size: 1Gi}, bootstrap: {recovery: {backupRef: nightly}} | {"clusterID": "c1"}
+      """)
+  void aDeletionWaitsForTheRestoreThatNamesTheBackup(String kind, String spec, String finished) {
+    backups.write(read(), Serialization.unmarshal("phase: Completed\nartefact: {id: i}\n" + S3, KvorumBackupStatus.class));
+    var restore = client.resource("apiVersion: kvorum.io/v1alpha1\nkind: %s\nmetadata: {name: back}\nspec: {%s}".formatted(kind, spec)).inNamespace(namespace);
+    restore.create();
+    client.resource(read()).delete();
+
+    BackupPlan waiting = new BackupPlanner().plan(backups.observe(read()));
+    assertThat(waiting.action()).isEmpty();
+    assertThat(waiting.status().message()).contains(kind + " back");
+
+    restore.subresource("status").patch(PatchContext.of(PatchType.JSON_MERGE), "{\"status\": " + finished + "}");
+    assertThat(new BackupPlanner().plan(backups.observe(read())).action()).containsInstanceOf(BackupAction.CreateJob.class);
   }
 
   /** It orphans only the dependents that it knows. Once it has deleted a later one whose owner does not exist, it knows the earlier ones. */
