@@ -66,6 +66,10 @@ final class Applier {
         return;
       }
     }
+    if (before != null) {
+      // If this write fails, a revert must be written too: that clears the refusal, or undoes a write whose response was lost.
+      applied.put(RefusalTracker.name(wanted), new Applied("", before.at, before.metadata, before.content, before.checked));
+    }
     HasMetadata written;
     try {
       written = write(wanted, Optional.ofNullable(before).map(Applied::metadata));

@@ -4,6 +4,7 @@ import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.networking.v1.NetworkPolicy;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -65,7 +66,7 @@ final class BaseObjects {
 
   /** @param certificates a text, by member, that changes with its certificate files; empty without any */
   void apply(KvorumCluster cluster, List<KvorumMember> members, List<Pod> pods, Set<String> outdated, UnaryOperator<String> certificates) {
-    Services.all(cluster).forEach(service -> want(owned(service, cluster)));
+    Services.all(cluster).forEach(service -> wantService(owned(service, cluster)));
     if (cluster.getSpec().services().external() == null) {
       remove(owned(Services.external(cluster), cluster));
     }
@@ -236,5 +237,26 @@ final class BaseObjects {
   static <T extends HasMetadata> T owned(T object, KvorumCluster cluster) {
     object.getMetadata().setOwnerReferences(List.of(Owners.controlledBy(cluster)));
     return object;
+  }
+
+  private void wantService(Service service) {
+    removed.remove(RefusalTracker.name(service));
+    try {
+      applier.apply(service);
+    } catch (RefusedException e) {
+      if (!e.refusal().missing() && e.refusal().message().contains("ipFamilies")) {
+        explainIpFamily(service);
+      }
+    }
+  }
+
+  /** The CRD cannot know which family Kubernetes has chosen, and the API server's message blames the cluster IP. */
+  private void explainIpFamily(Service wanted) {
+    List<String> families = wanted.getSpec().getIpFamilies();
+    Optional.ofNullable(client.resource(wanted).get())
+        .flatMap(found -> found.getSpec().getIpFamilies().stream().findFirst())
+        .filter(first -> !families.isEmpty() && !first.equals(families.getFirst()))
+        .map(first -> "Kubernetes cannot change the first IP family of a Service; put " + first + " first in ipFamilies, or remove that field")
+        .ifPresent(why -> refusals.note(new Refusal(RefusalTracker.name(wanted), false, EventReason.OBJECT_REFUSED, why)));
   }
 }

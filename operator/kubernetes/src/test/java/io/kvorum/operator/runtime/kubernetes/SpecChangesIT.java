@@ -222,6 +222,24 @@ class SpecChangesIT extends ApiServerFixture {
     assertThat(service("external").getSpec().getClusterIP()).isEqualTo(address).contains(":");
   }
 
+  @Test
+  void aRejectedIpFamilyIsExplained() {
+    external("type: ClusterIP");
+    edit("services: {client: {ipFamilies: [IPv6]}, external: {ipFamilies: [IPv6]}}");
+    assertThat(runtime.refusals())
+        .hasSize(2)
+        .allSatisfy(refusal -> assertThat(refusal.text()).contains("put IPv4 first in ipFamilies"));
+  }
+
+  @Test
+  void aRevertClearsTheRejectionOfAService() {
+    external("type: ClusterIP");
+    edit("services: {external: {ipFamilies: [IPv6]}}");
+    assertThat(runtime.refusals()).hasSize(1);
+    edit("services: {external: {type: ClusterIP}}");
+    assertThat(runtime.refusals()).isEmpty();
+  }
+
   /**
    * Sets the fields of the external Service, checks that it has no others, and returns its spec.
    */
