@@ -31,6 +31,8 @@ var scenarios = []scenario{
 	{name: "native", nodes: 1, run: native, needs: "install"},
 	{name: "certificates", nodes: 1, run: certificates, needs: "install"},
 	{name: "change-ca", nodes: 1, run: changeCA, needs: "install-operator", alone: true},
+	{name: "change-ca-interrupted", nodes: 3, run: changeCAInterrupted, needs: "install-operator", alone: true},
+	{name: "mtls-with-a-secret", nodes: 1, run: mtlsWithASecret, needs: "install-operator"},
 	{name: "cert-manager", nodes: 1, run: certManager, needs: "install-operator", alone: true},
 	{name: "connect-an-application", nodes: 1, run: connectAnApplication, needs: "install-operator"},
 	{name: "collect-a-support-bundle", nodes: 1, run: collectASupportBundle, needs: "install-operator"},

@@ -56,7 +56,7 @@ func changeCA(w *world) error {
 		return err
 	}
 	return t.withoutLockout(2,
-		t.giveSecret("ec -pkeyopt ec_paramgen_curve:P-256"),
+		t.giveSecret(ellipticKey),
 		t.use(secretSource), t.reports("CertificatesValid", "ReissueLeaves"), t.clientsSee("given"),
 		t.use(managedSource), t.settlesOnManaged,
 		t.use(secretSource), t.reports("CertificatesValid", "TrustBoth"), t.killOperator, t.settlesOn("given", 1),
@@ -215,7 +215,7 @@ func (t trustCluster) settles(client, peer, key string, clientCAs int) error {
 }
 
 // giveSecret writes the Secret "given" with a certificate from a new CA. Its key has OpenSSL's traditional format.
-func (t trustCluster) giveSecret(algorithm string) func() error {
+func (t trustCluster) giveSecret(algorithm string, extensions ...string) func() error {
 	return func() error {
 		dir, err := os.MkdirTemp("", "trust")
 		if err != nil {
@@ -224,9 +224,10 @@ func (t trustCluster) giveSecret(algorithm string) func() error {
 		defer os.RemoveAll(dir)
 		request := "req -x509 -nodes -days 90 -newkey " + algorithm
 		names := fmt.Sprintf("DNS:*.%[1]s-peer.%[2]s.svc,DNS:*.%[1]s-peer.%[2]s.svc.cluster.local,DNS:%[1]s-client.%[2]s.svc", t.name, t.namespace)
+		added := strings.Join(append([]string{"basicConstraints=CA:FALSE", "subjectAltName=" + names}, extensions...), " -addext ")
 		for _, args := range []string{
 			request + " -subj /CN=company -keyout ca.key -out ca.crt",
-			request + " -subj /CN=members -keyout leaf.key -out tls.crt -CA ca.crt -CAkey ca.key -addext basicConstraints=CA:FALSE -addext subjectAltName=" + names,
+			request + " -subj /CN=members -keyout leaf.key -out tls.crt -CA ca.crt -CAkey ca.key -addext " + added,
 			"pkey -traditional -in leaf.key -out tls.key",
 		} {
 			openssl := exec.Command("openssl", strings.Fields(args)...)

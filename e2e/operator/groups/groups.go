@@ -87,6 +87,12 @@ func All() []Group {
 		{"trust", 1, 420 * time.Second, [][][]string{
 			{{"install-operator", "change-ca"}},
 		}},
+		{"trust-faults", 3, 420 * time.Second, [][][]string{
+			{{"install-operator", "change-ca-interrupted"}},
+		}},
+		{"mtls", 1, 240 * time.Second, [][][]string{
+			{{"install-operator", "mtls-with-a-secret"}},
+		}},
 		{"cert-manager", 1, 15 * time.Minute, [][][]string{
 			{{"install-operator", "cert-manager"}},
 		}},
