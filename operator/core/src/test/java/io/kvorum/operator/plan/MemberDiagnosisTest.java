@@ -76,6 +76,14 @@ class MemberDiagnosisTest {
   }
 
   @Test
+  void anUnobservableClusterNamesThePodsThatARevertDoesNotReach() {
+    Scene scene = silent();
+    assertThat(condition(scene, "Progressing").message()).doesNotContain("delete");
+    scene.template = "reverted";
+    assertThat(condition(scene, "Progressing").message()).endsWith("one at a time: c-0");
+  }
+
+  @Test
   void aQuorumThatCannotBeObservedIsNotReportedAsLost() {
     Scene leaderSilent = Scene.of(3);
     leaderSilent.member(0).answer = null;

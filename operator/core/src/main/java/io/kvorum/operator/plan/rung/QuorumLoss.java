@@ -76,7 +76,7 @@ public final class QuorumLoss implements Rung {
     draft.progress(
         waking ? Reason.WAKING : Reason.FROZEN,
         waking ? "starting the members"
-            : kind == Kind.UNOBSERVABLE ? "the operator cannot observe the quorum" : "quorum is not available: " + kind.name().toLowerCase(Locale.ROOT));
+            : kind == Kind.UNOBSERVABLE ? unobservable(situation) : "quorum is not available: " + kind.name().toLowerCase(Locale.ROOT));
     // Said once, and not for the moment that an election takes.
     Duration lost = situation.since(situation.status().memory().quorumLostSince());
     boolean said = situation.status().condition("QuorumAvailable").map(condition -> condition.reason().equals("PermanentLoss")).orElse(false);
@@ -94,6 +94,14 @@ public final class QuorumLoss implements Rung {
       draft.act(new Action.DeletePod(wrong.get().name(), wrong.get().pod().orElseThrow().uid(), "TemplateChanged"));
     }
     return true;
+  }
+
+  /** These pods may still serve clients, so only the user can decide to restart them. */
+  private static String unobservable(Situation situation) {
+    List<String> outdated = situation.members().stream()
+        .filter(member -> situation.outdated(member) && member.podReady() && member.answer().isEmpty()).map(MemberView::name).toList();
+    return "the operator cannot observe the quorum"
+        + (outdated.isEmpty() ? "" : "; if an earlier spec is the cause, delete the pods that still have it, one at a time: " + String.join(", ", outdated));
   }
 
   private static void restored(Situation situation, Draft draft) {
