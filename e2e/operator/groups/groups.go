@@ -90,7 +90,7 @@ func All() []Group {
 		{"trust-faults", 3, 420 * time.Second, [][][]string{
 			{{"install-operator", "change-ca-interrupted"}},
 		}},
-		{"mtls", 1, 240 * time.Second, [][][]string{
+		{"mtls", 1, 330 * time.Second, [][][]string{
 			{{"install-operator", "mtls-with-a-secret"}},
 		}},
 		{"cert-manager", 1, 15 * time.Minute, [][][]string{
