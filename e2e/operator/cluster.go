@@ -219,10 +219,19 @@ func (d deployed) term() (term uint64, voters, learners int, err error) {
 			voters++
 		}
 	}
-	for _, e := range endpoints {
-		if s, err := c.Status(ctx, e); err == nil {
-			term = max(term, s.RaftTerm)
-		}
+	// A member that is down takes the whole timeout, so all are asked at once.
+	terms := make([]uint64, len(endpoints))
+	var asked sync.WaitGroup
+	for i, e := range endpoints {
+		asked.Go(func() {
+			if s, err := c.Status(ctx, e); err == nil {
+				terms[i] = s.RaftTerm
+			}
+		})
+	}
+	asked.Wait()
+	if term = slices.Max(terms); term == 0 {
+		return 0, 0, 0, fmt.Errorf("none of %v reports its term", endpoints)
 	}
 	return term, voters, learners, nil
 }
