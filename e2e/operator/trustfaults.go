@@ -52,8 +52,22 @@ func mtlsWithASecret(w *world) error {
 		},
 		t.giveSecret(ellipticKey, serverOnly), t.clientsSee("given"), t.backUp,
 		t.becomes(`{"update": {"strategy": null}}`), t.backUp,
+		// With this certificate, mTLS would lock the operator out. The backup shows that a re-created pod does not demand it.
+		func() error { return t.patch(`{"tls": {"client": {"clientAuth": "Required"}}}`) },
+		t.awaitHeldClientAuth,
+		func() error { return t.kubectl("delete", "pod", t.name+"-0") },
+		t.backUp, t.awaitHeldClientAuth,
 		func() error { return t.kubectl("delete", "kvc", t.name, "--wait=false") },
 	)
+}
+
+func (t trustCluster) awaitHeldClientAuth() error {
+	return await("the change of clientAuth waits", time.Minute, func() error {
+		if held, err := t.value(t.name+"-client-trust", "held-client-auth"); held != "REQUIRED" {
+			return errors.Join(err, errors.New("the operator has not recorded it"))
+		}
+		return nil
+	})
 }
 
 // becomes edits the spec, and waits until the cluster is ready with it.

@@ -237,6 +237,11 @@ public final class Situation {
     return member.pod().isPresent() && !member.pod().get().templateHash().equals(facts().templateHash());
   }
 
+  /** Whether a new pod would bring an outdated member up to date. It would not while a change of {@code clientAuth} waits for clients. */
+  public boolean updatedByRestart(MemberView member) {
+    return outdated(member) && facts().certificates().progress().restartHold().isEmpty();
+  }
+
   /** How long since a moment in the status; zero when that is empty. */
   public Duration since(String moment) {
     return Api.time(moment).map(then -> Duration.between(then, at())).orElse(Duration.ZERO);

@@ -1,6 +1,8 @@
 package io.kvorum.operator.runtime;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.Secret;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.api.TlsSpec;
 import io.kvorum.operator.certificates.Authority;
@@ -71,6 +73,21 @@ public final class CertificateKeeper {
     names.addAll(directMounts.values());
     StandbySource.files(cluster.getSpec()).forEach(file -> names.add(file.secret()));
     secrets.read(cluster, names);
+  }
+
+  /**
+   * Returns the cluster as new pods must see it after {@link #apply}. While a change of {@code
+   * clientAuth} would lock a client out, that is a copy with the previous setting.
+   */
+  public KvorumCluster forNewPods(KvorumCluster cluster) {
+    if (progress.restartHold().isEmpty()) {
+      return cluster;
+    }
+    boolean required = cluster.getSpec().tls().client().clientAuth() == TlsSpec.ClientAuth.REQUIRED;
+    KubernetesSerialization json = new KubernetesSerialization();
+    ObjectNode copy = json.convertValue(cluster, ObjectNode.class);
+    copy.withObject("/spec/tls/client").put("clientAuth", required ? "Optional" : "Required");
+    return json.convertValue(copy, KvorumCluster.class);
   }
 
   /** Secrets that the specification names. */

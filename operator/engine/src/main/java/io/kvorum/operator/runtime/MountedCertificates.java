@@ -72,6 +72,7 @@ final class MountedCertificates {
         trusted.filter(ca -> workWith(new Bundle(List.of(ca)))),
         TrustState.Timer.STOPPED,
         TrustState.Timer.STOPPED,
+        "",
         direct.isEmpty() && mounted.values().stream().anyMatch(Secrets::ordered),
         true);
   }

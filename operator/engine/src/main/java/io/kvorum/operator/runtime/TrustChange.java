@@ -78,6 +78,7 @@ final class TrustChange {
   private final TlsSpec.Plane tls;
   private final boolean clientPlane;
   private final boolean required;
+  private final boolean wasHeld;
 
   private Phase phase;
   private Bundle trusted;
@@ -103,6 +104,7 @@ final class TrustChange {
     this.tls = MemberPod.of(cluster.getSpec().tls(), members.plane());
     this.clientPlane = members.plane() == Plane.CLIENT;
     this.required = clientPlane && tls.clientAuth() == TlsSpec.ClientAuth.REQUIRED;
+    this.wasHeld = before.heldClientAuth().equals(tls.clientAuth().name());
     this.phase = before.phase();
     this.trusted = before.trusted();
     this.distributed = before.distributed();
@@ -145,6 +147,7 @@ final class TrustChange {
             distributed,
             overlap,
             clientAuth,
+            hold.isEmpty() ? "" : tls.clientAuth().name(),
             tls.mode() == TlsSpec.Mode.CERT_MANAGER,
             clientPlane && source.authority().isPresent()),
         new TrustProgress(
@@ -305,7 +308,12 @@ final class TrustChange {
 
   /** Returns why the members must not yet restart with another clientAuth; empty if they may. */
   private String restartHold() {
-    if (members.answers().stream().allMatch(member -> members.verifies(member) == required)) {
+    // While all pods are being re-created, only the stored state knows of the change.
+    boolean changing =
+        members.answers().isEmpty()
+            ? wasHeld
+            : members.answers().stream().anyMatch(member -> members.verifies(member) != required);
+    if (!changing) {
       clientAuth = members.silent().isEmpty() ? TrustState.Timer.STOPPED : clientAuth;
       return "";
     }

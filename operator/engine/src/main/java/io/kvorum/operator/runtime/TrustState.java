@@ -21,6 +21,7 @@ import java.util.TreeMap;
  * @param distributed those of them that everybody is known to have
  * @param overlap the time that clients get to load the files of the current step
  * @param clientAuth the time that clients get to load their certificates before members demand them
+ * @param heldClientAuth the setting of the spec that waits for clients, or empty
  * @param ordered whether cert-manager's Certificates may exist
  * @param issuesForClients whether the operator's CA issues certificates for agents and KvorumUsers
  */
@@ -30,6 +31,7 @@ record TrustState(
     Bundle distributed,
     Timer overlap,
     Timer clientAuth,
+    String heldClientAuth,
     boolean ordered,
     boolean issuesForClients) {
 
@@ -73,6 +75,7 @@ record TrustState(
         Bundle.parse(Secrets.value(secret, "distributed.crt")),
         Timer.parse(Secrets.value(secret, "overlap")),
         Timer.parse(Secrets.value(secret, "client-auth")),
+        Secrets.value(secret, "held-client-auth"),
         Boolean.parseBoolean(Secrets.value(secret, "ordered")),
         Boolean.parseBoolean(Secrets.value(secret, "issues-for-clients")));
   }
@@ -84,6 +87,7 @@ record TrustState(
     data.put("distributed.crt", distributed.pem());
     data.put("overlap", overlap.text());
     data.put("client-auth", clientAuth.text());
+    data.put("held-client-auth", heldClientAuth);
     data.put("ordered", Boolean.toString(ordered));
     data.put("issues-for-clients", Boolean.toString(issuesForClients));
     data.values().removeIf(String::isEmpty);
@@ -92,6 +96,6 @@ record TrustState(
 
   TrustState in(Phase next) {
     return new TrustState(
-        next, trusted, distributed, overlap, clientAuth, ordered, issuesForClients);
+        next, trusted, distributed, overlap, clientAuth, heldClientAuth, ordered, issuesForClients);
   }
 }

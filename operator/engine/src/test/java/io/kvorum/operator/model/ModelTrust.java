@@ -157,7 +157,7 @@ final class ModelTrust {
           Mount client = new Mount(Names.certificate(name, Plane.CLIENT));
           Mount peer = new Mount(Names.certificate(name, Plane.PEER));
           if (client.files != null && peer.files != null) {
-            members.putIfAbsent(name, new Member(pod.uid, required(), client, peer));
+            members.putIfAbsent(name, new Member(pod.uid, pod.demandsCertificates, client, peer));
           }
         });
     members.values().forEach(member -> List.of(member.client, member.peer).forEach(Mount::sync));

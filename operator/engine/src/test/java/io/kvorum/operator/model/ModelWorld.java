@@ -9,6 +9,7 @@ import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.api.KvorumMemberSpec;
 import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.api.StartMode;
+import io.kvorum.operator.api.TlsSpec;
 import io.kvorum.operator.backup.BackupAction;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus;
@@ -16,6 +17,7 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.SeedRestore;
+import io.kvorum.operator.desired.TemplateHash;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.observe.Inventory;
@@ -59,6 +61,7 @@ final class ModelWorld implements ClusterRuntime {
     int goneIn = -1;
     boolean serves;
     boolean broken;
+    boolean demandsCertificates;
     /** Evicted: it never runs again. */
     boolean ended;
     Instant created;
@@ -343,7 +346,9 @@ final class ModelWorld implements ClusterRuntime {
     }
     Pod pod = new Pod();
     pod.uid = "pod-" + uids++;
-    pod.hash = template;
+    KvorumCluster started = trust.map(model -> model.keeper.forNewPods(cluster)).orElse(cluster);
+    pod.hash = started == cluster ? template : TemplateHash.of(started, ModelTrust.DEFAULTS);
+    pod.demandsCertificates = started.getSpec().tls().client().clientAuth() == TlsSpec.ClientAuth.REQUIRED;
     pod.version = cluster.acceptedVersion();
     pod.mode = action.mode();
     pod.restore = action.restore();

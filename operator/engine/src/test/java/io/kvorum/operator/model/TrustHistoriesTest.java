@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -303,6 +304,31 @@ class TrustHistoriesTest {
     cluster.change("{}");
     cluster.settle();
     assertThat(cluster.api.orders).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void podsThatAreCreatedWhileClientAuthWaitsKeepTheOldSetting(int deletedPods) {
+    TlsCluster cluster = new TlsCluster(SEED, "{}").withUser();
+    cluster.trust.servesUser = false;
+    cluster.change(both(MANAGED, REQUIRED));
+    BooleanSupplier waits = () -> cluster.condition("Progressing").message().contains("ns/user");
+    cluster.until(waits);
+
+    List.copyOf(cluster.world.pods.keySet())
+        .subList(0, deletedPods)
+        .forEach(cluster.world.pods::remove);
+    cluster.trust.restartOperator();
+    cluster.until(() -> cluster.pods().size() == 3);
+    List<String> recreated = cluster.pods();
+    cluster.history.spec("replicas", 5);
+    cluster.until(() -> cluster.pods().size() == 5 && waits.getAsBoolean());
+    cluster.passes(10);
+    assertThat(cluster.pods()).containsAll(recreated);
+
+    cluster.trust.servesUser = true;
+    cluster.settle();
+    assertThat(cluster.world.pods.values()).allMatch(pod -> pod.demandsCertificates);
   }
 
   @Test

@@ -179,7 +179,7 @@ public final class AddMember implements Procedure {
     boolean joined = member.answer().filter(answer -> answer.memberId() == member.id() && answer.learner()).isPresent();
     draft.phase(member.name(), joined ? Phase.CATCHING_UP : Phase.STARTING);
     PodState pod = member.pod().orElseThrow();
-    if (!joined && situation.outdated(member) && !pod.ready() && !pod.terminating()) {
+    if (!joined && situation.updatedByRestart(member) && !pod.ready() && !pod.terminating()) {
       // What keeps it from running may be what the user has corrected since.
       draft.current(Steps.issue(at(action, START, situation)));
       draft.act(new Action.DeletePod(member.name(), pod.uid(), "TemplateChanged"));

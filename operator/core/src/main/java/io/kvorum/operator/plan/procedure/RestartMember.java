@@ -130,7 +130,7 @@ public final class RestartMember implements Procedure {
 
   private void await(Situation situation, CurrentAction action, MemberView member, Draft draft) {
     // A member that is ready but rejects the operator would otherwise keep a reverted template until the deadline.
-    if (situation.outdated(member) && (!RestartOrder.serves(situation, member) || member.answer().isEmpty())) {
+    if (situation.updatedByRestart(member) && (!RestartOrder.serves(situation, member) || member.answer().isEmpty())) {
       CurrentAction again = Steps.pod(at(action, STOP, situation), member.pod().orElseThrow().uid());
       stop(situation, again, member, member.pod().orElseThrow(), draft);
       return;

@@ -153,7 +153,7 @@ final class Adoption implements Rung {
         members.stream()
             .filter(
                 member ->
-                    situation.outdated(member)
+                    situation.updatedByRestart(member)
                         && !RestartOrder.serves(situation, member)
                         && !member.pod().orElseThrow().terminating())
             .findFirst();

@@ -163,7 +163,7 @@ public final class Bootstrap implements Rung {
           // Without the restored data it must not begin an empty cluster.
           source(situation).isPresent() ? StartMode.EXISTING : left(situation).isPresent() ? StartMode.FORCE_NEW_CLUSTER : StartMode.NEW,
           source(situation).flatMap(Places.Found::restore)));
-    } else if ((left(situation).isPresent() ? stuck(situation, seed.pod().get()) : situation.outdated(seed)) && !seed.podReady() && !seed.pod().get().terminating()) {
+    } else if ((left(situation).isPresent() ? stuck(situation, seed.pod().get()) : situation.updatedByRestart(seed)) && !seed.podReady() && !seed.pod().get().terminating()) {
       // What keeps it from running may be what the user has corrected since.
       draft.current(Steps.issue(action));
       draft.act(new Action.DeletePod(seed.name(), seed.pod().get().uid(), "TemplateChanged"));

@@ -138,7 +138,7 @@ public final class QuorumLoss implements Rung {
   /** A pod that serves nobody and is of an old template: what keeps it from running may be what the user has corrected since. */
   private static Optional<MemberView> wrongPod(Situation situation) {
     return situation.members().stream()
-        .filter(member -> member.id() != 0 && situation.outdated(member) && !RestartOrder.serves(situation, member) && !member.unreachable()
+        .filter(member -> member.id() != 0 && situation.updatedByRestart(member) && !RestartOrder.serves(situation, member) && !member.unreachable()
             && !member.volumeLost() && !member.pod().orElseThrow().terminating())
         .findFirst();
   }

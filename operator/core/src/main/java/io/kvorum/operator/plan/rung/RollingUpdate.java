@@ -54,7 +54,7 @@ public final class RollingUpdate implements Rung {
     MemberView next = RestartOrder.of(situation, left).getFirst();
     boolean serves = RestartOrder.serves(situation, next);
     Optional<Blocked> lockout = lockout(situation);
-    if (serves && lockout.isPresent()) {
+    if (lockout.isPresent()) {
       draft.waits(lockout.get(), "changing tls.client.clientAuth");
       return false;
     }

@@ -314,7 +314,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
   public void startPod(Action.StartPod action) {
     KvorumMember member = find(action.member()).orElseThrow(() -> new IllegalStateException("no member object " + action.member()));
     inspections.release(cluster, action.member());
-    memberPods.start(cluster, members, member, action, rollouts.defaults(), mayServe());
+    memberPods.start(certificates.forNewPods(cluster), members, member, action, rollouts.defaults(), mayServe());
   }
 
   /** A pod goes behind the client Service only when the authentication that the cluster asks for is in force. */
