@@ -81,8 +81,24 @@ func TestOldWALFilesGiveWayBeforeWritesAreRefused(t *testing.T) {
 }
 
 func TestConcurrentLargeWritesStopNoMemberOfASmallCluster(t *testing.T) {
+	fillWithLargeValuesAndFree(start(t, 3, 64, "--election-timeout=5000"))
+}
+
+// The others have space and keep accepting writes, so this member must take its checkpoints although it is always behind with sealing.
+func TestAMemberThatSealsSlowlyDoesNotFillItsVolumeWithWAL(t *testing.T) {
 	r := start(t, 3, 64, "--election-timeout=5000")
-	r.fill(load{prefix: "large/", valueBytes: 1_000_000, perTxn: 1, clients: 64})
+	slow := r.cluster.Members[2]
+	slow.Kill()
+	r.must(r.cluster.Start(slow, "KVORUM_FAIL_POINT=mvcc.seal.before-force:200ms"), "restart with a slow disk")
+	r.must(r.cluster.AwaitAllHealthy(r.ctx, startLimit), "wait for all members")
+	// If the WAL kept each value too, at most 33 would fit.
+	if written := fillWithLargeValuesAndFree(r); written <= 33 {
+		t.Errorf("the volumes were full after %d values of 1 MB", written)
+	}
+}
+
+func fillWithLargeValuesAndFree(r *rig) int64 {
+	written := r.fill(load{prefix: "large/", valueBytes: 1_000_000, perTxn: 1, clients: 64})
 	_, err := r.client.Delete(r.ctx, "large/", clientv3.WithPrefix())
 	r.must(err, "delete all keys")
 	r.must(r.compact(), "compact")
@@ -91,6 +107,7 @@ func TestConcurrentLargeWritesStopNoMemberOfASmallCluster(t *testing.T) {
 		r.must(err, "defragment "+m.Name)
 	}
 	r.writesAgain()
+	return written
 }
 
 func TestTheQuotaIsLoggedAsTheCauseOfItsAlarm(t *testing.T) {

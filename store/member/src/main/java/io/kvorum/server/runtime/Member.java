@@ -260,10 +260,12 @@ final class Member implements AutoCloseable {
     Limits limits = config.limits();
     int electionTicks = limits.electionMillis() / limits.heartbeatMillis();
     RaftConfig defaults = RaftConfig.defaults(genesis.memberId());
+    // No checkpoint frees WAL files within a batch, so on a small volume a batch must be smaller than the reserve.
+    long batchBytes = Math.min(defaults.maxCommittedBytes(), opened.log.checkpointBytes());
     RaftConfig protocol =
         new RaftConfig(
             genesis.memberId(), electionTicks, 1, defaults.maxMessageBytes(), defaults.maxInflightBytes(), defaults.maxInflightMessages(),
-            defaults.maxUncommittedBytes(), defaults.maxCommittedBytes());
+            defaults.maxUncommittedBytes(), batchBytes);
     DriverOptions driver = DriverOptions.of(limits.heartbeatMillis(), limits.electionMillis());
     if (config.cluster().electionTickAdvance()) {
       driver = driver.withInitialTicks(electionTicks - 1);

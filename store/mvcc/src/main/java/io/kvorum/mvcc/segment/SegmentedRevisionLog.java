@@ -52,6 +52,9 @@ public final class SegmentedRevisionLog implements RevisionLog {
   /** A record takes about 60 bytes of heap until its segment is sealed, so a small heap has segments with fewer records. */
   private static final long ACTIVE_RECORDS_MAX = Math.max(32 << 10, Runtime.getRuntime().maxMemory() >> 11);
 
+  /** With less free space than so many reserves, a due checkpoint makes writes wait for the sealing thread. */
+  private static final int SCARCE_RESERVES = 4;
+
   /** A new segment file takes at most one of so many parts of the free space. */
   private static final int FREE_PARTS = 8;
 
@@ -304,7 +307,15 @@ public final class SegmentedRevisionLog implements RevisionLog {
         cut();
       }
     }
-    return checkpointer.allSealed() && space.has(Math.min(CHECKPOINT_BYTES, volume.fileBytes()) + stateBytes());
+    if (space.free() < SCARCE_RESERVES * space.reserveBytes() && !checkpointer.allSealed() && hasSpaceForCheckpoint()) {
+      // Steady writes can keep the sealing thread behind, and the WAL that waits for this checkpoint would fill the disk.
+      checkpointer.sealed().exceptionally(failure -> null).join();
+    }
+    return checkpointer.allSealed() && hasSpaceForCheckpoint();
+  }
+
+  private boolean hasSpaceForCheckpoint() {
+    return space.has(Math.min(CHECKPOINT_BYTES, volume.fileBytes()) + stateBytes());
   }
 
   @Override
