@@ -36,7 +36,7 @@ final class LeaseApplier {
   }
 
   /** Deletes all attached keys, by key, in one revision. */
-  Result revoke(LeaseRevokeRequest request, boolean heard) {
+  Result revoke(LeaseRevokeRequest request, boolean expired, boolean heard) {
     long id = request.getID();
     if (!leases.contains(id)) {
       return new Result.Refusal(EtcdError.LEASE_NOT_FOUND);
@@ -50,6 +50,9 @@ final class LeaseApplier {
     meter.txn(keys.size());
     writes.end(txn);
     leases.revoked(id);
+    if (expired && !keys.isEmpty()) {
+      leases.expiredAt(writes.revision());
+    }
     if (heard) {
       listeners.forEach(listener -> listener.revoked(id, keys));
     }

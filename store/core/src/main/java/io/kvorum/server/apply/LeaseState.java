@@ -26,6 +26,9 @@ public interface LeaseState extends MachinePart, LeaseKeys {
   /** Forgets a lease whose keys were just deleted. */
   void revoked(long id);
 
+  /** Notes that this revision deleted the keys of expired leases. */
+  default void expiredAt(long revision) {}
+
   void checkpoint(LeaseCheckpointRequest request);
 
   /** Attaches and detaches according to one applied change. */

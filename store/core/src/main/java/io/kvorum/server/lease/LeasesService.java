@@ -5,9 +5,12 @@ import io.grpc.stub.StreamObserver;
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.etcdserverpb.LeaseGrantRequest;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
+import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.protocol.internal.PutWithLease;
 import io.kvorum.protocol.v1.LeasesGrpc;
+import io.kvorum.protocol.v1.ListExpiriesRequest;
+import io.kvorum.protocol.v1.ListExpiriesResponse;
 import io.kvorum.protocol.v1.PutWithLeaseRequest;
 import io.kvorum.protocol.v1.PutWithLeaseResponse;
 import io.kvorum.server.auth.Access;
@@ -16,12 +19,13 @@ import io.kvorum.server.base.Kernel;
 import java.util.function.IntSupplier;
 import java.util.random.RandomGenerator;
 
-/** {@code kvorum.v1.Leases}: a lease and its key through the log as one. */
+/** {@code kvorum.v1.Leases}: a lease and its key through the log as one, and the revisions in which leases expired. */
 public final class LeasesService extends LeasesGrpc.LeasesImplBase {
   private final Kernel kernel;
   private final Access access;
   private final IntSupplier featureLevel;
   private final LeaseIds ids;
+  private final ExpiredRevisions expiries;
 
   /**
    * @param kernel its proposals carry the caller
@@ -35,6 +39,21 @@ public final class LeasesService extends LeasesGrpc.LeasesImplBase {
     this.access = access;
     this.featureLevel = featureLevel;
     this.ids = new LeaseIds(lessor, random);
+    this.expiries = lessor.expiries();
+  }
+
+  /** Every user may ask, because the response names no key and no lease. */
+  @Override
+  public void listExpiries(ListExpiriesRequest request, StreamObserver<ListExpiriesResponse> observer) {
+    EtcdError refusal = access.user(access.caller());
+    if (refusal != null) {
+      observer.onError(refusal.exception());
+      return;
+    }
+    ResponseHeader header = kernel.header();
+    long last = request.getLastRevision() == 0 ? header.getRevision() : Math.min(request.getLastRevision(), header.getRevision());
+    observer.onNext(ListExpiriesResponse.newBuilder().setHeader(header).addAllExpiries(expiries.between(request.getFirstRevision(), last)).build());
+    observer.onCompleted();
   }
 
   /** What is wrong with the request by itself comes first, as with Put; as with LeaseGrant only users get as far as an alarm can refuse. */

@@ -56,6 +56,7 @@ public final class Lessor implements LeaseState, MetricSource {
   /** Granted while this member leads, to be taken up by the keeper at its next check. */
   private final Queue<Lease> granted = new ConcurrentLinkedQueue<>();
 
+  private final ExpiredRevisions expiries = new ExpiredRevisions();
   private final LongAdder grants = new LongAdder();
   private final LongAdder revocations = new LongAdder();
   private final Histogram ttls = Histogram.ofAmounts(1, TTL_BOUNDS);
@@ -163,6 +164,15 @@ public final class Lessor implements LeaseState, MetricSource {
   }
 
   @Override
+  public void expiredAt(long revision) {
+    expiries.add(revision);
+  }
+
+  ExpiredRevisions expiries() {
+    return expiries;
+  }
+
+  @Override
   public void checkpoint(LeaseCheckpointRequest request) {
     for (LeaseCheckpoint checkpoint : request.getCheckpointsList()) {
       Lease lease = leases.get(checkpoint.getID());
@@ -178,6 +188,7 @@ public final class Lessor implements LeaseState, MetricSource {
       return;
     }
     if (suspend) {
+      expiries.clear();
       leases.values().forEach(lease -> lease.remainingSeconds(0));
     } else {
       // The deadlines have passed meanwhile, so nothing is renewed or revoked before the keeper has started them again.
@@ -254,6 +265,7 @@ public final class Lessor implements LeaseState, MetricSource {
     leases.clear();
     byId = new SortedLeases();
     granted.clear();
+    expiries.clear();
     for (StoredLease stored : checkpoint.getLeasesList()) {
       add(new Lease(stored.getId(), stored.getTtl(), stored.getRemainingTtl()), stored.getUser());
     }

@@ -41,6 +41,7 @@ enum MethodKind {
     CHANGE.add(all, "v3electionpb.Election", "Campaign Proclaim Resign");
     READ.add(all, "v3electionpb.Election", "Leader Observe");
     CHANGE.add(all, "kvorum.v1.Leases", "PutWithLease");
+    READ.add(all, "kvorum.v1.Leases", "ListExpiries");
     ESSENTIAL.add(all, "kvorum.v1.Admin", "Reload");
     READ.add(all, "kvorum.v1.Admin", "Describe");
     ESSENTIAL.add(all, "kvorum.v1.Backup", "Begin End");

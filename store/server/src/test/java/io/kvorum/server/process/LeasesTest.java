@@ -21,8 +21,11 @@ import io.kvorum.protocol.etcdserverpb.StatusRequest;
 import io.kvorum.protocol.etcdserverpb.StatusResponse;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import io.kvorum.protocol.v1.LeasesGrpc;
+import io.kvorum.protocol.v1.ListExpiriesRequest;
+import io.kvorum.protocol.v1.ListExpiriesResponse;
 import io.kvorum.protocol.v1.PutWithLeaseRequest;
 import io.kvorum.protocol.v1.PutWithLeaseResponse;
+import io.kvorum.protocol.v1.RevisionRange;
 import io.kvorum.server.runtime.LoneMember;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -116,6 +119,22 @@ class LeasesTest {
       last = now;
     }
     throw new AssertionError("the log does not come to rest: " + last);
+  }
+
+  @Test
+  void only_expiries_are_listed() throws Exception {
+    revoke(putWithLease(request("revoked", 600)).getLease());
+    leases().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(1).build());
+    long written = putWithLease(request("expires", 1)).getHeader().getRevision();
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
+    while (get("expires") != null) {
+      assertThat(System.nanoTime() - deadline).as("the key expires in time").isNegative();
+      Thread.sleep(20);
+    }
+    revoke(putWithLease(request("revoked", 600)).getLease());
+    ListExpiriesResponse listed = LeasesGrpc.newBlockingStub(member.channel).listExpiries(ListExpiriesRequest.getDefaultInstance());
+    assertThat(listed.getExpiriesList()).containsExactly(RevisionRange.newBuilder().setFirst(written + 1).setLast(written + 1).build());
+    assertThat(listed.getHeader().getRevision()).isEqualTo(written + 3);
   }
 
   @Test
