@@ -11,6 +11,8 @@ import io.kvorum.server.share.Account;
 import io.kvorum.server.share.Pool;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * One keep-alive stream. Its responses keep the order of the requests, but the renewals overlap:
@@ -19,12 +21,18 @@ import java.util.Deque;
  *
  * <p>A stream can always have one renewal in progress. Up to {@value #WINDOW} need room in a pool.
  * No request is read while the client does not read the responses.
+ *
+ * <p>A client that has paused for {@value #PAUSE_MILLIS} ms renews on a timer. The requests of its
+ * next {@value LeaseForwarder#BATCH_MILLIS} ms may wait for a batch. Later ones never do, because a
+ * client that sends each request after the previous response would then fall behind.
  */
 final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
   static final int WINDOW = 256;
 
   /** The capacity of the pool. */
-  static final int PIPELINED_MAX = 1_024;
+  static final int PIPELINED_MAX = 4_096;
+
+  static final long PAUSE_MILLIS = 10 * LeaseForwarder.BATCH_MILLIS;
 
   private static final System.Logger LOG = System.getLogger(KeepAliveStream.class.getName());
 
@@ -32,6 +40,12 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
   private final Renewal renewal;
   private final Pool pool;
   private final Account account;
+  private final LongSupplier nanoClock;
+
+  /** Only {@link #onNext} uses these two times. */
+  private long previousRequestAt = Long.MAX_VALUE;
+
+  private long batchingUntil = Long.MIN_VALUE;
 
   /** Guards the fields below. A response throws if an interceptor has ended the call. */
   private final SynchronizationContext serial =
@@ -51,14 +65,20 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
   /** Renews one lease. */
   @FunctionalInterface
   interface Renewal {
-    void renew(LeaseKeepAliveRequest request, Completion<LeaseKeepAliveResponse> completion);
+    void renew(
+        LeaseKeepAliveRequest request,
+        boolean mayWait,
+        Completion<LeaseKeepAliveResponse> completion);
   }
 
+  /** The clock must not be negative. */
   KeepAliveStream(
       ServerCallStreamObserver<LeaseKeepAliveResponse> responses,
       Renewal renewal,
       Pool pool,
-      Account account) {
+      Account account,
+      LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
     this.responses = responses;
     this.renewal = renewal;
     this.pool = pool;
@@ -76,13 +96,22 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
       return;
     }
     Pending next = new Pending();
-    renewal.renew(request, next);
+    renewal.renew(request, mayWait(), next);
     serial.execute(
         () -> {
           requested = false;
           pending.add(next);
           advance();
         });
+  }
+
+  private boolean mayWait() {
+    long now = nanoClock.getAsLong();
+    if (now - previousRequestAt >= TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS)) {
+      batchingUntil = now + TimeUnit.MILLISECONDS.toNanos(LeaseForwarder.BATCH_MILLIS);
+    }
+    previousRequestAt = now;
+    return now < batchingUntil;
   }
 
   /** The client sends no more, but gets the responses that are still due. */

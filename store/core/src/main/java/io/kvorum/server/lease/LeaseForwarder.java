@@ -13,12 +13,16 @@ import io.kvorum.server.base.Completion;
  * whatever status came back; the caller decides what to try again.
  */
 public interface LeaseForwarder {
+  /** The longest time that a renewal waits for others, to share one call with them. */
+  long BATCH_MILLIS = 20;
+
   /**
    * The answer may lack its header.
    *
    * @param leader member id of the leader as last known
+   * @param mayWait whether the renewal may wait for a batch
    */
-  void renew(long leader, LeaseKeepAliveRequest request, Completion<LeaseKeepAliveResponse> completion);
+  void renew(long leader, LeaseKeepAliveRequest request, boolean mayWait, Completion<LeaseKeepAliveResponse> completion);
 
   void timeToLive(long leader, LeaseTimeToLiveRequest request, Completion<LeaseTimeToLiveResponse> completion);
 

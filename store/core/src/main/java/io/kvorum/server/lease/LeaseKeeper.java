@@ -22,14 +22,14 @@ import java.util.concurrent.atomic.AtomicReference;
 /**
  * The leader's part of leases: makes this member the primary lessor, ends leases whose time is over, and checkpoints what is left of long ones.
  *
- * <p>Every {@value #CHECK_MILLIS} ms while this member leads:
+ * <p>Every {@value #CHECK_MILLIS} ms while this member leads, and within {@value #POLL_MILLIS} ms after a deadline:
  *
  * <ol>
  *   <li>Confirm leadership by a linearizable read; it also proves that an entry of this term is applied. Nothing below happens without it, so a member that
  *       was paused or cut off revokes nothing and renews nothing that its successor may have ended. At most one confirmation is under way.
  *   <li>On the first confirmation of a term, promote the lessor: all deadlines begin again, an election timeout later than usual.
- *   <li>Take at most {@value Revocations#MAX_PER_CHECK} leases whose deadline has passed, mark them so that no renewal can win any more, and propose their revocation,
- *       {@value Revocations#MAX_IN_FLIGHT} at a time; what fails is tried again.
+ *   <li>Take the leases whose deadline has passed, mark them so that no renewal can win any more, and propose their revocation,
+ *       {@value Revocations#KEYS_IN_FLIGHT} keys at a time; what fails is tried again.
  *   <li>Propose one checkpoint of at most {@value #CHECKPOINTS_PER_CHECK} leases that have more than {@value #CHECKPOINT_SECONDS} s and were neither renewed nor checkpointed for
  *       that long.
  * </ol>
@@ -43,6 +43,7 @@ import java.util.concurrent.atomic.AtomicReference;
 public final class LeaseKeeper implements MetricSource, AutoCloseable {
   private static final System.Logger LOG = System.getLogger(LeaseKeeper.class.getName());
   static final long CHECK_MILLIS = 500;
+  static final long POLL_MILLIS = 100;
   static final int CHECKPOINTS_PER_CHECK = 500;
   static final long CHECKPOINT_SECONDS = 300;
 
@@ -65,6 +66,7 @@ public final class LeaseKeeper implements MetricSource, AutoCloseable {
   private boolean confirming;
   private boolean checkpointing;
   private long keptTerm;
+  private long checkedAt;
   private ScheduledFuture<?> schedule;
   private volatile CompletableFuture<?> release = CompletableFuture.completedFuture(null);
 
@@ -93,8 +95,13 @@ public final class LeaseKeeper implements MetricSource, AutoCloseable {
 
   /** Begins the periodic checks. The timer's threads only hand over. */
   public void start(ScheduledExecutorService timer) {
-    schedule =
-        timer.scheduleWithFixedDelay(() -> executor.execute(this::check), CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+    Runnable poll =
+        () -> {
+          if (lessor.leadTerm() != 0) {
+            executor.execute(this::poll);
+          }
+        };
+    schedule = timer.scheduleWithFixedDelay(poll, POLL_MILLIS, POLL_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   /** Keeps the leases' time from running on this member until the future completes. Call it before consensus starts. */
@@ -158,8 +165,17 @@ public final class LeaseKeeper implements MetricSource, AutoCloseable {
     out.counter("etcd_debugging_server_lease_expired_total", "The total number of expired leases.", revocations.expired());
   }
 
+  /** Begins a round if one is needed; the executor's thread. */
+  void poll() {
+    boolean expiring = lessor.primary() && !lessor.suspended() && revocations.anyDue();
+    if (expiring || lessor.now() - checkedAt >= TimeUnit.MILLISECONDS.toNanos(CHECK_MILLIS)) {
+      check();
+    }
+  }
+
   /** One round; the executor's thread. */
   void check() {
+    checkedAt = lessor.now();
     long term = lessor.leadTerm();
     if (term != 0 && term == keptTerm) {
       keepGranted();

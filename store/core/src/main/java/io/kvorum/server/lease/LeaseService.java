@@ -192,10 +192,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
   @Override
   public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(StreamObserver<LeaseKeepAliveResponse> answer) {
-    return new KeepAliveStream((ServerCallStreamObserver<LeaseKeepAliveResponse>) answer, this::renew, lessor.owners().renewals(), lessor.owners().ledger().current());
+    return new KeepAliveStream((ServerCallStreamObserver<LeaseKeepAliveResponse>) answer, this::renew, lessor.owners().renewals(), lessor.owners().ledger().current(), lessor::now);
   }
 
-  private void renew(LeaseKeepAliveRequest request, Completion<LeaseKeepAliveResponse> completion) {
+  private void renew(LeaseKeepAliveRequest request, boolean mayWait, Completion<LeaseKeepAliveResponse> completion) {
     EtcdError refusal = access.enabled() ? access.writeLease(access.caller(), request.getID(), lessor) : null;
     if (refusal != null) {
       completion.failed(refusal.exception());
@@ -205,7 +205,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         done -> local.renew(request, done),
         (leader, done) -> {
           ResponseHeader before = kernel.header();
-          forwarder.renew(leader, request, mapped(done, response -> response.toBuilder().setHeader(before).build()));
+          forwarder.renew(leader, request, mayWait, mapped(done, response -> response.toBuilder().setHeader(before).build()));
         },
         completion);
   }

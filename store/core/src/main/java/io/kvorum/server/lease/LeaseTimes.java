@@ -56,19 +56,26 @@ final class LeaseTimes {
   /** Takes out up to {@code max} leases whose due time has come; those that are gone are forgotten. */
   List<Lease> due(long now, int max) {
     List<Lease> due = new ArrayList<>();
-    while (due.size() < max && !entries.isEmpty() && entries.peek().at <= now) {
-      Lease lease = entries.remove().lease;
-      if (lease.gone()) {
-        continue;
-      }
+    while (due.size() < max && anyDue(now)) {
+      due.add(entries.remove().lease);
+    }
+    return due;
+  }
+
+  /** Whether the due time of some lease has come. That lease is then the first entry. */
+  boolean anyDue(long now) {
+    while (!entries.isEmpty() && entries.peek().at <= now) {
+      Lease lease = entries.peek().lease;
       long at = dueTime.of(lease);
-      if (at <= now) {
-        due.add(lease);
-      } else {
+      if (!lease.gone() && at <= now) {
+        return true;
+      }
+      entries.remove();
+      if (!lease.gone()) {
         entries.add(new Entry(at, lease));
       }
     }
-    return due;
+    return false;
   }
 
   private record Entry(long at, Lease lease) {}

@@ -15,8 +15,6 @@ import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
 import io.kvorum.server.share.Ledger;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +24,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
 
 /**
  * The leases of this member: the replicated facts, changed by the raft thread through {@link LeaseState}, and, while this member is the primary lessor, their
@@ -39,12 +36,6 @@ import java.util.stream.Collectors;
 public final class Lessor implements LeaseState, MetricSource {
   /** Largest TTL that can be granted, seconds. */
   public static final long MAX_TTL_SECONDS = 9_000_000_000L;
-
-  /** From this many leases on, deadlines are spread at promotion. */
-  static final int SPREAD_FROM = 1_000;
-
-  /** Deadlines in any one second after spreading; below the rate of revocation, so that a pile of old leases does not use all of it. */
-  static final int SPREAD_PER_SECOND = 750;
 
   /** Of the histogram of TTLs: up to three months. */
   private static final int TTL_BOUNDS = 24;
@@ -335,8 +326,7 @@ public final class Lessor implements LeaseState, MetricSource {
   }
 
   /**
-   * Starts the clock of every lease, for a term in which this member leads and has applied an entry of its own. Deadlines that would come due together are
-   * moved apart, never forward. One thread at a time.
+   * Starts the clock of every lease, for a term in which this member leads and has applied an entry of its own. One thread at a time.
    *
    * @param extensionMillis added to each deadline: clients could not renew while there was no leader
    */
@@ -344,29 +334,12 @@ public final class Lessor implements LeaseState, MetricSource {
     long now = now();
     long from = now + TimeUnit.MILLISECONDS.toNanos(extensionMillis);
     extensionEnds = from;
-    List<Lease> all = all();
-    for (Lease lease : all) {
+    for (Lease lease : leases.values()) {
       long left = lease.remainingSeconds() > 0 ? lease.remainingSeconds() : lease.ttlSeconds();
       lease.start(now, Lease.deadlineAfter(from, left));
     }
-    // With shares, one client's pile of leases does not postpone the expiry of another's.
-    Collection<List<Lease>> groups = owners.ledger().isEnforced() ? all.stream().collect(Collectors.groupingBy(lease -> lease.owner)).values() : List.of(all);
-    groups.stream().filter(group -> group.size() >= SPREAD_FROM).forEach(group -> spread(group, now));
     if (leadTerm == term) {
       primaryTerm = term;
-    }
-  }
-
-  /** Leaves at most {@value #SPREAD_PER_SECOND} deadlines in any second, each as early as that allows. */
-  private static void spread(List<Lease> all, long now) {
-    all.sort(Comparator.comparingLong(Lease::deadline));
-    long[] slots = new long[all.size()];
-    for (int i = 0; i < slots.length; i++) {
-      slots[i] = all.get(i).deadline();
-      if (i >= SPREAD_PER_SECOND) {
-        slots[i] = Math.max(slots[i], Lease.deadlineAfter(slots[i - SPREAD_PER_SECOND], 1));
-      }
-      all.get(i).start(now, slots[i]);
     }
   }
 }

@@ -8,18 +8,14 @@ import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.Proposals;
 import io.kvorum.server.share.Account;
 import io.kvorum.server.share.RoundRobin;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
 /** Ends leases whose deadline has passed, through the log. Belongs to the executor's one thread. */
 final class Revocations {
-  /** Leases taken up per check: 1,000 a second. */
-  static final int MAX_PER_CHECK = 500;
-
-  static final int MAX_IN_FLIGHT = 16;
+  /** No revocation is proposed while those in flight delete this many keys, because other writes wait behind them. A lease counts as at least one key. */
+  static final int KEYS_IN_FLIGHT = 512;
 
   /** When a revocation that failed is proposed again. */
   static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -32,9 +28,8 @@ final class Revocations {
   /** Leases that have expired and wait for their turn. Owners take turns, so that a pile of leaked leases does not keep a dead lock holder's key alive. */
   private final RoundRobin<Account, Lease> overdue = new RoundRobin<>();
 
-  private final Deque<Lease> waiting = new ArrayDeque<>();
   private final LongAdder expired = new LongAdder();
-  private int inFlight;
+  private long keysInFlight;
   private boolean pumping;
 
   /** The term whose deadlines are kept here. A revocation is appended in this term or not at all. */
@@ -50,8 +45,7 @@ final class Revocations {
   void begin(long newTerm) {
     deadlines.clear();
     overdue.clear();
-    waiting.clear();
-    inFlight = 0;
+    keysInFlight = 0;
     term = newTerm;
   }
 
@@ -73,6 +67,11 @@ final class Revocations {
     return expired.sum();
   }
 
+  /** Whether {@link #check} would find a lease whose deadline has passed. */
+  boolean anyDue() {
+    return deadlines.anyDue(lessor.now());
+  }
+
   /** Takes up what is due, as far as there is room. */
   void check() {
     long now = lessor.now();
@@ -81,12 +80,6 @@ final class Revocations {
         overdue.add(lease.owner, lease);
       } else {
         deadlines.add(lease);
-      }
-    }
-    while (waiting.size() < MAX_PER_CHECK && !overdue.isEmpty()) {
-      Lease lease = overdue.remove();
-      if (!lease.gone()) {
-        waiting.add(lease);
       }
     }
     pump();
@@ -98,8 +91,8 @@ final class Revocations {
       return;
     }
     pumping = true;
-    while (inFlight < MAX_IN_FLIGHT && !waiting.isEmpty()) {
-      revoke(waiting.remove());
+    while (keysInFlight < KEYS_IN_FLIGHT && !overdue.isEmpty()) {
+      revoke(overdue.remove());
     }
     pumping = false;
   }
@@ -108,7 +101,8 @@ final class Revocations {
     if (lease.gone()) {
       return;
     }
-    inFlight++;
+    int keys = Math.max(1, lease.keyCount());
+    keysInFlight += keys;
     long asked = term;
     LogRequest.Builder request = LogRequest.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease.id()));
     proposals.proposeAsLeader(
@@ -118,21 +112,21 @@ final class Revocations {
           @Override
           public void done(LeaseRevokeResponse answer) {
             expired.increment();
-            executor.execute(() -> ended(asked, lease));
+            executor.execute(() -> ended(asked, lease, keys));
           }
 
           @Override
           public void failed(StatusRuntimeException reason) {
-            executor.execute(() -> ended(asked, lease));
+            executor.execute(() -> ended(asked, lease, keys));
           }
         });
   }
 
-  private void ended(long asked, Lease lease) {
+  private void ended(long asked, Lease lease, int keys) {
     if (asked != term) {
       return;
     }
-    inFlight--;
+    keysInFlight -= keys;
     if (!lease.gone()) {
       deadlines.add(lease, lessor.now() + RETRY_NANOS);
     }

@@ -48,12 +48,12 @@ public final class PeerCalls implements LeaseForwarder, PromoteForwarder {
   public PeerCalls(PeerTransport transport, Limits limits) {
     this.transport = transport;
     this.limits = limits;
-    this.renewals = new RenewalBatches(new RenewalCalls(), transport.loop());
+    this.renewals = new RenewalBatches(new RenewalCalls(), transport.loop(), task -> transport.loop().schedule(task, BATCH_MILLIS, TimeUnit.MILLISECONDS));
   }
 
   @Override
-  public void renew(long leader, LeaseKeepAliveRequest request, Completion<LeaseKeepAliveResponse> completion) {
-    renewals.renew(leader, request, completion);
+  public void renew(long leader, LeaseKeepAliveRequest request, boolean mayWait, Completion<LeaseKeepAliveResponse> completion) {
+    renewals.renew(leader, request, mayWait, completion);
   }
 
   @Override

@@ -24,7 +24,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -93,7 +92,7 @@ public final class PeerTransport implements Transport, Connectivity, Members.Lis
     return meter;
   }
 
-  Executor loop() {
+  ScheduledExecutorService loop() {
     return loop;
   }
 

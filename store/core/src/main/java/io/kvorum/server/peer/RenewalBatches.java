@@ -16,9 +16,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * Forwards lease renewals to the leader in batches. Renewals that arrive before the transport's
- * thread runs share one call. A renewal never waits for a batch to fill, or for the response to
- * another renewal.
+ * Forwards lease renewals to the leader in batches, because a call costs far more than a renewal.
+ * A renewal that may wait is sent after a short delay, together with all that arrive meanwhile. Any
+ * other one is sent as soon as the transport's thread runs, and takes the waiting ones along. No
+ * renewal waits for the response to another.
  *
  * <p>The keepalive streams bound the renewals that wait here, and a call carries at most {@value
  * RenewalBatchResponder#RENEWALS_MAX}.
@@ -59,35 +60,45 @@ final class RenewalBatches {
 
   private final Calls calls;
   private final Executor loop;
+  private final Executor delayed;
   private Map<Long, List<Renewal>> waitingByLeader = new HashMap<>();
+  private boolean sendingAtOnce;
 
-  RenewalBatches(Calls calls, Executor loop) {
+  /** Both executors run their tasks on the transport's thread, the second one after a delay. */
+  RenewalBatches(Calls calls, Executor loop, Executor delayed) {
+    this.delayed = delayed;
     this.calls = calls;
     this.loop = loop;
   }
 
   /** Queues a renewal. Any thread may call this. The response may have no header. */
-  void renew(long leader, LeaseKeepAliveRequest request, Completion<LeaseKeepAliveResponse> done) {
-    if (!addFirst(leader, new Renewal(request, done))) {
+  void renew(
+      long leader,
+      LeaseKeepAliveRequest request,
+      boolean mayWait,
+      Completion<LeaseKeepAliveResponse> done) {
+    if (!add(leader, new Renewal(request, done), mayWait)) {
       return;
     }
     try {
-      loop.execute(this::send);
+      (mayWait ? delayed : loop).execute(this::send);
     } catch (RejectedExecutionException stopping) {
       take().values().forEach(renewals -> renewals.forEach(r -> fail(r, Status.UNAVAILABLE)));
     }
   }
 
-  /** Queues the renewal and returns whether the queue was empty. */
-  private synchronized boolean addFirst(long leader, Renewal renewal) {
-    boolean first = waitingByLeader.isEmpty();
+  /** Queues the renewal and returns whether it needs a task that sends it. */
+  private synchronized boolean add(long leader, Renewal renewal, boolean mayWait) {
+    boolean needsTask = mayWait ? waitingByLeader.isEmpty() : !sendingAtOnce;
+    sendingAtOnce |= !mayWait;
     waitingByLeader.computeIfAbsent(leader, _ -> new ArrayList<>()).add(renewal);
-    return first;
+    return needsTask;
   }
 
   private synchronized Map<Long, List<Renewal>> take() {
     Map<Long, List<Renewal>> taken = waitingByLeader;
     waitingByLeader = new HashMap<>();
+    sendingAtOnce = false;
     return taken;
   }
 

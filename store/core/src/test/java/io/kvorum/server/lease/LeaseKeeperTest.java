@@ -99,21 +99,58 @@ class LeaseKeeperTest {
   }
 
   @Test
-  void sixteenRevocationsAreInFlight() {
+  void theRevocationsInFlightAreBounded() {
     rig.lead(2);
-    for (int i = 1; i <= 100; i++) {
+    for (int i = 1; i <= 1_000; i++) {
       rig.grant(i, 2);
     }
     rig.holdProposals = true;
     rig.pass(2_500);
-    assertThat(rig.held).hasSize(16);
+    assertThat(rig.held).hasSize(Revocations.KEYS_IN_FLIGHT);
     rig.applyNext();
-    assertThat(rig.held).hasSize(16);
-    assertThat(rig.revocations()).isEqualTo(17);
+    assertThat(rig.held).hasSize(Revocations.KEYS_IN_FLIGHT);
+    assertThat(rig.revocations()).isEqualTo(Revocations.KEYS_IN_FLIGHT + 1);
     while (!rig.held.isEmpty()) {
       rig.applyNext();
     }
     assertThat(rig.lessor.all()).isEmpty();
+  }
+
+  @Test
+  void leasesWithManyKeysAreRevokedOneAtATime() {
+    rig.lead(2);
+    for (int lease = 1; lease <= 2; lease++) {
+      rig.grant(lease, 2);
+      for (int key = 0; key < Revocations.KEYS_IN_FLIGHT; key++) {
+        rig.put(lease + "/" + key, lease);
+      }
+    }
+    rig.holdProposals = true;
+    rig.pass(2_500);
+    assertThat(rig.held).hasSize(1);
+    rig.applyNext();
+    rig.applyNext();
+    assertThat(rig.lessor.all()).isEmpty();
+  }
+
+  @Test
+  void aDeadlineBeginsARoundEarlyButARenewedLeaseDoesNot() {
+    rig.lead(2);
+    rig.grant(1, 2);
+    rig.sleep(200);
+    rig.grant(2, 2);
+    rig.pass(1_700);
+    assertThat(rig.lessor.renew(rig.lessor.find(1))).isTrue();
+    int reads = rig.reads;
+    rig.sleep(299);
+    rig.keeper.poll();
+    assertThat(rig.reads).isEqualTo(reads);
+    rig.sleep(1);
+    rig.keeper.poll();
+    assertThat(rig.lessor.all()).extracting(Lease::id).containsExactly(1L);
+    rig.sleep(LeaseKeeper.CHECK_MILLIS);
+    rig.keeper.poll();
+    assertThat(rig.reads).isEqualTo(reads + 2);
   }
 
   @Test
@@ -132,7 +169,7 @@ class LeaseKeeperTest {
   }
 
   @Test
-  void aHundredThousandLeasesExpireInBoundedSteps() {
+  void aHundredThousandLeasesExpireInOneRound() {
     rig.lead(2);
     int count = 100_000;
     for (int i = 1; i <= count; i++) {
@@ -140,14 +177,8 @@ class LeaseKeeperTest {
     }
     rig.pass(9_500);
     assertThat(rig.lessor.all()).hasSize(count);
-    int checks = 0;
-    while (!rig.lessor.all().isEmpty()) {
-      int before = rig.lessor.size();
-      rig.pass(500);
-      assertThat(before - rig.lessor.size()).isLessThanOrEqualTo(Revocations.MAX_PER_CHECK);
-      checks++;
-    }
-    assertThat(checks).isBetween(count / Revocations.MAX_PER_CHECK, count / Revocations.MAX_PER_CHECK + 2);
+    rig.pass(500);
+    assertThat(rig.lessor.all()).isEmpty();
     assertThat(rig.revocations()).isEqualTo(count);
   }
 
@@ -171,7 +202,7 @@ class LeaseKeeperTest {
   @Test
   void aNewTermForgetsRevocationsInFlight() {
     rig.lead(2);
-    for (int i = 1; i <= 20; i++) {
+    for (int i = 1; i <= 1_000; i++) {
       rig.grant(i, 2);
     }
     rig.holdProposals = true;
@@ -183,7 +214,7 @@ class LeaseKeeperTest {
     rig.pass(2_500);
     assertThat(rig.held).isEmpty();
     rig.pass(1_000);
-    assertThat(rig.held).hasSize(16);
+    assertThat(rig.held).hasSize(Revocations.KEYS_IN_FLIGHT);
   }
 
   @Test

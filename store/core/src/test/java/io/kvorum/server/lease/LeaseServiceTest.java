@@ -59,6 +59,7 @@ class LeaseServiceTest {
   /** Another member that leads, after some failures. */
   private static final class Remote implements LeaseForwarder {
     final AtomicInteger calls = new AtomicInteger();
+    final BlockingQueue<Long> batched = new LinkedBlockingQueue<>();
     volatile int failures;
 
     /** The responses of the distant leader 8, which the test delivers. */
@@ -79,7 +80,10 @@ class LeaseServiceTest {
     }
 
     @Override
-    public void renew(long leader, LeaseKeepAliveRequest request, Completion<LeaseKeepAliveResponse> completion) {
+    public void renew(long leader, LeaseKeepAliveRequest request, boolean mayWait, Completion<LeaseKeepAliveResponse> completion) {
+      if (mayWait) {
+        batched.add(request.getID());
+      }
       answer(leader, completion, LeaseKeepAliveResponse.newBuilder().setHeader(foreign()).setID(request.getID()).setTTL(33).build());
     }
 
@@ -235,6 +239,20 @@ class LeaseServiceTest {
           .isEqualTo((long) (i % 3));
     }
     assertThat(hear()).isEqualTo(END);
+  }
+
+  @Test
+  void onlyTheFirstRenewalsAfterAPauseMayWaitForABatch() throws Exception {
+    rig.follow(2, 9);
+    rig.sleep(1_000);
+    StreamObserver<LeaseKeepAliveRequest> requests = keepAlive();
+    long[] millisBefore = {0, 1, 500, 1, 18, 1, 199, 199, 200};
+    for (int id = 0; id < millisBefore.length; id++) {
+      rig.sleep(millisBefore[id]);
+      requests.onNext(renewal(id));
+      assertThat(hear()).isInstanceOf(LeaseKeepAliveResponse.class);
+    }
+    assertThat(remote.batched).containsExactly(2L, 3L, 4L, 8L);
   }
 
   @Test

@@ -90,7 +90,12 @@ class LeaseSharesTest {
     if (newLeader) {
       rig.lead(3);
     }
+    rig.holdProposals = true;
     rig.pass(newLeader ? 12_500 : 11_500);
+    // Beside those in flight, only one revocation of the pile comes first.
+    for (int entry = 0; entry < Revocations.KEYS_IN_FLIGHT + 2; entry++) {
+      rig.applyNext();
+    }
 
     assertThat(rig.lessor.contains(5_000)).isFalse();
     assertThat(rig.lessor.size()).isPositive();

@@ -113,32 +113,14 @@ class LessorTest {
   }
 
   @Test
-  void deadlinesThatCoincideAreSpreadAndNeverMovedForward() {
-    int count = 5_000;
-    for (int i = 1; i <= count; i++) {
+  void aNewLeaderGivesEveryLeaseItsTtlAndTheExtensionHoweverManyThereAre() {
+    for (int i = 1; i <= 5_000; i++) {
       rig.lessor.grant(grant(i, 60 + i % 2));
     }
     rig.lead(2);
     rig.lessor.promote(2, 1_000);
     long now = rig.lessor.now();
-    long[] deadlines = rig.lessor.all().stream().mapToLong(Lease::deadline).sorted().toArray();
-    for (Lease lease : rig.lessor.all()) {
-      assertThat(lease.deadline() - now).isGreaterThanOrEqualTo(TimeUnit.SECONDS.toNanos(lease.ttlSeconds() + 1));
-    }
-    for (int i = Lessor.SPREAD_PER_SECOND; i < count; i++) {
-      assertThat(deadlines[i] - deadlines[i - Lessor.SPREAD_PER_SECOND]).isGreaterThanOrEqualTo(TimeUnit.SECONDS.toNanos(1));
-    }
-    assertThat(deadlines[count - 1] - now).isLessThanOrEqualTo(TimeUnit.SECONDS.toNanos(62 + count / Lessor.SPREAD_PER_SECOND));
-  }
-
-  @Test
-  void fewerThanAThousandAreNotSpread() {
-    for (int i = 1; i < Lessor.SPREAD_FROM; i++) {
-      rig.lessor.grant(grant(i, 60));
-    }
-    rig.lead(2);
-    rig.lessor.promote(2, 1_000);
-    assertThat(rig.lessor.all().stream().mapToLong(Lease::deadline).distinct().count()).isEqualTo(1);
+    assertThat(rig.lessor.all()).allMatch(lease -> lease.deadline() - now == TimeUnit.SECONDS.toNanos(lease.ttlSeconds() + 1));
   }
 
   @Test

@@ -32,6 +32,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
@@ -48,7 +49,8 @@ class RenewalBatchesTest implements RenewalBatches.Calls, LeaseLeader {
   private static final long FAILING = -3;
 
   private final Queue<Runnable> turns = new ArrayDeque<>();
-  private final RenewalBatches batches = new RenewalBatches(this, turns::add);
+  private final Queue<Runnable> delays = new ArrayDeque<>();
+  private final RenewalBatches batches = new RenewalBatches(this, turns::add, delays::add);
   private final List<String> calls = Collections.synchronizedList(new ArrayList<>());
   private final CompletableFuture<Completion<LeaseKeepAliveResponse>> slow =
       new CompletableFuture<>();
@@ -126,10 +128,16 @@ class RenewalBatchesTest implements RenewalBatches.Calls, LeaseLeader {
 
   /** Completes with the response, or with the status code of the failure. */
   private static CompletableFuture<Object> ask(RenewalBatches batches, long leader, long id) {
+    return ask(batches, leader, id, false);
+  }
+
+  private static CompletableFuture<Object> ask(
+      RenewalBatches batches, long leader, long id, boolean mayWait) {
     CompletableFuture<Object> outcome = new CompletableFuture<>();
     batches.renew(
         leader,
         LeaseKeepAliveRequest.newBuilder().setID(id).build(),
+        mayWait,
         new Completion<>() {
           @Override
           public void done(LeaseKeepAliveResponse answer) {
@@ -159,6 +167,28 @@ class RenewalBatchesTest implements RenewalBatches.Calls, LeaseLeader {
       assertThat(outcomes.get(id).get()).isEqualTo(renewed(id, 10L * id));
     }
     assertThat(calls).containsExactly("1024 to 7", "1024 to 7", "one to 7");
+  }
+
+  @Test
+  void renewalsThatMayWaitShareOneDelayedCall() throws Exception {
+    ask(batches, LEADER, 1, true);
+    var second = ask(batches, LEADER, 2, true);
+    assertThat(turns).isEmpty();
+    assertThat(delays).hasSize(1);
+    delays.remove().run();
+
+    assertThat(second.get()).isEqualTo(renewed(2, 20));
+    assertThat(calls).containsExactly("2 to 7");
+  }
+
+  @Test
+  void aRenewalThatMayNotWaitTakesTheWaitingOnesAlong() throws Exception {
+    var waiting = ask(batches, LEADER, 1, true);
+    inOneTurn(2);
+    assertThat(waiting.get()).isEqualTo(renewed(1, 10));
+    delays.remove().run();
+
+    assertThat(calls).containsExactly("2 to 7");
   }
 
   @Test
@@ -219,25 +249,24 @@ class RenewalBatchesTest implements RenewalBatches.Calls, LeaseLeader {
             throw new IllegalStateException("call already closed");
           }
         };
-    batches.renew(LEADER, LeaseKeepAliveRequest.getDefaultInstance(), ended);
+    batches.renew(LEADER, LeaseKeepAliveRequest.getDefaultInstance(), false, ended);
     assertThat(inOneTurn(1).getFirst().get()).isEqualTo(renewed(1, 10));
 
     channel.shutdownNow();
-    batches.renew(LEADER, LeaseKeepAliveRequest.getDefaultInstance(), ended);
+    batches.renew(LEADER, LeaseKeepAliveRequest.getDefaultInstance(), false, ended);
     assertThat(inOneTurn(1).getFirst().get()).isEqualTo(Status.Code.UNAVAILABLE);
   }
 
   @Test
   void aMemberThatStopsFailsThemAtOnce() {
-    RenewalBatches stopping =
-        new RenewalBatches(
-            this,
-            _ -> {
-              throw new RejectedExecutionException();
-            });
+    Executor stopped =
+        _ -> {
+          throw new RejectedExecutionException();
+        };
+    RenewalBatches stopping = new RenewalBatches(this, stopped, stopped);
 
     assertThat(ask(stopping, LEADER, 1)).isCompletedWithValue(Status.Code.UNAVAILABLE);
-    assertThat(ask(stopping, LEADER, 2)).isCompletedWithValue(Status.Code.UNAVAILABLE);
+    assertThat(ask(stopping, LEADER, 2, true)).isCompletedWithValue(Status.Code.UNAVAILABLE);
   }
 
   @Test
