@@ -1,13 +1,14 @@
 #!/bin/bash
 # Applications and clients as their users install them, unmodified, each on a fresh cluster.
-#   run.sh APP [PROGRAM]    APP: patroni, coredns, rust (etcd-client's own tests), node (etcd3)
+#   run.sh APP [PROGRAM]    APP: patroni, coredns, rust (etcd-client's own tests), node (etcd3),
+#                                pod-dns (glibc, musl, Go, HAProxy and nginx with the agent's DNS server; needs root)
 #                           PROGRAM: a server that takes etcd's flags (default: the built distribution)
 #   run.sh APP install      only installs
 # Installs what the application needs: Debian's packages as root, the rest from its registry into e2e/apps/bin (APPS_BIN), where it stays.
 # As root everything runs in a network namespace of its own; the ports are free ones, except 2379 and 2380, which the tests of rust name.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
-app=${1:?"run.sh patroni|coredns|rust|node [PROGRAM]"}
+app=${1:?"run.sh patroni|coredns|rust|node|pod-dns [PROGRAM]"}
 program=$(realpath "${2:-$here/../../store/server/target/kvorum/bin/kvorum}")
 tools=${APPS_BIN:-$here/bin}
 mkdir -p "$tools"
@@ -60,6 +61,13 @@ if [ -z "${APP_WORK:-}" ]; then
 		(crate)
 		;;
 	node) [ -e "$tools/node_modules/etcd3" ] || npm install --silent --no-fund --no-audit --no-package-lock --prefix "$tools" etcd3@1.1.2 ;;
+	pod-dns)
+		unshare --net --mount true || { echo "run.sh: pod-dns needs root, with network and mount namespaces" >&2; exit 1; }
+		python_packages
+		gcc -o "$tools/resolve-glibc" "$here/resolve.c"
+		musl-gcc -static -o "$tools/resolve-musl" "$here/resolve.c"
+		CGO_ENABLED=0 go -C "$here" build -o "$tools/resolve-go" resolve.go
+		;;
 	*) echo "run.sh: no application $app" >&2; exit 2 ;;
 	esac
 	exec {lock}>&-
@@ -70,7 +78,9 @@ if [ -z "${APP_WORK:-}" ]; then
 	chmod 755 "$APP_WORK"
 	rc=0
 	if [ "$(id -u)" = 0 ] && unshare -n true 2>/dev/null; then
-		unshare -n sh -c 'ip link set lo up; exec "$@"' sh "$0" "$app" "$program" || rc=$?
+		namespaces=(--net)
+		[ "$app" != pod-dns ] || namespaces+=(--mount)
+		unshare "${namespaces[@]}" sh -c 'ip link set lo up; exec "$@"' sh "$0" "$app" "$program" || rc=$?
 	else
 		"$0" "$app" "$program" || rc=$?
 	fi
@@ -101,6 +111,7 @@ rust)
 	call user/grant '{"user": "root", "role": "root"}'
 	while read -r test; do timeout 300 "$test" || rc=$?; done <"$tools"/etcd-client-*/tests.list
 	;;
+pod-dns) PATH=$PATH:/usr/sbin "$tools/venv/bin/python" "$here/pod_dns_check.py" "$endpoints" "$APP_WORK" "$program" "$tools" || rc=$? ;;
 node) NODE_PATH=$tools/node_modules timeout 120 node "$here/etcd3_check.js" "$endpoints" || rc=$? ;;
 esac
 exit $rc

@@ -64,7 +64,9 @@ func newPlan(s settings) plan {
 			scenarios(s, "real-node", "essentials"),
 			{name: "chart", run: `HELM=${K8S_BIN:-$PWD/k8s/bin}/helm ../charts/check.sh`, needs: []string{"kubernetes-programs"}, cores: 0.2},
 		}},
-		{"scenarios", operator, "the operator passes all other scenarios on one or three real nodes", scenarioGroups(s)},
+		{"scenarios", operator, "the operator passes all other scenarios on one or three real nodes, and a pod resolves names through its agent", append(scenarioGroups(s),
+			step{name: "pod-dns", run: `apps/run.sh pod-dns "$SERVER"`, needs: builtWithGo, requires: []requirement{root, curl, gcc, haproxy, ip, musl, nginx, venv}, cores: 1, jvm: recorded},
+		)},
 		{"java-integration", integration, "the Java tests with real timeouts and processes pass", []step{
 			javaIntegration("java-integration", "-T2 -Dkvorum.its.skip=true"),
 			javaIntegration("java-store-processes", "-Dkvorum.integration.skip=true -Dkvorum.its.reports=store-failsafe-reports -pl store/server -am"),

@@ -71,6 +71,7 @@ func rotation() []turn {
 		of("patroni", 60, `^e2e/apps/`),
 		of("faults", 60, `^e2e/faults/`, storageFiles),
 		of("coredns", 20, `^e2e/apps/`),
+		of("pod-dns", 60, `^e2e/apps/|^store/agent/src/main/.*([dD]ns|/Agent(Command)?\.java)`),
 		of("upgrade-from-"+firstRelease, 150, `^e2e/roll/`, storageFiles, backupFiles),
 		of("node", 20, `^e2e/apps/`),
 		of("flood", 60, `^e2e/k8s/flood|^store/.*/main/.*(Quota|/usage/|/load/)`),

@@ -47,9 +47,9 @@ import java.util.random.RandomGenerator;
 /**
  * A running agent, composed of its parts.
  *
- * <p>Start: tokens and certificates are read, the copy begins to be read if there is to be one, the ports are bound, then the pod is registered as soon as it is ready. Until the
+ * <p>Start: DNS is served, tokens and certificates are read, the copy begins to be read if there is to be one, the ports are bound, then the pod is registered as soon as it is ready. Until the
  * copy is there the cluster is asked. Stop: the registration is taken away, the ports are closed, calls under way have half a second, then the copy and the connections to the
- * cluster end.
+ * cluster end. DNS stops last.
  */
 final class Agent implements AutoCloseable {
   private static final Log LOG = Log.of(Agent.class);
@@ -79,6 +79,7 @@ final class Agent implements AutoCloseable {
   private final ExecutorService checks = worker("agent-checks", CHECKS_MAX);
   private final ExecutorService readers = worker("agent-reads", READS_MAX);
   private final List<MetricSource> metrics = new ArrayList<>();
+  private ServiceDns dns;
   private Upstream upstream;
   private Seen shown;
 
@@ -128,6 +129,10 @@ final class Agent implements AutoCloseable {
         "credentials", settings.upstream().credentials().toString(), "listen-client-urls", local.clientUrls(), "listen-metrics-urls", local.metricsUrls(),
         "mirror", mirror == null ? List.of() : mirror.prefixes().stream().map(PrefixText::of).toList(), "stale-reads", mirror != null && mirror.staleReads(),
         "pid", ProcessHandle.current().pid());
+    if (!settings.discovery().dns().listen().isEmpty()) {
+      dns = new ServiceDns(settings.discovery(), timer, random);
+      metrics.add(dns);
+    }
     LocalTokens tokens = local.tokenFile() == null ? null : new LocalTokens(local.tokenFile());
     if (tokens != null) {
       timer.scheduleWithFixedDelay(tokens::look, LOOK_SECONDS, LOOK_SECONDS, TimeUnit.SECONDS);
@@ -148,9 +153,12 @@ final class Agent implements AutoCloseable {
     String name = "agent-" + Long.toHexString(random.nextLong());
     own = new LocalPort(name + "-own");
     own.start(services, List.of(), null);
-    discovery = Discovery.open(settings.discovery(), new Discovery.Channels(upstream.channel(), own.channel()), loops, timer, random);
+    discovery = Discovery.open(settings.discovery(), upstream.channel(), loops, timer, random);
     metrics.add(discovery);
     ports = AgentPorts.open(local, loops, name, new AgentPorts.Content(services, access, check, outbound, inbound, health, metrics));
+    if (dns != null) {
+      dns.watch(own.channel());
+    }
     discovery.start();
   }
 
@@ -185,7 +193,7 @@ final class Agent implements AutoCloseable {
   }
 
   List<InetSocketAddress> dnsAddresses() {
-    return discovery.dnsAddresses();
+    return dns.addresses();
   }
 
   List<Integer> metricsPorts() {
@@ -214,6 +222,9 @@ final class Agent implements AutoCloseable {
     if (discovery != null) {
       discovery.close();
     }
+    if (dns != null) {
+      dns.stopWatching();
+    }
     if (own != null) {
       own.close();
     }
@@ -230,5 +241,8 @@ final class Agent implements AutoCloseable {
     checks.shutdownNow();
     readers.shutdownNow();
     loops.close();
+    if (dns != null) {
+      dns.close();
+    }
   }
 }

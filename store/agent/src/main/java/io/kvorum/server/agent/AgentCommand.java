@@ -1,5 +1,8 @@
 package io.kvorum.server.agent;
 
+import io.kvorum.client.SrvRecords;
+import io.kvorum.server.agent.dns.DnsServer;
+import io.kvorum.server.agent.dns.DnsSettings;
 import io.kvorum.server.base.HeapTrimmer;
 import io.kvorum.server.logging.LogSettings;
 import io.kvorum.server.logging.Logging;
@@ -79,11 +82,19 @@ public final class AgentCommand implements Callable<Integer> {
   /** All options together. */
   AgentSettings settings() throws IOException {
     LocalSettings own = local.settings();
-    return new AgentSettings(upstream.settings(environment, own.clientUrls()), own, mirror.settings(), discovery());
+    return new AgentSettings(upstream.settings(environment, own.clientUrls(), this::srvEndpoints), own, mirror.settings(), discovery());
+  }
+
+  /** The system's resolver may be this agent, which has not started yet, so a temporary server forwards the lookup. */
+  private List<String> srvEndpoints(String name) throws IOException {
+    DnsSettings settings = dns.settings();
+    try (DnsServer forwarding = settings.forward().isEmpty() ? null : DnsServer.withoutServices(settings)) {
+      return SrvRecords.endpoints(name);
+    }
   }
 
   private DiscoverySettings discovery() throws IOException {
-    return new DiscoverySettings(registration.settings(environment), registration.controlSocket(), dns.addresses(), dns.domain(), registration.prefix());
+    return new DiscoverySettings(registration.settings(environment), registration.controlSocket(), dns.settings(), dns.services(registration.prefix()));
   }
 
   @Override

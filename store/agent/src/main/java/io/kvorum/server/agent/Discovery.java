@@ -1,8 +1,6 @@
 package io.kvorum.server.agent;
 
 import io.grpc.Channel;
-import io.kvorum.server.agent.dns.DnsServer;
-import io.kvorum.server.agent.dns.WatchedServices;
 import io.kvorum.server.agent.registration.ControlSocket;
 import io.kvorum.server.agent.registration.Registrar;
 import io.kvorum.server.front.EventLoops;
@@ -10,7 +8,6 @@ import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -19,7 +16,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.random.RandomGenerator;
 
 /**
- * The pod's registration and its DNS. Opened before the agent's ports, so that what is wrong ends the start; started behind them, so that nobody finds a pod whose agent does not serve;
+ * The pod's registration. Opened before the agent's ports, so that what is wrong ends the start; started behind them, so that nobody finds a pod whose agent does not serve;
  * the first to be closed, so that the entry has gone before anything else stops.
  */
 final class Discovery implements MetricSource, AutoCloseable {
@@ -28,28 +25,18 @@ final class Discovery implements MetricSource, AutoCloseable {
   private final List<MetricSource> sources = new ArrayList<>();
   private final Deque<AutoCloseable> parts = new ArrayDeque<>();
   private final List<Runnable> starts = new ArrayList<>();
-  private List<InetSocketAddress> dnsAddresses = List.of();
 
   private Discovery() {}
-
-  /**
-   * Whom it asks.
-   *
-   * @param upstream the cluster
-   * @param local what this agent serves: services that it mirrors are read from its copy
-   */
-  record Channels(Channel upstream, Channel local) {}
 
   /**
    * Opens what there is to be.
    *
    * @throws IOException for a socket that cannot be had
    */
-  static Discovery open(DiscoverySettings settings, Channels channels, EventLoops loops, ScheduledExecutorService timer, RandomGenerator random) throws IOException {
+  static Discovery open(DiscoverySettings settings, Channel upstream, EventLoops loops, ScheduledExecutorService timer, RandomGenerator random) throws IOException {
     Discovery discovery = new Discovery();
     try {
-      discovery.openDns(settings, channels, loops, timer, random);
-      discovery.openRegistration(settings, channels, loops, timer, random);
+      discovery.openRegistration(settings, upstream, loops, timer, random);
       return discovery;
     } catch (IOException | RuntimeException e) {
       discovery.close();
@@ -57,25 +44,11 @@ final class Discovery implements MetricSource, AutoCloseable {
     }
   }
 
-  private void openDns(DiscoverySettings settings, Channels channels, EventLoops loops, ScheduledExecutorService timer, RandomGenerator random) throws IOException {
-    if (settings.dnsListen().isEmpty()) {
-      return;
-    }
-    WatchedServices services = new WatchedServices(channels.local, settings.prefix(), timer, random);
-    parts.push(services);
-    DnsServer server = DnsServer.open(settings.dnsListen(), settings.dnsDomain(), services, loops);
-    parts.push(server);
-    dnsAddresses = server.addresses();
-    sources.addAll(List.of(services, server));
-    starts.add(services::start);
-    LOG.info("serving DNS", "addresses", dnsAddresses, "domain", settings.dnsDomain(), "prefix", settings.prefix());
-  }
-
-  private void openRegistration(DiscoverySettings settings, Channels channels, EventLoops loops, ScheduledExecutorService timer, RandomGenerator random) throws IOException {
+  private void openRegistration(DiscoverySettings settings, Channel upstream, EventLoops loops, ScheduledExecutorService timer, RandomGenerator random) throws IOException {
     if (settings.registration() == null) {
       return;
     }
-    Registrar registrar = Registrar.over(channels.upstream, settings.registration(), loops, timer, System::nanoTime, random);
+    Registrar registrar = Registrar.over(upstream, settings.registration(), loops, timer, System::nanoTime, random);
     ControlSocket control = ControlSocket.open(settings.controlSocket(), registrar);
     parts.push(control);
     parts.push(registrar);
@@ -86,13 +59,9 @@ final class Discovery implements MetricSource, AutoCloseable {
         "readiness", settings.registration().readiness(), "ttl-seconds", settings.registration().ttlSeconds(), "control-socket", settings.controlSocket());
   }
 
-  /** Begins to register and to read services. */
+  /** Begins to register. */
   void start() {
     starts.forEach(Runnable::run);
-  }
-
-  List<InetSocketAddress> dnsAddresses() {
-    return dnsAddresses;
   }
 
   @Override

@@ -1,16 +1,19 @@
 package io.kvorum.server.agent;
 
+import io.kvorum.server.agent.dns.DnsSettings;
+import io.kvorum.server.agent.dns.WatchedServices;
 import io.kvorum.server.agent.registration.RegistrationSettings;
-import java.net.InetSocketAddress;
 import java.nio.file.Path;
-import java.util.List;
 
 /**
- * How the pod is found, and finds others.
+ * How the pod is found, and how it finds others.
  *
- * @param registration null when it is not registered
- * @param controlSocket where it is asked to deregister
- * @param dnsListen none for no DNS
- * @param prefix of the services that DNS knows
+ * @param registration null if the pod is not registered
+ * @param controlSocket where the agent is asked to deregister
+ * @param services the services that DNS serves
  */
-record DiscoverySettings(RegistrationSettings registration, Path controlSocket, List<InetSocketAddress> dnsListen, String dnsDomain, String prefix) {}
+record DiscoverySettings(
+    RegistrationSettings registration,
+    Path controlSocket,
+    DnsSettings dns,
+    WatchedServices.Settings services) {}

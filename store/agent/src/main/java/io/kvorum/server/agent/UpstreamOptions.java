@@ -18,7 +18,6 @@ import io.kvorum.client.ConnectionLimits;
 import io.kvorum.client.ConnectionSettings;
 import io.kvorum.client.Credentials;
 import io.kvorum.client.GoValues;
-import io.kvorum.client.SrvRecords;
 import io.kvorum.server.agent.upstream.UpstreamSettings;
 import io.kvorum.server.base.TextFile;
 import io.kvorum.server.config.TlsSettings;
@@ -71,9 +70,11 @@ final class UpstreamOptions {
    * Returns the settings. The KVORUM_AGENT_* variables count as flags.
    *
    * @param ownUrls where the agent listens
+   * @param srv finds the members for {@code --discovery-srv}
    * @throws IOException if the flags contradict each other
    */
-  UpstreamSettings settings(Map<String, String> environment, List<String> ownUrls)
+  UpstreamSettings settings(
+      Map<String, String> environment, List<String> ownUrls, ConnectionSettings.SrvLookup srv)
       throws IOException {
     ConnectionSettings given =
         ConnectionSettings.of(flag -> command.findOption(flag.option()).getValue());
@@ -86,7 +87,7 @@ final class UpstreamOptions {
     }
     try {
       List<Address> members = new ArrayList<>();
-      for (String endpoint : all.endpoints(SrvRecords::endpoints)) {
+      for (String endpoint : all.endpoints(srv)) {
         members.add(member(endpoint, all.secureByDefault()));
       }
       if (!given.namesCluster() && members.stream().anyMatch(member -> isAmong(member, ownUrls))) {

@@ -32,7 +32,7 @@ class DiscoveryOptionsTest {
   void nothing_is_registered_and_no_dns_served_unless_asked_for() throws IOException {
     DiscoverySettings settings = settings(POD);
     assertThat(settings.registration()).isNull();
-    assertThat(settings.dnsListen()).isEmpty();
+    assertThat(settings.dns().listen()).isEmpty();
     assertThat(settings.controlSocket()).isEqualTo(Path.of(System.getProperty("java.io.tmpdir"), "kvorum-agent.sock"));
   }
 
@@ -64,8 +64,8 @@ class DiscoveryOptionsTest {
     assertThat(settings.registration().readiness()).isEqualTo("grpc://127.0.0.1:9000/s");
     assertThat(settings.registration().period()).isEqualTo(Duration.ofMillis(250));
     assertThat(settings.controlSocket()).isEqualTo(Path.of("/run/x.sock"));
-    assertThat(settings.dnsListen()).containsExactly(new InetSocketAddress("127.0.0.1", 5353), new InetSocketAddress("::1", 5353));
-    assertThat(settings.dnsDomain()).isEqualTo("svc.Example");
+    assertThat(settings.dns().listen()).containsExactly(new InetSocketAddress("127.0.0.1", 5353), new InetSocketAddress("::1", 5353));
+    assertThat(settings.dns().domain()).isEqualTo("svc.Example");
     assertThat(settings(POD, "--register=web", "--register-address=db.example.com:5432").registration().readiness()).isEqualTo("none");
   }
 
@@ -83,10 +83,22 @@ class DiscoveryOptionsTest {
     "--dns-listen=0.0.0.0:53 | --dns-listen=0.0.0.0:53 is not a loopback address",
     "--dns-listen=localhost | --dns-listen=localhost is not ADDRESS:PORT",
     "--dns-listen=127.0.0.1:70000 | --dns-listen=127.0.0.1:70000 is not ADDRESS:PORT",
+    "--dns-forward=127.0.0.2 | --dns-forward needs --dns-listen",
+    "--dns-listen=127.0.0.1:53 --dns-forward=localhost | --dns-forward=localhost is not an IP address with an optional port",
+    "--dns-listen=127.0.0.1:53 --dns-forward=0.0.0.0 | --dns-forward=0.0.0.0:53 is not the address of one resolver",
+    "--dns-listen=127.0.0.1:53 --dns-forward=127.0.0.1 | --dns-forward=127.0.0.1:53 is the agent's own address; name the resolvers that the pod would use without the agent",
+    "--dns-listen=127.0.0.1:53 --dns-forward=::1,::2,::3,::4,::5 | --dns-forward takes at most 4 addresses, not 5",
+    "--dns-login-grace=-1s | --dns-login-grace=-1s is not a duration from 0 to 24h, such as 5m",
     "--dns-domain=-x. | --dns-domain=-x. is not a domain name of at most 120 characters",
   })
   void what_cannot_be_is_refused(String options, String words) {
     assertThatThrownBy(() -> settings(POD, options.split(" "))).isInstanceOf(IOException.class).hasMessage(words);
+  }
+
+  @Test
+  void an_upstream_resolver_needs_no_port() throws IOException {
+    assertThat(settings(POD, "--dns-listen=127.0.0.1:53", "--dns-forward=127.0.0.2,127.0.0.1:54,::1,[::1]:54").dns().forward())
+        .containsExactly(new InetSocketAddress("127.0.0.2", 53), new InetSocketAddress("127.0.0.1", 54), new InetSocketAddress("::1", 53), new InetSocketAddress("::1", 54));
   }
 
   @Test

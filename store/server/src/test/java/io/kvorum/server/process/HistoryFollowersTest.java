@@ -32,6 +32,7 @@ import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -111,18 +112,23 @@ class HistoryFollowersTest {
     }
   }
 
+  private WatchedServices services() {
+    return new WatchedServices(
+        new WatchedServices.Settings("s", Duration.ZERO), timer, new Random(1));
+  }
+
   @ParameterizedTest
   @ValueSource(ints = {2, 40})
   void the_agent_and_its_clients_drop_the_old_history(int writes) throws Exception {
     Path next = history("next", writes);
     Path old = history("old", 20);
     try (TestAgent agent = new TestAgent("--endpoints=" + address.clientUrl, "--mirror=s/");
-        WatchedServices services = new WatchedServices(agent.channel, "s", timer, new Random(1));
+        WatchedServices services = services();
         WatchClient oldWatch = new WatchClient(agent.channel)) {
       try (var member = address.start(old)) {
         CopyRig.await(() -> isLive(agent));
         assertThat(keys(agent.channel)).isEqualTo(keys(member.channel()));
-        services.start();
+        services.start(agent.channel);
         CopyRig.await(() -> services.instances("old").size() == 1);
         oldWatch.create(WatchClient.on("s/", "s0"));
         assertThat(oldWatch.answer().getCreated()).isTrue();
@@ -159,9 +165,9 @@ class HistoryFollowersTest {
             .usePlaintext()
             .build();
     try (LoneMember target = new LoneMember(temp.resolve("target"));
-        WatchedServices services = new WatchedServices(channel, "s", timer, new Random(1))) {
+        WatchedServices services = services()) {
       try (var member = address.start(old)) {
-        services.start();
+        services.start(channel);
         CopyRig.await(() -> services.instances("old").size() == 1);
         assertThat(mirror(target, 0)).contains("copying 1 keys");
         assertThat(keys(target.channel)).isEqualTo(keys(member.channel()));

@@ -1,16 +1,23 @@
 package io.kvorum.server.agent.dns;
 
-import java.util.ArrayList;
+import java.net.InetAddress;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
- * What a question is answered with.
+ * The content of a response, before it is cut to the size that the client accepts.
  *
- * @param code response code
+ * @param code the response code
  * @param authoritative whether the name is in the zone
- * @param additional addresses of targets, which may be left out
+ * @param answers the records, of which a truncated response keeps the first ones
+ * @param additional the addresses of SRV targets, which a response may leave out
  */
-record Answer(int code, boolean authoritative, boolean truncated, List<Resource> answers, List<Resource> authority, List<Resource> additional) {
+record Answer(
+    int code,
+    boolean authoritative,
+    List<Resource> answers,
+    List<Resource> authority,
+    List<Resource> additional) {
   static final int NO_ERROR = 0;
   static final int FORMAT_ERROR = 1;
   static final int SERVER_FAILURE = 2;
@@ -20,37 +27,24 @@ record Answer(int code, boolean authoritative, boolean truncated, List<Resource>
   static final int BAD_VERSION = 16;
 
   static Answer failure(int code) {
-    return new Answer(code, false, false, List.of(), List.of(), List.of());
+    return new Answer(code, false, List.of(), List.of(), List.of());
   }
 
-  /**
-   * As much of it as fits: first targets' addresses are left out, which a client asks for then; when answers are, the message says that it is truncated.
-   *
-   * @param bytes room behind the question, without what EDNS takes
-   */
-  Answer fitting(int bytes) {
-    int left = bytes;
-    List<Resource> fittingAnswers = new ArrayList<>();
-    for (Resource answer : answers) {
-      if (answer.size() > left) {
-        return new Answer(code, authoritative, true, List.copyOf(fittingAnswers), List.of(), List.of());
-      }
-      left -= answer.size();
-      fittingAnswers.add(answer);
+  static Answer found(List<Resource> answers, List<Resource> additional) {
+    return new Answer(NO_ERROR, true, answers, List.of(), additional);
+  }
+
+  /** Adds addresses: to the target if the answer is a CNAME, and otherwise to the asked name. */
+  Answer withAddresses(List<InetAddress> addresses) {
+    if (addresses.isEmpty()) {
+      return this;
     }
-    int ofAuthority = authority.stream().mapToInt(Resource::size).sum();
-    if (ofAuthority > left) {
-      return new Answer(code, authoritative, true, answers, List.of(), List.of());
-    }
-    left -= ofAuthority;
-    List<Resource> fittingAdditional = new ArrayList<>();
-    for (Resource more : additional) {
-      left -= more.size();
-      if (left < 0) {
-        break;
-      }
-      fittingAdditional.add(more);
-    }
-    return new Answer(code, authoritative, false, answers, authority, List.copyOf(fittingAdditional));
+    String owner = isAlias() ? answers.getFirst().target() : Resource.OF_QUESTION;
+    Stream<Resource> added = addresses.stream().map(address -> Resource.address(owner, address));
+    return found(Stream.concat(answers.stream(), added).distinct().toList(), additional);
+  }
+
+  boolean isAlias() {
+    return !answers.isEmpty() && answers.getFirst().type() == Resource.CNAME;
   }
 }

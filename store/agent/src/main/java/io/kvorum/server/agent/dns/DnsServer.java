@@ -6,78 +6,74 @@ import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
-import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.FixedRecvByteBufAllocator;
 import io.netty.channel.SimpleChannelInboundHandler;
-import io.netty.channel.socket.SocketChannel;
-import io.netty.handler.codec.dns.DatagramDnsQuery;
-import io.netty.handler.codec.dns.DatagramDnsQueryDecoder;
-import io.netty.handler.codec.dns.DatagramDnsResponse;
-import io.netty.handler.codec.dns.DatagramDnsResponseEncoder;
-import io.netty.handler.codec.dns.DefaultDnsRecordEncoder;
-import io.netty.handler.codec.dns.DefaultDnsResponse;
-import io.netty.handler.codec.dns.DnsQuery;
-import io.netty.handler.codec.dns.DnsRecordDecoder;
-import io.netty.handler.codec.dns.TcpDnsQueryDecoder;
-import io.netty.handler.codec.dns.TcpDnsResponseEncoder;
-import io.netty.handler.timeout.IdleStateEvent;
+import io.netty.channel.socket.DatagramPacket;
 import io.netty.handler.timeout.IdleStateHandler;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Random;
+import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The sockets of the agent's DNS: UDP and TCP on loopback addresses. Queries are answered at once on the network thread, so none is ever held. {@value #CONNECTIONS_MAX} TCP connections at a time,
- * each for {@value #QUERIES_MAX} queries and until it is idle for {@value #IDLE_SECONDS} s; one that does not take its answers is read no further.
+ * The sockets of the agent's DNS server: UDP and TCP on loopback addresses.
+ *
+ * <p>The server has one network thread of its own. The rest of the agent may resolve names through
+ * this server, so it must never wait for them.
  */
 public final class DnsServer implements MetricSource, AutoCloseable {
-  /** Below which services are, unless another domain is given. */
-  public static final String DEFAULT_DOMAIN = "services.kvorum.local.";
-
   static final int CONNECTIONS_MAX = 64;
-  static final int QUERIES_MAX = 1_000;
-  static final int IDLE_SECONDS = 10;
 
+  private static final int IDLE_SECONDS = 10;
   private static final int QUERY_BYTES_MAX = 4_096;
-  /** The question's name begins behind the header. */
-  private static final int POINTER_TO_QUESTION = 0xc00c;
-  /** How often a port that TCP was given is tried with UDP, when any port will do. */
+
+  /** How often a free TCP port is tried for UDP, if any port will do. */
   private static final int ATTEMPTS_MAX = 20;
 
   private static final Log LOG = Log.of(DnsServer.class);
 
+  private final EventLoops loop = EventLoops.single("agent-dns");
   private final DnsMeter meter = new DnsMeter();
+  private final HostAddresses hosts;
   private final Responder responder;
-  private final EventLoops loops;
   private final AtomicInteger connections = new AtomicInteger();
   private final List<Channel> listening = new ArrayList<>();
 
-  private DnsServer(Zone zone, EventLoops loops) {
-    this.responder = new Responder(zone, meter);
-    this.loops = loops;
+  private DnsServer(DnsSettings settings, ServiceTable table, HostAddresses.SystemResolver system) {
+    Optional<Forwarder> forwarder =
+        settings.forward().isEmpty()
+            ? Optional.empty()
+            : Optional.of(new Forwarder(settings.forward(), loop, meter));
+    Zone zone = new Zone(DnsNames.domain(settings.domain()), table);
+    this.hosts = new HostAddresses(forwarder, system, loop.group(), new SecureRandom());
+    this.responder = new Responder(zone, forwarder, hosts, meter, new SplittableRandom());
   }
 
   /**
-   * Listens.
+   * Starts a server.
    *
-   * @param addresses loopback ones; port 0 for any that is free
-   * @param domain of the zone
-   * @param loops network threads; outlive the server
-   * @throws IllegalArgumentException for an address that others could reach, and for a domain that is none
-   * @throws IOException when an address cannot be had
+   * @throws IOException if an address cannot be bound
    */
-  public static DnsServer open(List<InetSocketAddress> addresses, String domain, ServiceTable table, EventLoops loops) throws IOException {
-    check(addresses, domain);
-    Zone zone = new Zone(DnsNames.domain(domain), table, new Random());
-    DnsServer server = new DnsServer(zone, loops);
+  public static DnsServer open(DnsSettings settings, ServiceTable table) throws IOException {
+    return open(settings, table, InetAddress::getAllByName);
+  }
+
+  static DnsServer open(
+      DnsSettings settings, ServiceTable table, HostAddresses.SystemResolver system)
+      throws IOException {
+    DnsServer server = new DnsServer(settings, table, system);
     try {
-      for (InetSocketAddress address : addresses) {
+      for (InetSocketAddress address : settings.listen()) {
         server.listen(address);
       }
       return server;
@@ -87,18 +83,9 @@ public final class DnsServer implements MetricSource, AutoCloseable {
     }
   }
 
-  /**
-   * What {@link #open} asks of its arguments.
-   *
-   * @throws IllegalArgumentException with the reason, in terms of the options
-   */
-  public static void check(List<InetSocketAddress> addresses, String domain) {
-    for (InetSocketAddress address : addresses) {
-      if (address.isUnresolved() || !address.getAddress().isLoopbackAddress()) {
-        throw new IllegalArgumentException("--dns-listen=" + address.getHostString() + ":" + address.getPort() + " is not a loopback address");
-      }
-    }
-    DnsNames.domain(domain);
+  /** Starts a server that forwards queries, and answers SERVFAIL for the services. */
+  public static DnsServer withoutServices(DnsSettings settings) throws IOException {
+    return open(settings, new ServiceMap("", 0));
   }
 
   private void listen(InetSocketAddress address) throws IOException {
@@ -118,52 +105,59 @@ public final class DnsServer implements MetricSource, AutoCloseable {
     }
   }
 
-  private static Channel bound(ChannelFuture bind, InetSocketAddress address, String protocol) throws IOException {
+  private static Channel bound(ChannelFuture bind, InetSocketAddress address, String protocol)
+      throws IOException {
     if (!bind.awaitUninterruptibly().isSuccess()) {
-      String where = address.getAddress().getHostAddress() + ":" + address.getPort();
-      throw new IOException("--dns-listen=" + where + " (" + protocol + "): " + bind.cause().getMessage(), bind.cause());
+      throw new IOException(
+          "--dns-listen=%s (%s): %s"
+              .formatted(DnsSettings.text(address), protocol, bind.cause().getMessage()),
+          bind.cause());
     }
     return bind.channel();
   }
 
   private Bootstrap udp() {
     return new Bootstrap()
-        .group(loops.group())
-        .channel(loops.datagramChannel())
-        .handler(
-            new ChannelInitializer<Channel>() {
-              @Override
-              protected void initChannel(Channel channel) {
-                channel.pipeline().addLast(new DatagramDnsQueryDecoder(), new DatagramDnsResponseEncoder(new PointingEncoder()), new Datagrams());
-              }
-            });
+        .group(loop.group())
+        .channel(loop.datagramChannel())
+        .option(ChannelOption.RCVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(QUERY_BYTES_MAX))
+        .handler(new Datagrams());
   }
 
   private ServerBootstrap tcp() {
     return new ServerBootstrap()
-        .group(loops.group())
-        .channel(loops.listeningChannel())
+        .group(loop.group())
+        .channel(loop.listeningChannel())
+        .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
         .childHandler(
-            new ChannelInitializer<SocketChannel>() {
+            new ChannelInitializer<>() {
               @Override
-              protected void initChannel(SocketChannel channel) {
-                boolean taken = connections.incrementAndGet() <= CONNECTIONS_MAX;
-                meter.connected(taken);
-                channel.closeFuture().addListener(closed -> connections.decrementAndGet());
-                if (!taken) {
-                  channel.close();
-                  return;
-                }
-                channel.pipeline().addLast(
-                    new IdleStateHandler(0, 0, IDLE_SECONDS), new TcpDnsQueryDecoder(DnsRecordDecoder.DEFAULT, QUERY_BYTES_MAX),
-                    new TcpDnsResponseEncoder(new PointingEncoder()), new Stream());
+              protected void initChannel(Channel channel) {
+                accept(channel);
               }
             });
   }
 
-  /** Where it listens, in the order of the addresses. */
+  private void accept(Channel channel) {
+    boolean accepted = connections.incrementAndGet() <= CONNECTIONS_MAX;
+    meter.connected(accepted);
+    channel.closeFuture().addListener(closed -> connections.decrementAndGet());
+    if (!accepted) {
+      channel.close();
+      return;
+    }
+    Wire.addFraming(channel, QUERY_BYTES_MAX);
+    channel
+        .pipeline()
+        .addLast(new IdleStateHandler(0, 0, IDLE_SECONDS), new TcpQueries(responder, meter));
+  }
+
+  /** Returns the bound addresses, in the order of the settings. */
   public List<InetSocketAddress> addresses() {
-    return listening.stream().map(channel -> (InetSocketAddress) channel.localAddress()).distinct().toList();
+    return listening.stream()
+        .map(channel -> (InetSocketAddress) channel.localAddress())
+        .distinct()
+        .toList();
   }
 
   @Override
@@ -175,68 +169,27 @@ public final class DnsServer implements MetricSource, AutoCloseable {
   @Override
   public void close() {
     listening.forEach(channel -> channel.close().awaitUninterruptibly());
+    hosts.close();
+    loop.close();
   }
 
-  /** Writes the question's name once. */
-  private static final class PointingEncoder extends DefaultDnsRecordEncoder {
+  private final class Datagrams extends SimpleChannelInboundHandler<DatagramPacket> {
     @Override
-    protected void encodeName(String name, ByteBuf out) throws Exception {
-      if (name.equals(Resource.OF_QUESTION)) {
-        out.writeShort(POINTER_TO_QUESTION);
-      } else {
-        super.encodeName(name, out);
-      }
-    }
-  }
-
-  private final class Datagrams extends SimpleChannelInboundHandler<DatagramDnsQuery> {
-    @Override
-    protected void channelRead0(ChannelHandlerContext context, DatagramDnsQuery query) {
-      DatagramDnsResponse response = new DatagramDnsResponse(query.recipient(), query.sender(), query.id(), query.opCode());
-      responder.respond(query, response, false);
-      context.writeAndFlush(response, context.voidPromise());
-    }
-
-    /** What cannot be read gets no answer: it may not even have an id. */
-    @Override
-    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-      meter.malformed();
-      LOG.debug("cannot answer a DNS message", "reason", cause.getMessage());
-    }
-  }
-
-  private final class Stream extends SimpleChannelInboundHandler<DnsQuery> {
-    private int queries;
-
-    @Override
-    protected void channelRead0(ChannelHandlerContext context, DnsQuery query) {
-      DefaultDnsResponse response = new DefaultDnsResponse(query.id(), query.opCode());
-      responder.respond(query, response, true);
-      ChannelFuture written = context.writeAndFlush(response);
-      if (++queries == QUERIES_MAX) {
-        written.addListener(done -> context.close());
-        context.channel().config().setAutoRead(false);
-      }
-    }
-
-    @Override
-    public void channelWritabilityChanged(ChannelHandlerContext context) {
-      context.channel().config().setAutoRead(context.channel().isWritable() && queries < QUERIES_MAX);
-    }
-
-    @Override
-    public void userEventTriggered(ChannelHandlerContext context, Object event) {
-      if (event instanceof IdleStateEvent) {
-        context.close();
-      }
+    protected void channelRead0(ChannelHandlerContext context, DatagramPacket query) {
+      InetSocketAddress client = query.sender();
+      responder
+          .respond(Wire.bytes(query.content()), false)
+          .ifPresent(
+              response ->
+                  response.thenAccept(
+                      bytes ->
+                          context.writeAndFlush(
+                              new DatagramPacket(Wire.of(bytes), client), context.voidPromise())));
     }
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-      if (!(cause instanceof IOException)) {
-        meter.malformed();
-      }
-      context.close();
+      LOG.debug("cannot answer a DNS query", "reason", String.valueOf(cause));
     }
   }
 }

@@ -1,129 +1,132 @@
 package io.kvorum.server.agent.dns;
 
-import io.netty.buffer.Unpooled;
-import io.netty.handler.codec.dns.AbstractDnsOptPseudoRrRecord;
-import io.netty.handler.codec.dns.DefaultDnsRawRecord;
-import io.netty.handler.codec.dns.DnsOpCode;
-import io.netty.handler.codec.dns.DnsQuery;
-import io.netty.handler.codec.dns.DnsQuestion;
-import io.netty.handler.codec.dns.DnsRecord;
-import io.netty.handler.codec.dns.DnsRecordType;
-import io.netty.handler.codec.dns.DnsResponse;
-import io.netty.handler.codec.dns.DnsResponseCode;
-import io.netty.handler.codec.dns.DnsSection;
-import java.util.ArrayList;
+import com.google.protobuf.ByteString;
+import io.kvorum.server.agent.dns.Message.Question;
+import java.net.InetAddress;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.random.RandomGenerator;
 
-/** Makes the response to one query: what it asks, by the zone, and how much of that fits. */
+/** Makes the response to a query, from the zone or from an upstream resolver. Not thread-safe. */
 final class Responder {
-  /** What a message over TCP may have. */
-  static final int TCP_BYTES_MAX = 65_535;
+  private static final int TCP_BYTES_MAX = 65_535;
 
-  /** Of a datagram, for those who say nothing of their own. */
-  private static final int DATAGRAM_BYTES = 512;
+  /** The size of a datagram without EDNS. */
+  private static final int DATAGRAM_BYTES_MIN = 512;
 
-  /** Of a datagram, whatever the client would take: loopback fragments nothing, but a longer answer is a matter of TCP. */
-  private static final int DATAGRAM_BYTES_MAX = 4_096;
+  /** The most that UDP over IPv4 carries. The loopback interface does not fragment it. */
+  private static final int DATAGRAM_BYTES_MAX = 65_507;
 
-  /** What we say that we take. */
-  private static final int OWN_DATAGRAM_BYTES = 1_232;
-
-  private static final int HEADER_BYTES = 12;
-  private static final int QUESTION_FIXED_BYTES = 4;
-  private static final int OPT_BYTES = 11;
   private static final int CLASS_ANY = 255;
-  private static final int CODE_BITS = 4;
-  private static final int CODE_MASK = 15;
-  private static final int TYPE_OPT = 41;
   private static final int TYPE_TRANSFER_MIN = 251;
   private static final int TYPE_TRANSFER_MAX = 254;
-  private static final int VERSION_SHIFT = 16;
-  private static final int VERSION_MASK = 255;
+
+  /** Finds the addresses of a host name outside the zone. */
+  interface Hosts {
+    /** Returns the addresses of one record type. The future fails if that is not known in time. */
+    CompletableFuture<List<InetAddress>> addresses(String host, int type);
+  }
 
   private final Zone zone;
+  private final Optional<Forwarder> forwarder;
+  private final Hosts hosts;
   private final DnsMeter meter;
+  private final RandomGenerator random;
 
-  Responder(Zone zone, DnsMeter meter) {
+  Responder(
+      Zone zone,
+      Optional<Forwarder> forwarder,
+      Hosts hosts,
+      DnsMeter meter,
+      RandomGenerator random) {
     this.zone = zone;
+    this.forwarder = forwarder;
+    this.hosts = hosts;
     this.meter = meter;
+    this.random = random;
   }
 
-  /** What EDNS adds to a response. */
-  private static final class Edns extends AbstractDnsOptPseudoRrRecord {
-    Edns(int extendedCode) {
-      super(OWN_DATAGRAM_BYTES, extendedCode, 0);
+  /** Returns the response, or nothing if the bytes are not a query. */
+  Optional<CompletableFuture<ByteString>> respond(ByteString bytes, boolean tcp) {
+    Optional<Message> query = Message.parse(bytes).filter(read -> !read.has(Message.RESPONSE));
+    if (query.isEmpty()) {
+      meter.malformed();
     }
+    return query.map(read -> respond(read, tcp));
   }
 
-  /**
-   * Fills a response whose id and operation are those of the query.
-   *
-   * @param tcp whether it goes over TCP
-   */
-  void respond(DnsQuery query, DnsResponse response, boolean tcp) {
-    DnsRecord edns = edns(query);
-    int limit = tcp ? TCP_BYTES_MAX : edns == null ? DATAGRAM_BYTES : Math.clamp(edns.dnsClass(), DATAGRAM_BYTES, DATAGRAM_BYTES_MAX);
-    DnsQuestion question = query.count(DnsSection.QUESTION) == 1 ? query.recordAt(DnsSection.QUESTION) : null;
-    int room = limit - HEADER_BYTES - (edns == null ? 0 : OPT_BYTES);
-    Answer answer;
-    if (question == null) {
-      answer = Answer.failure(query.opCode().equals(DnsOpCode.QUERY) ? Answer.FORMAT_ERROR : Answer.NOT_IMPLEMENTED);
-    } else {
-      response.addRecord(DnsSection.QUESTION, question);
-      answer = answer(query, question, edns).fitting(room - question.name().length() - 1 - QUESTION_FIXED_BYTES);
+  private CompletableFuture<ByteString> respond(Message query, boolean tcp) {
+    if (query.has(Message.OPCODE)) {
+      return failure(query, Answer.NOT_IMPLEMENTED, tcp);
     }
-    response.setRecursionDesired(query.isRecursionDesired());
-    response.setAuthoritativeAnswer(answer.authoritative());
-    response.setTruncated(answer.truncated());
-    response.setCode(DnsResponseCode.valueOf(answer.code() & CODE_MASK));
-    add(response, DnsSection.ANSWER, answer.answers());
-    add(response, DnsSection.AUTHORITY, answer.authority());
-    add(response, DnsSection.ADDITIONAL, answer.additional());
-    if (edns != null) {
-      response.addRecord(DnsSection.ADDITIONAL, new Edns(answer.code() >> CODE_BITS));
+    // RFC 6891, section 6.1.1, allows one OPT record.
+    if (query.question().isEmpty() || query.options().size() > 1) {
+      return failure(query, Answer.FORMAT_ERROR, tcp);
     }
-    meter.answered(question == null ? 0 : question.type().intValue(), answer.code(), answer.truncated());
+    Question question = query.question().get();
+    int type = question.type();
+    // A zone transfer has several responses, so it is not forwarded either.
+    boolean served = type != Resource.OPT && (type < TYPE_TRANSFER_MIN || type > TYPE_TRANSFER_MAX);
+    if (served && forwarder.isPresent() && !zone.contains(question.labels())) {
+      return forward(query, type, tcp);
+    }
+    if (query.options().stream().anyMatch(edns -> edns.version() != 0)) {
+      return failure(query, Answer.BAD_VERSION, tcp);
+    }
+    if (!served || (question.dnsClass() != Resource.CLASS_IN && question.dnsClass() != CLASS_ANY)) {
+      return failure(query, Answer.REFUSED, tcp);
+    }
+    return withHosts(zone.answer(question.labels(), type), type)
+        .thenApply(answer -> encode(query, answer, tcp));
   }
 
-  private Answer answer(DnsQuery query, DnsQuestion question, DnsRecord edns) {
-    int type = question.type().intValue();
-    if (!query.opCode().equals(DnsOpCode.QUERY)) {
-      return Answer.failure(Answer.NOT_IMPLEMENTED);
-    }
-    if (options(query).size() > 1) {
-      // RFC 6891, 6.1.1.
-      return Answer.failure(Answer.FORMAT_ERROR);
-    }
-    if (edns != null && (edns.timeToLive() >> VERSION_SHIFT & VERSION_MASK) != 0) {
-      return Answer.failure(Answer.BAD_VERSION);
-    }
-    boolean internet = question.dnsClass() == DnsRecord.CLASS_IN || question.dnsClass() == CLASS_ANY;
-    if (!internet || type == TYPE_OPT || (type >= TYPE_TRANSFER_MIN && type <= TYPE_TRANSFER_MAX)) {
-      return Answer.failure(Answer.REFUSED);
-    }
-    return zone.answer(question.name(), type);
+  private CompletableFuture<ByteString> forward(Message query, int type, boolean tcp) {
+    return forwarder
+        .orElseThrow()
+        .forward(query, tcp)
+        .handle(
+            (response, failure) -> {
+              if (failure != null) {
+                return encode(query, Answer.failure(Answer.SERVER_FAILURE), tcp);
+              }
+              meter.answered(type, response.code(), response.has(Message.TRUNCATED));
+              // Equal queries share one response, so it may have the id of another one.
+              return query.id().concat(response.bytes().substring(Message.ID_BYTES));
+            });
   }
 
-  private static DnsRecord edns(DnsQuery query) {
-    List<DnsRecord> options = options(query);
-    return options.isEmpty() ? null : options.getFirst();
+  /** Stub resolvers do not follow a CNAME, so the answer needs the addresses of its hosts. */
+  private CompletableFuture<Answer> withHosts(Zone.Result result, int type) {
+    List<CompletableFuture<List<InetAddress>>> lookups =
+        result.hosts().stream().map(host -> hosts.addresses(host, type)).toList();
+    return CompletableFuture.allOf(lookups.toArray(CompletableFuture<?>[]::new))
+        .handle(
+            (all, failure) -> {
+              List<InetAddress> found =
+                  lookups.stream()
+                      .filter(lookup -> !lookup.isCompletedExceptionally())
+                      .flatMap(lookup -> lookup.join().stream())
+                      .toList();
+              Answer answer = result.answer().withAddresses(found);
+              return failure == null || answer.answers().stream().anyMatch(r -> r.type() == type)
+                  ? answer
+                  : Answer.failure(Answer.SERVER_FAILURE);
+            });
   }
 
-  private static List<DnsRecord> options(DnsQuery query) {
-    List<DnsRecord> options = new ArrayList<>();
-    for (int i = 0; i < query.count(DnsSection.ADDITIONAL); i++) {
-      DnsRecord record = query.recordAt(DnsSection.ADDITIONAL, i);
-      if (record.type().equals(DnsRecordType.OPT)) {
-        options.add(record);
-      }
-    }
-    return options;
+  private CompletableFuture<ByteString> failure(Message query, int code, boolean tcp) {
+    return CompletableFuture.completedFuture(encode(query, Answer.failure(code), tcp));
   }
 
-  private static void add(DnsResponse response, DnsSection section, List<Resource> resources) {
-    for (Resource resource : resources) {
-      response.addRecord(
-          section, new DefaultDnsRawRecord(resource.owner(), DnsRecordType.valueOf(resource.type()), Resource.TTL_SECONDS, Unpooled.wrappedBuffer(resource.data())));
-    }
+  private ByteString encode(Message query, Answer answer, boolean tcp) {
+    int accepted = query.options().isEmpty() ? 0 : query.options().getFirst().datagramBytes();
+    int bytesMax =
+        tcp ? TCP_BYTES_MAX : Math.clamp(accepted, DATAGRAM_BYTES_MIN, DATAGRAM_BYTES_MAX);
+    ResponseWriter.Response response =
+        ResponseWriter.write(query, answer, bytesMax, forwarder.isPresent(), random);
+    meter.answered(
+        query.question().map(Question::type).orElse(0), answer.code(), response.truncated());
+    return response.bytes();
   }
 }

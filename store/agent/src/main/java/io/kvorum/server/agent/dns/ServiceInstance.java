@@ -2,42 +2,85 @@ package io.kvorum.server.agent.dns;
 
 import io.kvorum.client.ServiceEntry;
 import java.net.InetAddress;
+import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
+import java.util.regex.Pattern;
 
 /**
- * One registered instance, as DNS can tell of it.
+ * What DNS serves of one registered instance. All names are in lower case, except for the host.
  *
- * @param name of the instance in lower case: the last part of its key
- * @param host address or name that it registered
- * @param address of a literal host; empty when the host is a name
- * @param port 0 when it registered none
- * @param priority of SRV records, from the metadata {@code priority}, 0 to 65535, default 0: the lowest is taken first
- * @param weight of SRV records, from the metadata {@code weight}, 0 to 65535, default 1
+ * @param name the last part of its key
+ * @param host the address or host name that it registered
+ * @param address empty if the host is a name
+ * @param port the main port, or 0
+ * @param namedPorts the metadata {@code port.NAME}, by name
+ * @param priority the metadata {@code priority}, by default 0; clients prefer the lowest
+ * @param weight the metadata {@code weight}, by default 1
+ * @param zone the metadata {@code zone}, or the empty string
+ * @param version the metadata {@code version}, or the empty string
  */
-public record ServiceInstance(String name, String host, Optional<InetAddress> address, int port, int priority, int weight) {
+public record ServiceInstance(
+    String name,
+    String host,
+    Optional<InetAddress> address,
+    int port,
+    Map<String, Integer> namedPorts,
+    int priority,
+    int weight,
+    String zone,
+    String version) {
+  /** The start of a label that names an instance by its address. */
+  static final String ADDRESS_LABEL = "ip-";
+
+  private static final String PORT_PREFIX = "port.";
+  private static final Pattern NUMBER = Pattern.compile("[0-9]{1,5}");
   private static final int NUMBER_MAX = 65_535;
 
-  /**
-   * Reads an entry.
-   *
-   * @return empty when the address is neither HOST nor HOST:PORT with an address or a name
-   */
-  static Optional<ServiceInstance> of(String instance, ServiceEntry endpoint) {
-    String address = endpoint.address();
+  /** Returns the instance, or nothing if the entry's address is neither HOST nor HOST:PORT. */
+  static Optional<ServiceInstance> of(String instance, ServiceEntry entry) {
+    String address = entry.address();
     int colon = address.lastIndexOf(':');
-    boolean bare = colon < 0 || address.endsWith("]") || (address.indexOf(':') != colon && !address.startsWith("["));
+    boolean bare =
+        colon < 0
+            || address.endsWith("]")
+            || (address.indexOf(':') != colon && !address.startsWith("["));
     String host = unbracketed(bare ? address : address.substring(0, colon));
     int port = bare ? 0 : number(address.substring(colon + 1), -1);
     Optional<InetAddress> literal = literal(host);
     if (port < 0 || (literal.isEmpty() && !DnsNames.isHostName(host))) {
       return Optional.empty();
     }
-    SortedMap<String, String> metadata = endpoint.metadata();
-    int priority = number(metadata.getOrDefault("priority", ""), 0);
-    int weight = number(metadata.getOrDefault("weight", ""), 1);
-    return Optional.of(new ServiceInstance(instance.toLowerCase(Locale.ROOT), host, literal, port, priority, weight));
+    Map<String, String> metadata = entry.metadata();
+    return Optional.of(
+        new ServiceInstance(
+            instance.toLowerCase(Locale.ROOT),
+            host,
+            literal,
+            port,
+            namedPorts(metadata),
+            number(metadata.getOrDefault("priority", ""), 0),
+            number(metadata.getOrDefault("weight", ""), 1),
+            shared(metadata.getOrDefault("zone", "")),
+            shared(metadata.getOrDefault("version", ""))));
+  }
+
+  private static Map<String, Integer> namedPorts(Map<String, String> metadata) {
+    Map<String, Integer> ports = new HashMap<>();
+    metadata.forEach(
+        (key, value) -> {
+          if (key.startsWith(PORT_PREFIX) && number(value, 0) > 0) {
+            ports.put(shared(key.substring(PORT_PREFIX.length())), number(value, 0));
+          }
+        });
+    return Map.copyOf(ports);
+  }
+
+  /** Thousands of instances have the same few values, so they share one string. */
+  private static String shared(String value) {
+    return value.toLowerCase(Locale.ROOT).intern();
   }
 
   private static String unbracketed(String host) {
@@ -53,20 +96,17 @@ public record ServiceInstance(String name, String host, Optional<InetAddress> ad
   }
 
   private static int number(String text, int otherwise) {
-    if (!text.matches("[0-9]{1,5}")) {
+    if (!NUMBER.matcher(text).matches()) {
       return otherwise;
     }
     int number = Integer.parseInt(text);
     return number <= NUMBER_MAX ? number : otherwise;
   }
 
-  /** The label of its own name below the service's: its name where that is a label, else its address in hexadecimal digits, {@code ip-0a000001}. */
-  String label() {
-    return DnsNames.isLabel(name) ? name : addressLabel();
-  }
-
-  /** Empty for an instance without an address. */
+  /** Returns a label such as {@code ip-0a000001}, or the empty string if the host is a name. */
   String addressLabel() {
-    return address.map(known -> "ip-" + java.util.HexFormat.of().formatHex(known.getAddress())).orElse("");
+    return address
+        .map(known -> ADDRESS_LABEL + HexFormat.of().formatHex(known.getAddress()))
+        .orElse("");
   }
 }

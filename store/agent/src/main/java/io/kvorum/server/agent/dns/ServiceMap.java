@@ -2,142 +2,183 @@ package io.kvorum.server.agent.dns;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.client.ServiceEntry;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Services and their instances, from the entries under a prefix. One thread changes it, any may ask; a service's instances are replaced as a whole. Holds {@value #INSTANCES_MAX} instances at most;
- * what comes beyond is passed over until there is room and it changes.
+ * The services and instances of the entries under a prefix. Thread-safe.
+ *
+ * <p>It holds at most {@value #INSTANCES_MAX} instances. A further entry is ignored until there is
+ * room and it changes.
  */
 final class ServiceMap implements ServiceTable {
   static final int INSTANCES_MAX = 100_000;
 
+  private static final Comparator<Place> ORDER =
+      Comparator.comparingLong(Place::rank).thenComparing(Place::key);
+
   private final String prefix;
-  private final Map<String, SortedMap<String, ServiceInstance>> byService = new HashMap<>();
-  private final Map<String, List<ServiceInstance>> shown = new ConcurrentHashMap<>();
+  private final long salt;
+  private Map<String, Service> services = new HashMap<>();
+
+  /** How many dotted service names have each suffix. */
+  private Map<String, Integer> suffixes = new HashMap<>();
+
   private int instances;
-  private volatile int shownInstances;
-  private volatile long serial;
-  private volatile boolean known;
+  private long serial;
+  private boolean known;
 
-  /** @param prefix with a slash at its end, or empty */
-  ServiceMap(String prefix) {
+  /** An entry's position among the instances of its service. */
+  private record Place(long rank, String key) {}
+
+  private static final class Service {
+    private final TreeMap<Place, ServiceInstance> instances = new TreeMap<>(ORDER);
+
+    /** Made by the first query after a change, so that changes alone copy nothing. */
+    private Optional<List<ServiceInstance>> listed = Optional.empty();
+  }
+
+  /**
+   * Creates an empty map.
+   *
+   * @param prefix empty, or ending with a slash
+   * @param salt decides the order of instances; each agent has its own, so that the truncated
+   *     responses of all agents together spread the load
+   */
+  ServiceMap(String prefix, long salt) {
     this.prefix = prefix;
+    this.salt = salt;
   }
 
-  private record Place(String service, String key, String instance) {}
-
-  /** Empty for a key that is no PREFIX SERVICE/INSTANCE, or whose service cannot be asked for. */
-  private Optional<Place> place(ByteString key) {
-    String text = key.toStringUtf8();
-    if (!text.startsWith(prefix)) {
+  /** Returns the service of a key PREFIX SERVICE/INSTANCE, if DNS can serve its name. */
+  private Optional<String> serviceOf(String key) {
+    int slash = key.indexOf('/', prefix.length());
+    if (!key.startsWith(prefix)
+        || slash < 0
+        || slash == key.length() - 1
+        || key.indexOf('/', slash + 1) >= 0) {
       return Optional.empty();
     }
-    int slash = text.indexOf('/', prefix.length());
-    if (slash < 0 || slash == text.length() - 1 || text.indexOf('/', slash + 1) >= 0) {
-      return Optional.empty();
-    }
-    String service = text.substring(prefix.length(), slash).toLowerCase(Locale.ROOT);
-    return DnsNames.isLabel(service) ? Optional.of(new Place(service, text, text.substring(slash + 1))) : Optional.empty();
+    return Optional.of(key.substring(prefix.length(), slash).toLowerCase(Locale.ROOT))
+        .filter(ZoneNames::isServiceName);
   }
 
-  /** An entry is there, or has changed. Returns whether DNS can tell of it. */
+  private Place placeOf(String key) {
+    return new Place(new SplittableRandom(salt + key.hashCode()).nextLong(), key);
+  }
+
+  /** Adds or replaces an entry, and returns whether DNS serves it. */
   boolean put(ByteString key, ByteString value) {
-    Optional<Place> place = place(key);
-    if (place.isEmpty()) {
+    String text = key.toStringUtf8();
+    Optional<String> service = serviceOf(text);
+    if (service.isEmpty()) {
       return false;
     }
-    Optional<ServiceInstance> instance = ServiceEntry.parse(value.toStringUtf8()).flatMap(endpoint -> ServiceInstance.of(place.get().instance(), endpoint));
+    String name = text.substring(text.lastIndexOf('/') + 1);
+    Optional<ServiceInstance> instance =
+        ServiceEntry.parse(value.toStringUtf8()).flatMap(entry -> ServiceInstance.of(name, entry));
     if (instance.isEmpty()) {
       delete(key);
       return false;
     }
-    SortedMap<String, ServiceInstance> service = byService.computeIfAbsent(place.get().service(), name -> new TreeMap<>());
-    if (instances >= INSTANCES_MAX && !service.containsKey(place.get().key())) {
-      show(place.get().service());
+    return put(service.get(), placeOf(text), instance.get());
+  }
+
+  private synchronized boolean put(String name, Place place, ServiceInstance instance) {
+    Service service = services.get(name);
+    if (instances >= INSTANCES_MAX && (service == null || !service.instances.containsKey(place))) {
       return false;
     }
-    if (service.put(place.get().key(), instance.get()) == null) {
+    if (service == null) {
+      service = new Service();
+      services.put(name, service);
+      countSuffixes(name, 1);
+    }
+    if (service.instances.put(place, instance) == null) {
       instances++;
     }
-    show(place.get().service());
+    service.listed = Optional.empty();
     return true;
   }
 
-  /** An entry has gone. */
-  void delete(ByteString key) {
-    place(key).ifPresent(
-        place -> {
-          SortedMap<String, ServiceInstance> service = byService.get(place.service());
-          if (service != null && service.remove(place.key()) != null) {
-            instances--;
-            show(place.service());
-          }
-        });
-  }
-
-  /** Takes over all of another map, which is used no more. */
-  void replace(ServiceMap other) {
-    byService.clear();
-    byService.putAll(other.byService);
-    instances = other.instances;
-    shown.keySet().retainAll(byService.keySet());
-    byService.keySet().forEach(this::show);
-    shownInstances = instances;
-  }
-
-  private void show(String service) {
-    SortedMap<String, ServiceInstance> now = byService.get(service);
-    if (now == null || now.isEmpty()) {
-      byService.remove(service);
-      shown.remove(service);
-    } else {
-      shown.put(service, List.copyOf(now.values()));
+  synchronized void delete(ByteString key) {
+    String text = key.toStringUtf8();
+    Optional<String> name = serviceOf(text);
+    Service service = name.map(services::get).orElse(null);
+    if (service == null || service.instances.remove(placeOf(text)) == null) {
+      return;
     }
-    shownInstances = instances;
+    instances--;
+    service.listed = Optional.empty();
+    if (service.instances.isEmpty()) {
+      services.remove(name.get());
+      countSuffixes(name.get(), -1);
+    }
   }
 
-  /** What is there is of this revision. */
-  void reached(long revision) {
+  private void countSuffixes(String service, int change) {
+    for (int dot = service.indexOf('.'); dot >= 0; dot = service.indexOf('.', dot + 1)) {
+      suffixes.merge(service.substring(dot + 1), change, (a, b) -> a + b == 0 ? null : a + b);
+    }
+  }
+
+  /** Takes over the content of another map, which the caller must not use again. */
+  synchronized void replace(ServiceMap other) {
+    services = other.services;
+    suffixes = other.suffixes;
+    instances = other.instances;
+  }
+
+  /** Records that the content is complete as of this revision. */
+  synchronized void reached(long revision) {
     serial = revision;
     known = true;
   }
 
-  /** Nothing may be told any more. */
-  void forget() {
+  /** Drops the content, which must not be served any more. */
+  synchronized void forget() {
     known = false;
-    byService.clear();
-    shown.clear();
-    instances = 0;
-    shownInstances = 0;
+    replace(new ServiceMap(prefix, salt));
   }
 
   @Override
-  public boolean isKnown() {
+  public synchronized boolean isKnown() {
     return known;
   }
 
   @Override
-  public List<ServiceInstance> instances(String service) {
-    return shown.getOrDefault(service, List.of());
+  public synchronized List<ServiceInstance> instances(String name) {
+    Service service = services.get(name);
+    if (service == null) {
+      return List.of();
+    }
+    if (service.listed.isEmpty()) {
+      service.listed = Optional.of(List.copyOf(service.instances.values()));
+    }
+    return service.listed.get();
   }
 
   @Override
-  public long serial() {
+  public synchronized boolean hasServicesBelow(String suffix) {
+    return suffixes.containsKey(suffix);
+  }
+
+  @Override
+  public synchronized long serial() {
     return serial;
   }
 
-  int services() {
-    return shown.size();
+  synchronized int services() {
+    return services.size();
   }
 
-  int size() {
-    return shownInstances;
+  synchronized int size() {
+    return instances;
   }
 }

@@ -2,19 +2,20 @@ package io.kvorum.server.agent.dns;
 
 import java.util.List;
 
-/** What is registered, as this agent knows it: asked on network threads, so nothing here waits. */
+/** The registered services, as this agent knows them. All names are in lower case. Thread-safe. */
 public interface ServiceTable {
-  /** Whether anything is known: false before the first answer of the cluster, and when this agent's user may not read the services (any more). */
+  /** Returns false before the services are loaded, and while the agent may not read them. */
   boolean isKnown();
 
   /**
-   * Instances of a service.
-   *
-   * @param service in lower case
-   * @return in the order of their keys; empty when there is no such service
+   * Returns the instances of a service, or none if there is no such service. Their order is
+   * arbitrary, but a change of one instance does not move the others.
    */
   List<ServiceInstance> instances(String service);
 
-  /** Of the zone: revision of the last change that was taken. */
+  /** Returns whether the name of a service ends with a dot and this suffix. */
+  boolean hasServicesBelow(String suffix);
+
+  /** Returns the revision of the last change, which is the zone's serial number. */
   long serial();
 }

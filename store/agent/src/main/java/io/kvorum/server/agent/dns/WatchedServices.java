@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
+import io.grpc.SynchronizationContext.ScheduledHandle;
 import io.kvorum.client.Backoff;
 import io.kvorum.client.Calls;
 import io.kvorum.client.Followed;
@@ -16,77 +17,107 @@ import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
 import io.kvorum.server.quota.PrefixText;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.random.RandomGenerator;
 
 /**
- * The services under a prefix, as {@link Followed} tells of them. While the cluster cannot be asked, what is known stays as it is.
+ * Keeps the table of services equal to the entries under a prefix.
  *
- * <p>When the user may not read the services (any more), nothing is known. Members before 0.4.0 do not end the watch then, so one key is asked for every {@value #LOOK_SECONDS} s.
+ * <ul>
+ *   <li>While the cluster is unreachable, the table stays as it is.
+ *   <li>When the agent's user loses the permission to read the entries, the table is dropped.
+ *       Members before 0.4.0 do not end the watch then, so one key is read every {@value
+ *       #CHECK_SECONDS} seconds.
+ *   <li>When the agent cannot log in, the table is dropped after a grace period, because a new
+ *       password usually reaches the agent later than the cluster.
+ * </ul>
  */
 public final class WatchedServices implements ServiceTable, MetricSource, AutoCloseable {
-  static final long LOOK_SECONDS = 5;
-
+  private static final long CHECK_SECONDS = 5;
   private static final long CALL_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
   private static final Log LOG = Log.of(WatchedServices.class);
 
-  private final Channel channel;
+  /**
+   * What is watched.
+   *
+   * @param prefix the prefix of the entries; a missing final slash is added
+   * @param loginGrace how long the table is kept while the agent cannot log in
+   */
+  public record Settings(String prefix, Duration loginGrace) {}
+
+  private final Settings settings;
   private final String prefix;
   private final ByteString begin;
   private final ByteString end;
   private final ScheduledExecutorService timer;
-  private final SynchronizationContext queue = new SynchronizationContext((thread, failure) -> LOG.error("unexpected error while watching the registered services", failure));
-  private final Changes changes;
-  private final Followed followed;
+  private final RandomGenerator random;
+  private final long salt;
+  private final SynchronizationContext queue =
+      new SynchronizationContext(
+          (thread, failure) ->
+              LOG.error("unexpected error while watching the registered services", failure));
   private final ServiceMap services;
   private final LongAdder passedOver = new LongAdder();
   private final LongAdder resyncs = new LongAdder();
+  private Optional<Changes> changes = Optional.empty();
   private volatile boolean watching;
 
-  /**
-   * @param channel to the cluster, or to the agent's own copy of it
-   * @param prefix under which services are; a slash at its end is added where it has none
-   * @param timer wakes it; nothing blocks there
-   * @param random spreads retries
-   */
-  public WatchedServices(Channel channel, String prefix, ScheduledExecutorService timer, RandomGenerator random) {
-    this.channel = channel;
-    this.prefix = RegistrationSettings.withSlash(prefix);
-    this.begin = this.prefix.isEmpty() ? ZERO : ByteString.copyFromUtf8(this.prefix);
-    this.end = this.prefix.isEmpty() ? ZERO : Followed.behind(begin);
+  /** Creates an empty table. Nothing blocks on the timer. */
+  public WatchedServices(
+      Settings settings, ScheduledExecutorService timer, RandomGenerator random) {
+    this.settings = settings;
+    this.prefix = RegistrationSettings.withSlash(settings.prefix());
+    this.begin = prefix.isEmpty() ? ZERO : ByteString.copyFromUtf8(prefix);
+    this.end = prefix.isEmpty() ? ZERO : Followed.behind(begin);
     this.timer = timer;
-    this.services = new ServiceMap(this.prefix);
-    this.changes = new Changes();
-    this.followed = new Followed(Route.of(channel), begin, end, queue, timer, new Backoff(random), changes);
+    this.random = random;
+    this.salt = random.nextLong();
+    this.services = new ServiceMap(prefix, salt);
   }
 
-  /** Begins to read. Once. */
-  public void start() {
-    queue.execute(followed::start);
+  /** Starts to read from the cluster, or from the agent's own copy of it. Call this only once. */
+  public void start(Channel channel) {
+    queue.execute(
+        () -> {
+          changes = Optional.of(new Changes(channel));
+          changes.get().followed.start();
+        });
   }
 
-  /** Puts what is found in its place. */
+  /** Applies what the watch reports to the table. */
   private final class Changes implements Followed.Listener {
-    /** Another map than the one that is shown while all is read. */
-    private ServiceMap present = services;
+    private final Channel channel;
+    private final Followed followed;
 
+    /** Receives a listing, while the previous table is still served. */
+    private Optional<ServiceMap> listing = Optional.empty();
+
+    private Optional<ScheduledHandle> grace = Optional.empty();
     private int failures;
 
-    /** Of the watch, so that a look for an earlier one ends. */
+    /** Identifies the current watch, so that the permission checks of earlier ones end. */
     private int turn;
+
+    Changes(Channel channel) {
+      this.channel = channel;
+      this.followed =
+          new Followed(Route.of(channel), begin, end, queue, timer, new Backoff(random), this);
+    }
 
     @Override
     public void begin() {
-      present = new ServiceMap(prefix);
+      listing = Optional.of(new ServiceMap(prefix, salt));
     }
 
     @Override
     public void put(KeyValue pair) {
-      if (!present.put(pair.getKey(), pair.getValue())) {
+      if (!listing.orElse(services).put(pair.getKey(), pair.getValue())) {
         passedOver.increment();
         LOG.debug("ignored an entry that DNS cannot serve", "key", PrefixText.of(pair.getKey()));
       }
@@ -94,31 +125,42 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
 
     @Override
     public void delete(ByteString key) {
-      present.delete(key);
+      listing.orElse(services).delete(key);
     }
 
     @Override
     public void reached(long revision) {
-      if (present != services) {
-        services.replace(present);
-        present = services;
+      if (listing.isPresent()) {
+        services.replace(listing.get());
+        listing = Optional.empty();
         resyncs.increment();
       }
       services.reached(revision);
+      endGrace();
     }
 
     @Override
     public void following() {
+      if (failures > 0) {
+        LOG.info("watching the registered services again");
+      }
       failures = 0;
       watching = true;
-      lookLater(++turn);
+      checkLater(++turn);
     }
 
     @Override
     public void compacted(long compactRevision) {
       turn++;
       watching = false;
-      LOG.info("reading all registered services again", "reason", "compacted", "revision", services.serial(), "compacted", compactRevision);
+      LOG.info(
+          "reading all registered services again",
+          "reason",
+          "compacted",
+          "revision",
+          services.serial(),
+          "compacted",
+          compactRevision);
     }
 
     @Override
@@ -126,37 +168,93 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
       turn++;
       watching = false;
       failures++;
-      if (Calls.isRefusal(status)) {
-        services.forget();
-      }
-      if (Integer.bitCount(failures) == 1) {
-        LOG.warn("cannot watch the registered services, retrying; DNS answers from the last known state", "reason", Calls.reason(status), "times", failures, "known", services.isKnown());
+      String reason = Calls.reason(status);
+      if (services.isKnown() && status.getCode() == Status.Code.PERMISSION_DENIED) {
+        drop(reason);
+      } else if (services.isKnown() && Calls.isRefusal(status) && grace.isEmpty()) {
+        beginGrace(reason);
+      } else if (Integer.bitCount(failures) == 1) {
+        LOG.warn(
+            services.isKnown()
+                ? "cannot watch the registered services, retrying; DNS answers from the last known"
+                    + " state"
+                : "cannot read the registered services, retrying; DNS answers SERVFAIL for them",
+            "reason",
+            reason,
+            "times",
+            failures);
       }
     }
 
-    private void lookLater(int mine) {
-      queue.schedule(() -> look(mine), LOOK_SECONDS, TimeUnit.SECONDS, timer);
+    private void beginGrace(String reason) {
+      Duration period = settings.loginGrace();
+      LOG.warn(
+          "the cluster rejects the agent's credentials; update them before the grace period ends,"
+              + " until when DNS answers from the last known state",
+          "reason",
+          reason,
+          "grace-seconds",
+          period.toSeconds());
+      grace =
+          Optional.of(
+              queue.schedule(() -> drop(reason), period.toMillis(), TimeUnit.MILLISECONDS, timer));
     }
 
-    /** Other failures than a refusal are the watch's to notice. */
-    private void look(int mine) {
+    private void endGrace() {
+      grace.ifPresent(ScheduledHandle::cancel);
+      grace = Optional.empty();
+    }
+
+    private void drop(String reason) {
+      endGrace();
+      services.forget();
+      LOG.warn(
+          "the agent may not read the registered services; DNS answers SERVFAIL for them until its"
+              + " credentials and permissions are valid",
+          "reason",
+          reason,
+          "prefix",
+          prefix);
+    }
+
+    private void checkLater(int mine) {
+      queue.schedule(() -> check(mine), CHECK_SECONDS, TimeUnit.SECONDS, timer);
+    }
+
+    private void check(int mine) {
       if (mine != turn) {
         return;
       }
-      RangeRequest first = RangeRequest.newBuilder().setKey(begin).setRangeEnd(end).setLimit(1).setKeysOnly(true).setSerializable(true).build();
+      RangeRequest first =
+          RangeRequest.newBuilder()
+              .setKey(begin)
+              .setRangeEnd(end)
+              .setLimit(1)
+              .setKeysOnly(true)
+              .setSerializable(true)
+              .build();
       Calls.unary(channel, KVGrpc.getRangeMethod(), first, CALL_NANOS)
-          .whenComplete((permitted, failure) -> queue.execute(() -> looked(mine, failure == null ? Status.OK : Status.fromThrowable(failure))));
+          .handle(
+              (permitted, failure) -> failure == null ? Status.OK : Status.fromThrowable(failure))
+          .thenAccept(status -> queue.execute(() -> checked(mine, status)));
     }
 
-    private void looked(int mine, Status status) {
+    /** The watch notices all failures other than a refusal by itself. */
+    private void checked(int mine, Status status) {
       if (mine != turn) {
         return;
       }
       if (Calls.isRefusal(status)) {
         followed.refused(status);
       } else {
-        lookLater(mine);
+        checkLater(mine);
       }
+    }
+
+    void close() {
+      followed.close();
+      endGrace();
+      turn++;
     }
   }
 
@@ -171,25 +269,44 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
   }
 
   @Override
+  public boolean hasServicesBelow(String suffix) {
+    return services.hasServicesBelow(suffix);
+  }
+
+  @Override
   public long serial() {
     return services.serial();
   }
 
   @Override
   public void collect(MetricsText out) {
-    out.gauge("kvorum_agent_dns_services", "Number of services that DNS answers for.", services.services())
-        .gauge("kvorum_agent_dns_instances", "Number of instances that DNS answers for.", services.size())
-        .gauge("kvorum_agent_dns_watching", "1 while the agent receives changes of the registered services, else 0; DNS then answers from the last known state.", watching ? 1 : 0)
-        .counter("kvorum_agent_dns_resyncs_total", "Times that all registered services were read from the cluster.", resyncs.sum())
-        .counter("kvorum_agent_dns_entries_passed_over_total", "Registered entries not served over DNS (invalid label, no address, or over the limit).", passedOver.sum());
+    out.gauge(
+            "kvorum_agent_dns_services",
+            "Number of services that DNS answers for.",
+            services.services())
+        .gauge(
+            "kvorum_agent_dns_instances",
+            "Number of instances that DNS answers for.",
+            services.size())
+        .gauge(
+            "kvorum_agent_dns_watching",
+            "1 while the agent receives changes of the registered services, else 0; DNS then"
+                + " answers from the last known state.",
+            watching ? 1 : 0)
+        .counter(
+            "kvorum_agent_dns_resyncs_total",
+            "Times that all registered services were read from the cluster.",
+            resyncs.sum())
+        .counter(
+            "kvorum_agent_dns_entries_passed_over_total",
+            "Registered entries not served over DNS (invalid label, no address, or over the"
+                + " limit).",
+            passedOver.sum());
   }
 
+  /** Stops watching. The table stays as it is. */
   @Override
   public void close() {
-    queue.execute(
-        () -> {
-          followed.close();
-          changes.turn++;
-        });
+    queue.execute(() -> changes.ifPresent(Changes::close));
   }
 }

@@ -40,7 +40,7 @@ record DnsMessage(int bytes, int id, int flags, List<String> questions, List<Ent
     ByteBuffer out = ByteBuffer.allocate(512);
     out.putShort((short) id).putShort((short) flags).putShort((short) 1).putShort((short) 0).putShort((short) 0).putShort((short) (ednsBytes > 0 ? 1 : 0));
     for (String label : name.split("\\.")) {
-      out.put((byte) label.length()).put(label.getBytes(StandardCharsets.US_ASCII));
+      out.put((byte) label.length()).put(label.getBytes(StandardCharsets.ISO_8859_1));
     }
     out.put((byte) 0).putShort((short) type).putShort((short) dnsClass);
     if (ednsBytes > 0) {
@@ -91,11 +91,11 @@ record DnsMessage(int bytes, int id, int flags, List<String> questions, List<Ent
     return parse(answer);
   }
 
-  private static DnsMessage parse(byte[] bytes) {
+  static DnsMessage parse(byte[] bytes) {
     ByteBuffer in = ByteBuffer.wrap(bytes);
     int id = in.getShort() & 0xffff;
     int flags = in.getShort() & 0xffff;
-    int[] counts = {in.getShort(), in.getShort(), in.getShort(), in.getShort()};
+    int[] counts = {in.getChar(), in.getChar(), in.getChar(), in.getChar()};
     List<String> questions = new ArrayList<>();
     for (int i = 0; i < counts[0]; i++) {
       questions.add(name(in) + " " + in.getShort() + " " + in.getShort());
@@ -118,6 +118,8 @@ record DnsMessage(int bytes, int id, int flags, List<String> questions, List<Ent
       String data;
       if (type == Resource.SRV) {
         data = (in.getShort() & 0xffff) + " " + (in.getShort() & 0xffff) + " " + (in.getShort() & 0xffff) + " " + name(in);
+      } else if (type == Resource.CNAME) {
+        data = name(in);
       } else {
         byte[] raw = new byte[end - in.position()];
         in.get(raw);

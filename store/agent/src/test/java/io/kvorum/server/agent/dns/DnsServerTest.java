@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.client.ServiceEntry;
-import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.metrics.MetricsText;
 import java.io.EOFException;
 import java.io.IOException;
@@ -41,22 +40,24 @@ class DnsServerTest {
   private static final int RECURSION_DESIRED = 0x100;
   private static final int IN = 1;
 
-  private final EventLoops loops = EventLoops.single("dns-test");
-  private final ServiceMap table = new ServiceMap("services/");
+  private final ServiceMap table = new ServiceMap("services/", 1);
   private DnsServer server;
   private InetSocketAddress address;
 
   @BeforeEach
   void start() throws IOException {
-    server = DnsServer.open(List.of(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)), "services.kvorum.local", table, loops);
+    server = DnsServer.open(settings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)), table, host -> new InetAddress[] {InetAddress.ofLiteral("10.0.0.9")});
     address = server.addresses().getFirst();
     table.reached(1);
+  }
+
+  private static DnsSettings settings(InetSocketAddress listen) {
+    return new DnsSettings(List.of(listen), "services.kvorum.local", List.of());
   }
 
   @AfterEach
   void stop() {
     server.close();
-    loops.close();
   }
 
   private void put(String place, String target) {
@@ -101,7 +102,7 @@ class DnsServerTest {
         .containsExactly("0 3 8080 a." + WEB + ".", "0 3 8081 b." + WEB + ".", "0 3 8082 c." + WEB + ".")
         .isEqualTo(resolve("_web._tcp.services.kvorum.local", "SRV"));
     assertThat(resolve("db.services.kvorum.local", "SRV")).containsExactly("0 3 5432 db.example.com.");
-    assertThat(resolve("db.services.kvorum.local", "A")).isEmpty();
+    assertThat(resolve("db.services.kvorum.local", "CNAME")).containsExactly("db.example.com.");
     assertThat(resolve("services.kvorum.local", "SOA")).hasSize(1);
     assertThatThrownBy(() -> resolve("none.services.kvorum.local", "A")).isInstanceOf(NameNotFoundException.class);
     assertThatThrownBy(() -> resolve("example.com", "A")).isInstanceOf(OperationNotSupportedException.class);
@@ -145,8 +146,8 @@ class DnsServerTest {
     for (int i = 0; i < 300; i++) {
       put("web/pod-" + i, "10.0." + i / 250 + "." + i % 250 + ":80");
     }
-    for (int ednsBytes : new int[] {0, 1, 512, 700, 1_232, 4_096, 65_535, 512 + random.nextInt(4_000)}) {
-      int limit = ednsBytes == 0 ? 512 : Math.clamp(ednsBytes, 512, 4_096);
+    for (int ednsBytes : new int[] {0, 1, 512, 700, 1_232, 4_096, 4_500, 512 + random.nextInt(4_000)}) {
+      int limit = ednsBytes == 0 ? 512 : Math.max(ednsBytes, 512);
       for (int type : new int[] {Resource.A, Resource.SRV, Resource.ANY}) {
         DnsMessage message = udp(WEB, type, ednsBytes);
         assertThat(message.truncated()).isTrue();
@@ -159,6 +160,11 @@ class DnsServerTest {
     assertThat(whole.truncated()).isFalse();
     assertThat(whole.answers()).hasSize(300);
     assertThat(whole.additional()).hasSize(300);
+    assertThat(udp(WEB, Resource.SRV, 65_535).answers()).containsExactlyInAnyOrderElementsOf(whole.answers());
+    for (int i = 300; i < 2_000; i++) {
+      put("web/pod-" + i, "10.0." + i / 250 + "." + i % 250 + ":80");
+    }
+    assertThat(udp(WEB, Resource.SRV, 65_535).bytes()).as("the largest datagram").isBetween(65_507 - 60, 65_507);
   }
 
   @Test
@@ -216,7 +222,7 @@ class DnsServerTest {
     byte[] query = DnsMessage.query(1, 0, WEB, Resource.A, IN, 0, 0);
     try (Socket long_ = new Socket(address.getAddress(), address.getPort())) {
       long_.setSoTimeout(5_000);
-      for (int i = 0; i < DnsServer.QUERIES_MAX; i++) {
+      for (int i = 0; i < TcpQueries.QUERIES_MAX; i++) {
         DnsMessage.send(long_, query);
         assertThat(DnsMessage.receive(long_).answers()).hasSize(1);
       }
@@ -246,10 +252,10 @@ class DnsServerTest {
   @Test
   void only_loopback_addresses_are_listened_on() throws Exception {
     for (String wrong : List.of("0.0.0.0", "::", "10.1.2.3")) {
-      assertThatThrownBy(() -> DnsServer.open(List.of(new InetSocketAddress(InetAddress.ofLiteral(wrong), 0)), "services.kvorum.local", table, loops))
+      assertThatThrownBy(() -> settings(new InetSocketAddress(InetAddress.ofLiteral(wrong), 0)))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("is not a loopback address");
     }
-    assertThatThrownBy(() -> DnsServer.open(List.of(address), "services.kvorum.local", table, loops)).isInstanceOf(IOException.class).hasMessageContaining("--dns-listen=127.0.0.1:");
+    assertThatThrownBy(() -> DnsServer.open(settings(address), table)).isInstanceOf(IOException.class).hasMessageContaining("--dns-listen=127.0.0.1:");
   }
 }

@@ -26,10 +26,10 @@ class ServiceMapTest {
   @ValueSource(longs = {1, 2, 3})
   void tells_what_is_there_after_any_changes(long seed) {
     Random random = new Random(seed);
-    ServiceMap map = new ServiceMap("s/");
+    ServiceMap map = new ServiceMap("s/", seed);
     TreeMap<String, String> model = new TreeMap<>();
     for (int step = 0; step < 3_000; step++) {
-      String service = List.of("a", "b", "B", "bad.name").get(random.nextInt(4));
+      String service = List.of("a", "b", "B", "dotted.name", "bad name").get(random.nextInt(5));
       String key = "s/" + service + "/" + random.nextInt(4);
       switch (random.nextInt(10)) {
         case 0, 1, 2, 3, 4 -> {
@@ -42,22 +42,23 @@ class ServiceMapTest {
           model.remove(key);
         }
         case 8 -> {
-          ServiceMap fresh = new ServiceMap("s/");
+          ServiceMap fresh = new ServiceMap("s/", seed);
           model.keySet().removeIf(any -> random.nextInt(3) == 0);
           model.forEach((place, address) -> fresh.put(bytes(place), endpoint(address)));
           map.replace(fresh);
         }
         default -> map.put(bytes("s/x"), endpoint("10.0.0.1:1"));
       }
-      for (String asked : List.of("a", "b", "bad.name", "x")) {
-        assertThat(map.instances(asked).stream().map(ServiceInstance::host).toList()).as("seed %d step %d", seed, step).isEqualTo(expected(model, asked));
+      for (String asked : List.of("a", "b", "dotted.name", "bad name", "x")) {
+        assertThat(map.instances(asked).stream().map(ServiceInstance::host).toList()).as("seed %d step %d", seed, step).containsExactlyInAnyOrderElementsOf(expected(model, asked));
       }
-      assertThat(map.size()).isEqualTo(expected(model, "a").size() + expected(model, "b").size());
+      assertThat(map.size()).isEqualTo(expected(model, "a").size() + expected(model, "b").size() + expected(model, "dotted.name").size());
+      assertThat(map.hasServicesBelow("name")).isEqualTo(!expected(model, "dotted.name").isEmpty());
     }
   }
 
   private static List<String> expected(TreeMap<String, String> model, String service) {
-    if (service.contains(".")) {
+    if (service.contains(" ")) {
       return List.of();
     }
     return model.entrySet().stream()
@@ -68,7 +69,7 @@ class ServiceMapTest {
 
   @Test
   void keys_of_other_shapes_are_no_instances() {
-    ServiceMap map = new ServiceMap("services/");
+    ServiceMap map = new ServiceMap("services/", 1);
     for (String key : List.of("services/", "services/web", "services/web/", "services//a", "services/web/a/b", "other/web/a", "service/web/a")) {
       assertThat(map.put(bytes(key), endpoint("10.0.0.1:1"))).as(key).isFalse();
     }

@@ -17,6 +17,7 @@ import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.server.runtime.LoneMember;
 import io.kvorum.server.runtime.PermissionWorld;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -64,12 +65,12 @@ class WatchedServicesTest {
   }
 
   private List<String> hosts(String service) {
-    return services.instances(service).stream().map(instance -> instance.host()).toList();
+    return services.instances(service).stream().map(instance -> instance.host()).sorted().toList();
   }
 
   private void watch(Channel channel) {
-    services = new WatchedServices(channel, "services", timer, new Random(3));
-    services.start();
+    services = new WatchedServices(new WatchedServices.Settings("services", Duration.ofHours(1)), timer, new Random(3));
+    services.start(channel);
   }
 
   private static void await(String what, BooleanSupplier condition) throws InterruptedException {
@@ -93,7 +94,7 @@ class WatchedServicesTest {
     assertThat(hosts("web")).containsExactly("10.9.0.1");
     put("services/web/b", "10.9.0.2:80");
     put("services/web/a", "10.9.0.3:80");
-    await("a put and a change", () -> hosts("web").equals(List.of("10.9.0.3", "10.9.0.2")));
+    await("a put and a change", () -> hosts("web").equals(List.of("10.9.0.2", "10.9.0.3")));
     delete("services/web/a");
     delete("services/web/b");
     await("deletions", () -> services.instances("web").isEmpty());
@@ -147,8 +148,8 @@ class WatchedServicesTest {
   void a_user_who_may_no_longer_read_the_services_learns_nothing_of_them() throws Exception {
     Map<String, String> tokens = new PermissionWorld(member.channel, "x").build();
     PermissionWorld.put(member.channel, tokens.get("root"), "b/web/a", new ServiceEntry("10.9.0.1:80", Map.of()).toJson());
-    services = new WatchedServices(ClientInterceptors.intercept(member.channel, PermissionWorld.token(tokens.get("keeper"))), "b", timer, new Random(3));
-    services.start();
+    services = new WatchedServices(new WatchedServices.Settings("b", Duration.ofHours(1)), timer, new Random(3));
+    services.start(ClientInterceptors.intercept(member.channel, PermissionWorld.token(tokens.get("keeper"))));
     await("what it may read", () -> hosts("web").equals(List.of("10.9.0.1")));
     AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(member.channel).withInterceptors(PermissionWorld.token(tokens.get("root")));
     auth.userRevokeRole(AuthUserRevokeRoleRequest.newBuilder().setName("keeper").setRole("keeper").build());

@@ -8,15 +8,14 @@ import io.kvorum.client.ServiceEntry;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Questions and answers, without a socket. */
 class ZoneTest {
-  private final ServiceMap table = new ServiceMap("services/");
-  private final Zone zone = new Zone("services.kvorum.local.", table, new Random(1));
+  private final ServiceMap table = new ServiceMap("services/", 1);
+  private final Zone zone = new Zone("services.kvorum.local.", table);
 
   private void put(String place, String address, Map<String, String> metadata) {
     table.put(ByteString.copyFromUtf8("services/" + place), ByteString.copyFromUtf8(new ServiceEntry(address, metadata).toJson()));
@@ -24,15 +23,15 @@ class ZoneTest {
   }
 
   private static List<String> data(List<Resource> resources) {
-    return resources.stream().map(resource -> resource.owner() + " " + HexFormat.of().formatHex(resource.data())).toList();
+    return resources.stream().map(resource -> resource.owner() + " " + HexFormat.of().formatHex(resource.data().toByteArray()) + resource.target()).toList();
   }
 
   private static String srv(int priority, int weight, int port, String target) {
-    return "@. " + String.format("%04x%04x%04x", priority, weight, port) + HexFormat.of().formatHex(DnsNames.wire(target));
+    return "@. " + String.format("%04x%04x%04x", priority, weight, port) + target;
   }
 
   private Answer ask(String name, int type) {
-    return zone.answer(name, type);
+    return zone.answer(DnsNames.labels(name), type).answer();
   }
 
   @Test
@@ -65,13 +64,13 @@ class ZoneTest {
   }
 
   @Test
-  void a_host_name_is_a_target_and_has_no_address_here() {
+  void a_host_name_is_a_target_and_an_alias() {
     put("db/primary", "db.example.com:5432", Map.of());
     Answer answer = ask("db.services.kvorum.local.", Resource.SRV);
     assertThat(data(answer.answers())).containsExactly(srv(0, 1, 5432, "db.example.com."));
     assertThat(answer.additional()).isEmpty();
-    assertNothing(ask("db.services.kvorum.local.", Resource.A), Answer.NO_ERROR);
-    assertNothing(ask("primary.db.services.kvorum.local.", Resource.A), Answer.NO_ERROR);
+    assertThat(ask("db.services.kvorum.local.", Resource.A).answers()).containsExactly(Resource.alias("db.example.com."));
+    assertThat(ask("primary.db.services.kvorum.local.", Resource.A).answers()).containsExactly(Resource.alias("db.example.com."));
   }
 
   @Test
@@ -87,7 +86,7 @@ class ZoneTest {
 
   @Test
   void services_that_no_name_can_have_are_passed_over() {
-    for (String service : List.of("with.dot", "-dash", "_tcp", "", "ü", "x".repeat(63), "sp ace")) {
+    for (String service : List.of("two..dots", "last.", "a.by-zone.b", "all-of.b", "a._tcp", "_tcp", "", "ü", "x".repeat(63), "sp ace")) {
       assertThat(table.put(ByteString.copyFromUtf8("services/" + service + "/a"), ByteString.copyFromUtf8(new ServiceEntry("10.0.0.1:80", Map.of()).toJson()))).isFalse();
     }
     assertThat(table.services()).isZero();
@@ -136,15 +135,6 @@ class ZoneTest {
   }
 
   @Test
-  void each_instance_comes_first_at_some_time() {
-    for (int i = 0; i < 5; i++) {
-      put("web/" + i, "10.0.0." + i + ":80", Map.of());
-    }
-    List<String> firsts = java.util.stream.IntStream.range(0, 200).mapToObj(i -> data(ask("web.services.kvorum.local.", Resource.A).answers()).getFirst()).distinct().toList();
-    assertThat(firsts).hasSize(5);
-  }
-
-  @Test
   void instances_that_share_an_address_have_it_told_once() {
     put("web/a", "10.0.0.1:80", Map.of());
     put("web/b", "10.0.0.1:81", Map.of());
@@ -173,24 +163,5 @@ class ZoneTest {
     for (String wrong : List.of("", ".", "a..b", "-a.b", "x".repeat(63), "ab.".repeat(50))) {
       assertThatThrownBy(() -> DnsNames.domain(wrong)).isInstanceOf(IllegalArgumentException.class).hasMessageContaining("--dns-domain=");
     }
-  }
-
-  @Test
-  void an_answer_that_does_not_fit_loses_targets_addresses_first_and_says_so_when_more_is_lost() {
-    for (int i = 0; i < 10; i++) {
-      put("web/" + i, "10.0.0." + i + ":80", Map.of());
-    }
-    Answer whole = ask("web.services.kvorum.local.", Resource.SRV);
-    int answers = whole.answers().stream().mapToInt(Resource::size).sum();
-    int all = answers + whole.additional().stream().mapToInt(Resource::size).sum();
-    assertThat(whole.fitting(all)).isEqualTo(whole);
-    Answer less = whole.fitting(all - 1);
-    assertThat(less.additional()).hasSize(9);
-    assertThat(less.answers()).hasSize(10);
-    assertThat(less.truncated()).isFalse();
-    assertThat(whole.fitting(answers).additional()).isEmpty();
-    Answer cut = whole.fitting(answers - 1);
-    assertThat(cut.truncated()).isTrue();
-    assertThat(cut.answers()).hasSize(9);
   }
 }
