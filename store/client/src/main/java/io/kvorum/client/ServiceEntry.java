@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /**
  * The registration of a service instance, in the format of clientv3's {@code naming/endpoints}:
@@ -22,6 +23,13 @@ import java.util.TreeMap;
  * @param metadata the instance's metadata; values that are not strings appear as JSON
  */
 public record ServiceEntry(String address, SortedMap<String, String> metadata) {
+  /** The metadata {@code port.NAME} holds a named port of the instance as a decimal number. */
+  public static final String PORT_PREFIX = "port.";
+
+  /** With an underscore before it, the name of a port is a label of an SRV record. */
+  private static final Pattern PORT_NAME = Pattern.compile("[a-z0-9]([-a-z0-9]{0,60}[a-z0-9])?");
+
+  private static final int PORT_MAX = 65_535;
   private static final Gson GSON =
       new GsonBuilder()
           .disableHtmlEscaping()
@@ -37,6 +45,28 @@ public record ServiceEntry(String address, SortedMap<String, String> metadata) {
   /** Creates an entry from unsorted metadata. */
   public ServiceEntry(String address, Map<String, String> metadata) {
     this(address, (SortedMap<String, String>) new TreeMap<>(metadata));
+  }
+
+  /**
+   * Returns this entry with a named port. The address keeps the main port.
+   *
+   * @throws IllegalArgumentException if the name or number is invalid, or if the entry already has
+   *     another port of this name
+   */
+  public ServiceEntry withPort(String name, int port) {
+    if (!PORT_NAME.matcher(name).matches()) {
+      throw new IllegalArgumentException(
+          "the name of a port must have 1 to 62 lower-case letters, digits and inner hyphens");
+    }
+    if (port < 1 || port > PORT_MAX) {
+      throw new IllegalArgumentException("a port must be from 1 to " + PORT_MAX);
+    }
+    SortedMap<String, String> extended = new TreeMap<>(metadata);
+    String previous = extended.put(PORT_PREFIX + name, Integer.toString(port));
+    if (previous != null && !previous.equals(Integer.toString(port))) {
+      throw new IllegalArgumentException("the port " + name + " is already " + previous);
+    }
+    return new ServiceEntry(address, extended);
   }
 
   /** Returns the same JSON as Go's encoder: keys are sorted, and empty metadata is null. */

@@ -4,11 +4,12 @@ import io.kvorum.client.ServiceEntry;
 import io.kvorum.server.agent.registration.Deregister;
 import io.kvorum.server.agent.registration.RegistrationSettings;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.nio.file.Path;
-import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Under what name this pod is found. */
@@ -39,15 +40,11 @@ final class RegistrationOptions {
   private Map<String, String> metadata = new LinkedHashMap<>();
 
   @Option(
-      names = "--readiness", paramLabel = "PROBE",
-      description = {
-        "how to check whether the application is ready: http://ADDRESS:PORT/PATH, tcp://ADDRESS:PORT, grpc://ADDRESS:PORT[/SERVICE] or none",
-        "(default: tcp at the registered address, or none if that is a host name)"
-      })
-  private String readiness;
+      names = "--register-named-port", paramLabel = "NAME=PORT", split = ",",
+      description = "further ports of the instance, such as grpc=9090,metrics=9100; each becomes the metadata port.NAME")
+  private List<String> namedPorts = new ArrayList<>();
 
-  @Option(names = "--readiness-period", paramLabel = "TIME", defaultValue = "1s", converter = GoDuration.class, description = "time between two readiness checks (default: ${DEFAULT-VALUE})")
-  private Duration period;
+  @Mixin private ProbeOptions probes;
 
   @Option(names = "--control-socket", paramLabel = "FILE", description = "Unix socket for `agent deregister` (default: kvorum-agent.sock in the temporary directory)")
   private String controlSocket;
@@ -69,7 +66,7 @@ final class RegistrationOptions {
    */
   RegistrationSettings settings(Map<String, String> environment) throws IOException {
     if (service == null) {
-      if (address != null || port != null || instance != null) {
+      if (address != null || port != null || instance != null || !namedPorts.isEmpty()) {
         throw new IOException("--register must name the service");
       }
       return null;
@@ -82,7 +79,7 @@ final class RegistrationOptions {
     // Of a pod without a label for it: zone=.
     metadata.values().removeIf(String::isEmpty);
     try {
-      return new RegistrationSettings(prefix, service, name, new ServiceEntry(where, metadata), ttlSeconds, readiness == null ? readinessAt(where) : readiness, period);
+      return new RegistrationSettings(prefix, service, name, withNamedPorts(new ServiceEntry(where, metadata)), ttlSeconds, probes.settings(where));
     } catch (IllegalArgumentException wrong) {
       throw new IOException(wrong.getMessage(), wrong);
     }
@@ -113,13 +110,19 @@ final class RegistrationOptions {
     return text.matches("[1-9][0-9]{0,4}") && Integer.parseInt(text) <= PORT_MAX;
   }
 
-  private static String readinessAt(String where) {
-    String host = where.substring(0, where.lastIndexOf(':'));
-    try {
-      InetAddress.ofLiteral(host.startsWith("[") ? host.substring(1, host.length() - 1) : host);
-      return "tcp://" + where;
-    } catch (IllegalArgumentException name) {
-      return "none";
+  private ServiceEntry withNamedPorts(ServiceEntry plain) throws IOException {
+    ServiceEntry entry = plain;
+    for (String named : namedPorts) {
+      String[] parts = named.split("=", -1);
+      if (parts.length != 2 || !isPort(parts[1])) {
+        throw new IOException("--register-named-port=" + named + " is not NAME=PORT with a port from 1 to " + PORT_MAX);
+      }
+      try {
+        entry = entry.withPort(parts[0], Integer.parseInt(parts[1]));
+      } catch (IllegalArgumentException wrong) {
+        throw new IOException("--register-named-port=" + named + ": " + wrong.getMessage(), wrong);
+      }
     }
+    return entry;
   }
 }

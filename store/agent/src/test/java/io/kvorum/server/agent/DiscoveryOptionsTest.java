@@ -41,14 +41,14 @@ class DiscoveryOptionsTest {
     RegistrationSettings settings = settings(POD, "--register=web", "--register-port=8080").registration();
     assertThat(settings.key().toStringUtf8()).isEqualTo("services/web/web-0");
     assertThat(settings.endpoint().toJson()).isEqualTo("{\"Op\":0,\"Addr\":\"10.0.0.1:8080\",\"Metadata\":null}");
-    assertThat(settings.readiness()).isEqualTo("tcp://10.0.0.1:8080");
+    assertThat(settings.readiness()).hasToString("tcp://10.0.0.1:8080");
     assertThat(settings.ttlSeconds()).isEqualTo(10);
-    assertThat(settings.period()).isEqualTo(Duration.ofSeconds(1));
+    assertThat(settings.readiness().readiness().orElseThrow().period()).isEqualTo(Duration.ofSeconds(1));
     RegistrationSettings labelled = settings(POD, "--register=web", "--register-port=80", "--register-metadata=zone=", "--register-metadata=a=b=c").registration();
     assertThat(labelled.endpoint().metadata()).containsExactly(Map.entry("a", "b=c"));
     RegistrationSettings six = settings(Map.of("POD_NAME", "web-0", "POD_IP", "fd00::1"), "--register=web", "--register-port=80").registration();
     assertThat(six.endpoint().address()).isEqualTo("[fd00::1]:80");
-    assertThat(six.readiness()).isEqualTo("tcp://[fd00::1]:80");
+    assertThat(six.readiness()).hasToString("tcp://[fd00::1]:80");
   }
 
   @Test
@@ -61,12 +61,12 @@ class DiscoveryOptionsTest {
     assertThat(settings.registration().key().toStringUtf8()).isEqualTo("/my/names/web/i");
     assertThat(settings.registration().endpoint().metadata()).containsExactly(Map.entry("weight", "5"), Map.entry("zone", "a"));
     assertThat(settings.registration().ttlSeconds()).isEqualTo(3);
-    assertThat(settings.registration().readiness()).isEqualTo("grpc://127.0.0.1:9000/s");
-    assertThat(settings.registration().period()).isEqualTo(Duration.ofMillis(250));
+    assertThat(settings.registration().readiness()).hasToString("grpc://127.0.0.1:9000/s");
+    assertThat(settings.registration().readiness().readiness().orElseThrow().period()).isEqualTo(Duration.ofMillis(250));
     assertThat(settings.controlSocket()).isEqualTo(Path.of("/run/x.sock"));
     assertThat(settings.dns().listen()).containsExactly(new InetSocketAddress("127.0.0.1", 5353), new InetSocketAddress("::1", 5353));
     assertThat(settings.dns().domain()).isEqualTo("svc.Example");
-    assertThat(settings(POD, "--register=web", "--register-address=db.example.com:5432").registration().readiness()).isEqualTo("none");
+    assertThat(settings(POD, "--register=web", "--register-address=db.example.com:5432").registration().readiness()).hasToString("none");
   }
 
   @ParameterizedTest
@@ -79,7 +79,7 @@ class DiscoveryOptionsTest {
     "--register=web --register-address=10.0.0.1 | --register-address=10.0.0.1 is not HOST:PORT",
     "--register=web --register-address=fd00::1:80 | --register-address=fd00::1:80 is not HOST:PORT",
     "--register=web --register-port=80 --register-ttl=0 | --register-ttl must be from 1 to 3600 seconds",
-    "--register=web --register-port=80 --readiness-period=1ms | --readiness-period must be from 100ms to 60s",
+    "--register=web --register-port=80 --readiness-period=1ms | --readiness-period must be a time from 100ms to 2147483647s, such as 5s",
     "--dns-listen=0.0.0.0:53 | --dns-listen=0.0.0.0:53 is not a loopback address",
     "--dns-listen=localhost | --dns-listen=localhost is not ADDRESS:PORT",
     "--dns-listen=127.0.0.1:70000 | --dns-listen=127.0.0.1:70000 is not ADDRESS:PORT",

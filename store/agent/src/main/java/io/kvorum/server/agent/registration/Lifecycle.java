@@ -25,9 +25,6 @@ import java.util.random.RandomGenerator;
  * application lives; the end is bounded by whoever withdraws.
  */
 final class Lifecycle {
-  /** Probes without an answer in a row that count as "not ready". */
-  static final int SILENCES_MAX = 3;
-
   private static final long PAUSE_MIN = TimeUnit.MILLISECONDS.toNanos(Backoff.FIRST_MILLIS);
   private static final long PAUSE_MAX = TimeUnit.MILLISECONDS.toNanos(Backoff.LAST_MILLIS);
   private static final int PAUSES_IN_A_TTL = 6;
@@ -54,7 +51,6 @@ final class Lifecycle {
   private State state;
   private boolean ready;
   private boolean withdrawn;
-  private int silences;
   private long renewalSentAt;
 
   /**
@@ -128,20 +124,8 @@ final class Lifecycle {
 
   private void probed(Readiness readiness, List<Effect> effects) {
     switch (readiness) {
-      case Readiness.Ready() -> {
-        silences = 0;
-        become(true, "", effects);
-      }
-      case Readiness.Unready unready -> {
-        silences = 0;
-        become(false, unready.reason(), effects);
-      }
-      case Readiness.Silent silent -> {
-        silences = Math.min(silences + 1, SILENCES_MAX);
-        if (silences == SILENCES_MAX) {
-          become(false, silent.reason(), effects);
-        }
-      }
+      case Readiness.Ready() -> become(true, "", effects);
+      case Readiness.Unready unready -> become(false, unready.reason(), effects);
     }
   }
 

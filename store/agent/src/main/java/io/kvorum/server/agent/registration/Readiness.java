@@ -11,11 +11,4 @@ sealed interface Readiness {
    * @param reason for logs
    */
   record Unready(String reason) implements Readiness {}
-
-  /**
-   * It says nothing in time: counts when it happens {@value Lifecycle#SILENCES_MAX} times in a row.
-   *
-   * @param reason for logs
-   */
-  record Silent(String reason) implements Readiness {}
 }

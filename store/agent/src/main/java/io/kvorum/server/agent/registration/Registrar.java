@@ -4,12 +4,12 @@ import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
 import io.kvorum.client.Calls;
+import io.kvorum.server.agent.probe.ReadinessMonitor;
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.LabelledCounter;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
-import java.net.InetAddress;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -29,7 +29,7 @@ public final class Registrar implements MetricSource, AutoCloseable {
 
   private final RegistrationSettings settings;
   private final EntryStore entries;
-  private final ReadinessProbe probe;
+  private final ReadinessMonitor monitor;
   private final ScheduledExecutorService timer;
   private final LongSupplier nanoTime;
   private final Lifecycle lifecycle;
@@ -56,25 +56,13 @@ public final class Registrar implements MetricSource, AutoCloseable {
       Channel channel, RegistrationSettings settings, EventLoops loops, ScheduledExecutorService timer, LongSupplier nanoTime, RandomGenerator random) {
     long callNanos = ClusterEntries.callNanos(settings.ttlSeconds());
     ClusterEntries entries = new ClusterEntries(channel, callNanos);
-    return new Registrar(settings, entries, Probes.of(settings.target(), literalHost(settings.endpoint().address()), loops), timer, nanoTime, random);
+    return new Registrar(settings, entries, loops, timer, nanoTime, random);
   }
 
-  /** The address without its port; null when it is a name, which nobody should wait for. */
-  private static InetAddress literalHost(String address) {
-    int colon = address.lastIndexOf(':');
-    String host = colon < 0 ? address : address.substring(0, colon);
-    try {
-      return InetAddress.ofLiteral(host.startsWith("[") && host.endsWith("]") ? host.substring(1, host.length() - 1) : host);
-    } catch (IllegalArgumentException name) {
-      return null;
-    }
-  }
-
-  Registrar(
-      RegistrationSettings settings, EntryStore entries, ReadinessProbe probe, ScheduledExecutorService timer, LongSupplier nanoTime, RandomGenerator random) {
+  Registrar(RegistrationSettings settings, EntryStore entries, EventLoops loops, ScheduledExecutorService timer, LongSupplier nanoTime, RandomGenerator random) {
     this.settings = settings;
     this.entries = entries;
-    this.probe = probe;
+    this.monitor = new ReadinessMonitor(settings.readiness(), settings.host(), loops, nanoTime, new Probed());
     this.timer = timer;
     this.nanoTime = nanoTime;
     this.lifecycle = new Lifecycle(settings.ttlSeconds(), () -> random.nextLong(1, Long.MAX_VALUE), random, nanoTime.getAsLong());
@@ -82,7 +70,7 @@ public final class Registrar implements MetricSource, AutoCloseable {
 
   /** Begins to ask the application. Once. */
   public void start() {
-    queue.execute(this::ask);
+    monitor.start();
   }
 
   /**
@@ -96,6 +84,7 @@ public final class Registrar implements MetricSource, AutoCloseable {
         () -> {
           if (!withdrawing) {
             withdrawing = true;
+            monitor.close();
             queue.schedule(this::giveUp, WITHDRAWAL_SECONDS, TimeUnit.SECONDS, timer);
             happened(new Event.Withdraw(reason));
           }
@@ -125,21 +114,21 @@ public final class Registrar implements MetricSource, AutoCloseable {
     }
   }
 
-  private void ask() {
-    if (withdrawing) {
-      return;
+  private final class Probed implements ReadinessMonitor.Listener {
+    @Override
+    public void ready() {
+      hear(new Event.Probed(new Readiness.Ready()));
     }
-    long began = nanoTime.getAsLong();
-    probe.check()
-        .whenComplete(
-            (answer, failure) ->
-                queue.execute(
-                    () -> {
-                      happened(new Event.Probed(failure == null ? answer : new Readiness.Unready(failure.toString())));
-                      if (!(settings.target() instanceof ReadinessTarget.Always)) {
-                        queue.schedule(this::ask, Math.max(0, began + settings.period().toNanos() - nanoTime.getAsLong()), TimeUnit.NANOSECONDS, timer);
-                      }
-                    }));
+
+    @Override
+    public void notReady(String reason) {
+      hear(new Event.Probed(new Readiness.Unready(reason)));
+    }
+
+    @Override
+    public void probeFailed() {
+      events.increment("probe_failed");
+    }
   }
 
   private void happened(Event event) {

@@ -2,40 +2,44 @@ package io.kvorum.server.agent.registration;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.client.ServiceEntry;
+import io.kvorum.server.agent.probe.ReadinessSettings;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 
 /**
- * One registration.
+ * The registration of one instance.
  *
- * @param prefix under which services are, with a slash at its end unless it is empty
- * @param service name without a slash
- * @param instance name without a slash, usually the pod's
- * @param endpoint what the entry says
- * @param ttlSeconds of the lease, {@value #TTL_MIN_SECONDS} to {@value #TTL_MAX_SECONDS}: how long an instance that died is still there
- * @param readiness what tells whether the application is ready
- * @param period between the beginnings of two probes, 100 ms to a minute
+ * @param prefix the prefix of all services; a missing trailing slash is added
+ * @param service the name of the service, without a slash
+ * @param instance the name of the instance, without a slash; usually that of the pod
+ * @param ttlSeconds the TTL of the lease, which is how long the entry outlives a dead instance
  */
-public record RegistrationSettings(String prefix, String service, String instance, ServiceEntry endpoint, long ttlSeconds, String readiness, Duration period) {
-  static final long TTL_MIN_SECONDS = 1;
-  static final long TTL_MAX_SECONDS = 3_600;
+public record RegistrationSettings(
+    String prefix,
+    String service,
+    String instance,
+    ServiceEntry endpoint,
+    long ttlSeconds,
+    ReadinessSettings readiness) {
+  private static final long TTL_MIN_SECONDS = 1;
+  private static final long TTL_MAX_SECONDS = 3_600;
   private static final int NAME_BYTES_MAX = 253;
-  private static final Duration PERIOD_MIN = Duration.ofMillis(100);
-  private static final Duration PERIOD_MAX = Duration.ofMinutes(1);
 
-  /** @throws IllegalArgumentException with the reason, in terms of the options */
+  /**
+   * Validates the settings.
+   *
+   * @throws IllegalArgumentException with a message that names the wrong flag
+   */
   public RegistrationSettings {
     prefix = withSlash(prefix);
-    check(isName(service), "--register=" + service + " is not a service name of 1 to " + NAME_BYTES_MAX + " bytes without a slash");
-    check(isName(instance), "--register-name=" + instance + " is not an instance name of 1 to " + NAME_BYTES_MAX + " bytes without a slash");
-    check(ttlSeconds >= TTL_MIN_SECONDS && ttlSeconds <= TTL_MAX_SECONDS, "--register-ttl must be from " + TTL_MIN_SECONDS + " to " + TTL_MAX_SECONDS + " seconds");
+    String rule = " name of 1 to " + NAME_BYTES_MAX + " bytes without a slash";
+    check(isName(service), "--register=" + service + " is not a service" + rule);
+    check(isName(instance), "--register-name=" + instance + " is not an instance" + rule);
     check(
-        period.compareTo(PERIOD_MIN) >= 0 && period.compareTo(PERIOD_MAX) <= 0,
-        "--readiness-period must be from " + PERIOD_MIN.toMillis() + "ms to " + PERIOD_MAX.toSeconds() + "s");
-    ReadinessTarget.parse(readiness);
+        ttlSeconds >= TTL_MIN_SECONDS && ttlSeconds <= TTL_MAX_SECONDS,
+        "--register-ttl must be from " + TTL_MIN_SECONDS + " to " + TTL_MAX_SECONDS + " seconds");
   }
 
-  /** A prefix as keys have it: with a slash at the end, which is what clientv3's resolver asks for; the empty one stays. */
+  /** Adds the trailing slash that clientv3's resolver expects, unless the prefix is empty. */
   public static String withSlash(String prefix) {
     return prefix.isEmpty() || prefix.endsWith("/") ? prefix : prefix + "/";
   }
@@ -51,7 +55,7 @@ public record RegistrationSettings(String prefix, String service, String instanc
     }
   }
 
-  /** Where the entry is: PREFIX SERVICE/INSTANCE. */
+  /** Returns the key of the entry: the prefix, the service, a slash and the instance. */
   public ByteString key() {
     return ByteString.copyFromUtf8(prefix + service + "/" + instance);
   }
@@ -60,7 +64,8 @@ public record RegistrationSettings(String prefix, String service, String instanc
     return ByteString.copyFromUtf8(endpoint.toJson());
   }
 
-  ReadinessTarget target() {
-    return ReadinessTarget.parse(readiness);
+  /** Returns the registered address without its port. */
+  String host() {
+    return endpoint.address().substring(0, endpoint.address().lastIndexOf(':'));
   }
 }

@@ -6,11 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.kvorum.client.ServiceEntry;
+import io.kvorum.server.agent.probe.ReadinessSettings;
+import io.kvorum.server.front.EventLoops;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 class DeregisterTest {
   @TempDir Path temp;
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+  private final EventLoops loops = EventLoops.single("deregister-test");
   private final Memory entries = new Memory();
   private final StringBuffer out = new StringBuffer();
   private final StringBuffer err = new StringBuffer();
@@ -61,13 +63,14 @@ class DeregisterTest {
   @AfterEach
   void stop() {
     timer.shutdownNow();
+    loops.close();
   }
 
   private Registrar registrar() {
     RegistrationSettings settings =
-        new RegistrationSettings("services", "web", "pod-0", new ServiceEntry("10.0.0.1:80", Map.of()), 60, "none", Duration.ofSeconds(1));
+        new RegistrationSettings("services", "web", "pod-0", new ServiceEntry("10.0.0.1:80", Map.of()), 60, ReadinessSettings.ALWAYS);
     Registrar registrar =
-        new Registrar(settings, entries, () -> CompletableFuture.completedFuture(new Readiness.Ready()), timer, System::nanoTime, new Random(1));
+        new Registrar(settings, entries, loops, timer, System::nanoTime, new Random(1));
     registrar.start();
     assertThat(entries.lease).isPositive();
     assertThat(registrar.isRegistered()).isTrue();

@@ -149,7 +149,7 @@ class LifecycleSimulationTest {
           leases.put(-1L, now + 3 * SECOND);
           entry = -1;
         }
-        default -> happens(new Event.Probed(random.nextInt(3) == 0 ? new Readiness.Unready("no") : random.nextBoolean() ? new Readiness.Silent("late") : new Readiness.Ready()));
+        default -> happens(new Event.Probed(random.nextInt(3) == 0 ? new Readiness.Unready("no") : new Readiness.Ready()));
       }
       expire();
     }

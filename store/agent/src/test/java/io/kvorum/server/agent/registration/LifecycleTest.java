@@ -15,7 +15,6 @@ class LifecycleTest {
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
   private static final Event READY = new Event.Probed(new Readiness.Ready());
   private static final Event UNREADY = new Event.Probed(new Readiness.Unready("HTTP status 503"));
-  private static final Event SILENT = new Event.Probed(new Readiness.Silent("late"));
   private static final Event STOP = new Event.Withdraw(Reason.STOPPED);
 
   private final AtomicLong ids = new AtomicLong();
@@ -92,27 +91,6 @@ class LifecycleTest {
     assertThat(lifecycle.state()).isInstanceOf(Lifecycle.State.Absent.class);
     assertThat(lifecycle.isOver()).isFalse();
     assertThat(work(READY, 4 * SECOND)).containsExactly(new Effect.Write(2, 9));
-  }
-
-  @Test
-  void one_probe_without_an_answer_is_borne_and_three_in_a_row_are_not() {
-    register(0);
-    for (int i = 0; i < 5; i++) {
-      assertThat(work(SILENT, 1)).isEmpty();
-      assertThat(work(SILENT, 1)).isEmpty();
-      assertThat(work(READY, 1)).isEmpty();
-    }
-    assertThat(work(SILENT, 1)).isEmpty();
-    assertThat(work(SILENT, 1)).isEmpty();
-    assertThat(work(SILENT, 1)).containsExactly(new Effect.Revoke(1));
-  }
-
-  @Test
-  void silence_does_not_make_an_application_ready() {
-    for (int i = 0; i < 10; i++) {
-      assertThat(work(SILENT, i)).isEmpty();
-    }
-    assertThat(lifecycle.isReady()).isFalse();
   }
 
   @Test

@@ -12,6 +12,10 @@ import io.kvorum.protocol.etcdserverpb.LeaseRevokeRequest;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.mvccpb.KeyValue;
+import io.kvorum.server.agent.probe.ProbeHeaders;
+import io.kvorum.server.agent.probe.ProbeSettings;
+import io.kvorum.server.agent.probe.ProbeTarget;
+import io.kvorum.server.agent.probe.ReadinessSettings;
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.metrics.MetricsText;
 import io.kvorum.server.runtime.LoneMember;
@@ -40,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("integration")
 class RegistrationTest {
   private static final String KEY = "services/web/pod-0";
-  private static final String VALUE = "{\"Op\":0,\"Addr\":\"10.0.0.1:8080\",\"Metadata\":{\"weight\":\"5\",\"zone\":\"a\"}}";
+  private static final String VALUE = "{\"Op\":0,\"Addr\":\"127.0.0.1:8080\",\"Metadata\":{\"weight\":\"5\",\"zone\":\"a\"}}";
   private static final long TTL_SECONDS = 3;
 
   @TempDir Path temp;
@@ -81,10 +85,12 @@ class RegistrationTest {
   }
 
   private Registrar registrar(ScheduledExecutorService on) {
+    ProbeTarget target = new ProbeTarget(ProbeTarget.Protocol.TCP, "127.0.0.1", application.getLocalPort(), "");
+    ProbeSettings probe = new ProbeSettings(target, ProbeHeaders.NONE, Duration.ZERO, Duration.ofMillis(100), Duration.ofSeconds(1));
     RegistrationSettings settings =
         new RegistrationSettings(
-            "services/", "web", "pod-0", new ServiceEntry("10.0.0.1:8080", Map.of("zone", "a", "weight", "5")), TTL_SECONDS,
-            "tcp://127.0.0.1:" + application.getLocalPort(), Duration.ofMillis(100));
+            "services/", "web", "pod-0", new ServiceEntry("127.0.0.1:8080", Map.of("zone", "a", "weight", "5")), TTL_SECONDS,
+            new ReadinessSettings(Optional.empty(), Optional.of(probe), 1, 1));
     return Registrar.over(member.channel, settings, loops, on, System::nanoTime, new Random(7));
   }
 

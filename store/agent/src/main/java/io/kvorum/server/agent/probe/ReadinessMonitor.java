@@ -1,0 +1,111 @@
+package io.kvorum.server.agent.probe;
+
+import io.kvorum.server.front.EventLoops;
+import io.kvorum.server.logging.Log;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/** Runs the application's probes, one at a time, and reports when its readiness changes. */
+public final class ReadinessMonitor implements AutoCloseable {
+  private static final Log LOG = Log.of(ReadinessMonitor.class);
+
+  /** Between two successes, each reason for a failure is logged once, up to this many reasons. */
+  private static final int LOGGED_REASONS_MAX = 8;
+
+  /** Is called on the monitor's thread, and must not block. */
+  public interface Listener {
+    /** The application has become ready. */
+    void ready();
+
+    /** The application is no longer ready. */
+    void notReady(String reason);
+
+    /** A probe has failed, whether or not that changes the readiness. */
+    void probeFailed();
+  }
+
+  private final ReadinessState state;
+  private final Prober prober;
+  private final LongSupplier nanoTime;
+  private final Listener listener;
+  private final Thread thread = Thread.ofVirtual().name("readiness").unstarted(this::run);
+  private final Set<String> loggedReasons = new HashSet<>();
+
+  /**
+   * Creates a monitor that has not started yet.
+   *
+   * @param registeredHost the host at which the application is registered
+   * @param loops the network threads, which outlive the monitor
+   */
+  public ReadinessMonitor(
+      ReadinessSettings settings,
+      String registeredHost,
+      EventLoops loops,
+      LongSupplier nanoTime,
+      Listener listener) {
+    this.state = new ReadinessState(settings);
+    this.prober = new Prober(registeredHost, loops, nanoTime);
+    this.nanoTime = nanoTime;
+    this.listener = listener;
+  }
+
+  /** Starts to probe. Initial delays count from this call. */
+  public void start() {
+    if (state.isReady()) {
+      listener.ready();
+    } else {
+      thread.start();
+    }
+  }
+
+  private void run() {
+    long origin = nanoTime.getAsLong();
+    try {
+      while (state.next().isPresent()) {
+        TimeUnit.NANOSECONDS.sleep(state.dueNanos() - (nanoTime.getAsLong() - origin));
+        probe(state.next().orElseThrow(), nanoTime.getAsLong() - origin);
+      }
+    } catch (InterruptedException closed) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void probe(ProbeSettings probe, long beganNanos) throws InterruptedException {
+    String kind = state.hasStarted() ? "readiness" : "startup";
+    boolean wasReady = state.isReady();
+    ProbeResult result = prober.run(probe);
+    state.record(result, beganNanos);
+    switch (result) {
+      case ProbeResult.Success() -> {
+        loggedReasons.clear();
+        if (state.isReady() && !wasReady) {
+          listener.ready();
+        }
+      }
+      case ProbeResult.Failure failure -> {
+        logOnce("the " + kind + " probe failed", probe, failure.reason());
+        listener.probeFailed();
+        if (wasReady && !state.isReady()) {
+          listener.notReady(failure.reason());
+        }
+      }
+      case ProbeResult.Inconclusive inconclusive ->
+          logOnce("the " + kind + " probe has no result", probe, inconclusive.reason());
+    }
+  }
+
+  private void logOnce(String message, ProbeSettings probe, String reason) {
+    if (loggedReasons.size() < LOGGED_REASONS_MAX && loggedReasons.add(message + reason)) {
+      LOG.warn(
+          message, "probe", probe.target().toString(), "reason", reason, "ready", state.isReady());
+    }
+  }
+
+  /** Stops probing, without waiting for a probe that is running. */
+  @Override
+  public void close() {
+    thread.interrupt();
+  }
+}

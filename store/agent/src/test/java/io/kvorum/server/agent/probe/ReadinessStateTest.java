@@ -1,0 +1,97 @@
+package io.kvorum.server.agent.probe;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A result is + for a success, - for a failure, x for a closed port, and ? for no result. */
+class ReadinessStateTest {
+  private static Optional<ProbeSettings> probe(int initialDelaySeconds, int periodSeconds) {
+    return Optional.of(
+        new ProbeSettings(
+            new ProbeTarget(ProbeTarget.Protocol.TCP, "127.0.0.1", 1, ""),
+            ProbeHeaders.NONE,
+            Duration.ofSeconds(initialDelaySeconds),
+            Duration.ofSeconds(periodSeconds),
+            Duration.ofSeconds(1)));
+  }
+
+  private static ProbeResult result(char symbol) {
+    return switch (symbol) {
+      case '+' -> new ProbeResult.Success();
+      case '?' -> new ProbeResult.Inconclusive("truncated");
+      default -> new ProbeResult.Failure("no", symbol == 'x');
+    };
+  }
+
+  /** Returns which probe ran at which second, with a star if the application was then ready. */
+  private static String schedule(ReadinessSettings settings, String results) {
+    ReadinessState state = new ReadinessState(settings);
+    List<String> runs = new ArrayList<>();
+    for (char symbol : results.toCharArray()) {
+      String run =
+          (state.hasStarted() ? "r" : "s") + Duration.ofNanos(state.dueNanos()).toSeconds();
+      state.record(result(symbol), state.dueNanos());
+      runs.add(run + (state.isReady() ? "*" : ""));
+    }
+    return String.join(" ", runs);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "1, 3, -+--+---+, 011111101",
+    "1, 1, +-+x, 1010",
+    "2, 2, +-++-+--++, 0001111001",
+    "2, 2, ?+?+-??-, 00011110",
+    "1, 3, +x-x, 1110"
+  })
+  void readinessChangesAfterARunOfEqualResults(int up, int down, String results, String expected) {
+    ReadinessState state =
+        new ReadinessState(new ReadinessSettings(Optional.empty(), probe(0, 1), up, down));
+    StringBuilder readiness = new StringBuilder();
+    for (char symbol : results.toCharArray()) {
+      state.record(result(symbol), state.dueNanos());
+      readiness.append(state.isReady() ? 1 : 0);
+    }
+    assertThat(readiness).hasToString(expected);
+  }
+
+  @Test
+  void theStartupProbeGatesReadinessAndBothDelaysCountFromTheStart() {
+    assertThat(schedule(new ReadinessSettings(probe(5, 2), probe(3, 10), 1, 1), "x-+x+-+"))
+        .isEqualTo("s5 s7 s9 r9 r19* r29 r39*");
+    assertThat(schedule(new ReadinessSettings(probe(0, 2), probe(30, 10), 1, 1), "++"))
+        .isEqualTo("s0 r30*");
+  }
+
+  @Test
+  void theStartupProbeRunsAgainAfterTheApplicationHasClosedItsPort() {
+    assertThat(schedule(new ReadinessSettings(probe(0, 1), probe(0, 10), 1, 2), "++xx-++"))
+        .isEqualTo("s0 r0* r10* r20 s20 s21 r21*");
+  }
+
+  @Test
+  void withoutAReadinessProbeTheApplicationIsReadyOnceItHasStarted() {
+    assertThat(new ReadinessState(ReadinessSettings.ALWAYS).isReady()).isTrue();
+    ReadinessState state =
+        new ReadinessState(new ReadinessSettings(probe(0, 1), Optional.empty(), 1, 1));
+    assertThat(state.isReady()).isFalse();
+    state.record(result('+'), 0);
+    assertThat(state.isReady()).isTrue();
+    assertThat(state.next()).isEmpty();
+  }
+
+  @Test
+  void theLongestTimesOfAPodDoNotOverflow() {
+    int longest = Integer.MAX_VALUE;
+    assertThat(
+            schedule(new ReadinessSettings(Optional.empty(), probe(longest, longest), 1, 1), "++"))
+        .isEqualTo("r2147483647* r4294967294*");
+  }
+}
