@@ -51,6 +51,10 @@ public record ServerConfig(
     return StandbyConfig.of(options.given());
   }
 
+  public boolean batchLeaseExpiries() {
+    return "true".equals(options.given().get("batch-lease-expiries"));
+  }
+
   /** The prefixes that have usage metrics even without a quota. */
   public List<String> usageMetricsPrefixes() {
     return Stream.of(options.given().getOrDefault("usage-metrics-prefixes", "").split(",")).filter(prefix -> !prefix.isEmpty()).distinct().toList();

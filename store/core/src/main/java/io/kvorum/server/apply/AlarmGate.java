@@ -25,7 +25,7 @@ final class AlarmGate implements Gate {
 
   private static boolean touchesData(RequestKind kind, LogRequest request) {
     return switch (kind) {
-      case PUT, TXN, DELETE_RANGE, COMPACTION, LEASE_GRANT, LEASE_REVOKE, PUT_WITH_LEASE -> true;
+      case PUT, TXN, DELETE_RANGE, COMPACTION, LEASE_GRANT, LEASE_REVOKE, LEASE_EXPIRIES, PUT_WITH_LEASE -> true;
       case STANDBY -> addsData(kind, request) || request.getStandby().hasCompact() || request.getStandby().hasCommitSeed();
       case LEASE_CHECKPOINT, ALARM, CLUSTER_VERSION_SET, MEMBER_ATTRIBUTES_SET, DOWNGRADE_SET, FEATURE_LEVEL_SET, QUOTA_CHANGE, AUTH, UNKNOWN -> false;
     };
@@ -36,7 +36,7 @@ final class AlarmGate implements Gate {
       case PUT, LEASE_GRANT, PUT_WITH_LEASE -> true;
       case STANDBY -> request.getStandby().hasChanges() || request.getStandby().hasSeedRows();
       case TXN -> PutCost.of(request.getTxn()) > 0;
-      case DELETE_RANGE, COMPACTION, LEASE_REVOKE, LEASE_CHECKPOINT, ALARM, CLUSTER_VERSION_SET, MEMBER_ATTRIBUTES_SET, DOWNGRADE_SET, FEATURE_LEVEL_SET,
+      case DELETE_RANGE, COMPACTION, LEASE_REVOKE, LEASE_EXPIRIES, LEASE_CHECKPOINT, ALARM, CLUSTER_VERSION_SET, MEMBER_ATTRIBUTES_SET, DOWNGRADE_SET, FEATURE_LEVEL_SET,
           QUOTA_CHANGE, AUTH, UNKNOWN ->
           false;
     };

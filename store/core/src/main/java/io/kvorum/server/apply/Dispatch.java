@@ -57,6 +57,7 @@ final class Dispatch {
       case COMPACTION -> keys.compact(request.getCompaction(), heard);
       case LEASE_GRANT -> leases.grant(request.getLeaseGrant(), request.getHeader().getUsername(), heard);
       case LEASE_REVOKE -> leases.revoke(request.getLeaseRevoke(), request.getHeader().getOwn(), heard);
+      case LEASE_EXPIRIES -> leases.expire(request.getLeaseExpiries(), heard);
       case LEASE_CHECKPOINT -> leases.checkpoint(request.getLeaseCheckpoint(), heard);
       case PUT_WITH_LEASE -> keys.putWithLease(request.getPutWithLease(), request.getHeader().getUsername(), heard);
       case ALARM -> alarm(request.getAlarm(), heard);

@@ -8,6 +8,8 @@ import io.kvorum.protocol.etcdserverpb.LeaseGrantRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseGrantResponse;
 import io.kvorum.protocol.etcdserverpb.LeaseRevokeRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseRevokeResponse;
+import io.kvorum.protocol.internal.ExpiredLeases;
+import io.kvorum.protocol.internal.LeaseExpiries;
 import java.util.List;
 
 /** Grants, revocations and checkpoints of leases. */
@@ -37,10 +39,25 @@ final class LeaseApplier {
 
   /** Deletes all attached keys, by key, in one revision. */
   Result revoke(LeaseRevokeRequest request, boolean expired, boolean heard) {
-    long id = request.getID();
-    if (!leases.contains(id)) {
+    if (!leases.contains(request.getID())) {
       return new Result.Refusal(EtcdError.LEASE_NOT_FOUND);
     }
+    end(request.getID(), expired, heard);
+    return heard ? new Result.Answer(LeaseRevokeResponse.newBuilder().setHeader(KeyApplier.header(writes.revision())).build()) : Result.UNHEARD;
+  }
+
+  Result expire(LeaseExpiries request, boolean heard) {
+    ExpiredLeases.Builder expired = ExpiredLeases.newBuilder();
+    for (long id : request.getIdsList()) {
+      if (leases.contains(id)) {
+        end(id, true, heard);
+        expired.addIds(id).addRevisions(writes.revision());
+      }
+    }
+    return heard ? new Result.Answer(expired.build()) : Result.UNHEARD;
+  }
+
+  private void end(long id, boolean expired, boolean heard) {
     WriteTxn txn = writes.begin();
     List<byte[]> keys = leases.keysOf(id);
     for (byte[] key : keys) {
@@ -56,7 +73,6 @@ final class LeaseApplier {
     if (heard) {
       listeners.forEach(listener -> listener.revoked(id, keys));
     }
-    return heard ? new Result.Answer(LeaseRevokeResponse.newBuilder().setHeader(KeyApplier.header(writes.revision())).build()) : Result.UNHEARD;
   }
 
   Result checkpoint(LeaseCheckpointRequest request, boolean heard) {

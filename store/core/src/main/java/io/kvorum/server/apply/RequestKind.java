@@ -10,6 +10,8 @@ public enum RequestKind {
   COMPACTION,
   LEASE_GRANT,
   LEASE_REVOKE,
+  /** The revocation of several expired leases. */
+  LEASE_EXPIRIES,
   LEASE_CHECKPOINT,
   /** A lease and a key under it. */
   PUT_WITH_LEASE,
@@ -56,6 +58,9 @@ public enum RequestKind {
   private static RequestKind ofRare(LogRequest request) {
     if (request.hasLeaseCheckpoint()) {
       return LEASE_CHECKPOINT;
+    }
+    if (request.hasLeaseExpiries()) {
+      return LEASE_EXPIRIES;
     }
     if (request.hasStandby()) {
       return STANDBY;

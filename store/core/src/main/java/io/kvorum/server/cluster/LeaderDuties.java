@@ -20,12 +20,15 @@ public final class LeaderDuties implements Runnable {
   private final Supplier<RaftStatus> raft;
   private final Proposals proposals;
   private final ClusterVersions versions;
+  private final boolean batchExpiries;
   private final AtomicBoolean underWay = new AtomicBoolean();
 
   /**
    * @param clusterVersion what a cluster gets whose members are all like this one, {@code 3.7.0}
+   * @param batchExpiries whether the user has asked for {@link FeatureLevel#BATCHED_EXPIRIES}, which prevents a rollback
    */
-  public LeaderDuties(Members members, Supplier<RaftStatus> raft, Proposals proposals, String clusterVersion) {
+  public LeaderDuties(Members members, Supplier<RaftStatus> raft, Proposals proposals, String clusterVersion, boolean batchExpiries) {
+    this.batchExpiries = batchExpiries;
     this.members = members;
     this.raft = raft;
     this.proposals = proposals;
@@ -65,6 +68,9 @@ public final class LeaderDuties implements Runnable {
     int announced = view.members().values().stream().mapToInt(Member::featureLevel).min().orElse(0);
     // After a rollback, this member's own announcement may still be that of a newer release.
     int lowest = FeatureLevel.withFormats(Math.min(announced, FeatureLevel.SUPPORTED));
+    if (batchExpiries && announced >= FeatureLevel.BATCHED_EXPIRIES) {
+      lowest = Math.max(lowest, FeatureLevel.BATCHED_EXPIRIES);
+    }
     if (lowest > view.featureLevel()) {
       return LogRequest.newBuilder().setFeatureLevelSet(FeatureLevelSetRequest.newBuilder().setLevel(lowest));
     }

@@ -32,7 +32,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
   /** The capacity of the pool. */
   static final int PIPELINED_MAX = 4_096;
 
-  static final long PAUSE_MILLIS = 10 * LeaseForwarder.BATCH_MILLIS;
+  static final long PAUSE_MILLIS = 5 * LeaseForwarder.BATCH_MILLIS;
 
   private static final System.Logger LOG = System.getLogger(KeepAliveStream.class.getName());
 

@@ -14,7 +14,7 @@ import io.kvorum.server.base.Completion;
  */
 public interface LeaseForwarder {
   /** The longest time that a renewal waits for others, to share one call with them. */
-  long BATCH_MILLIS = 20;
+  long BATCH_MILLIS = 50;
 
   /**
    * The answer may lack its header.

@@ -18,6 +18,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 
 /**
  * The leader's part of leases: makes this member the primary lessor, ends leases whose time is over, and checkpoints what is left of long ones.
@@ -74,13 +75,14 @@ public final class LeaseKeeper implements MetricSource, AutoCloseable {
    * @param lessor this member's leases
    * @param kernel for proposals, linearizable reads and the election timeout
    * @param executor runs one task at a time, in order; not the raft thread
+   * @param batching whether one entry may revoke several leases
    */
-  public LeaseKeeper(Lessor lessor, Kernel kernel, Executor executor) {
+  public LeaseKeeper(Lessor lessor, Kernel kernel, Executor executor, BooleanSupplier batching) {
     this.lessor = lessor;
     this.kernel = kernel;
     this.confirmedNanos = TimeUnit.MILLISECONDS.toNanos(Math.min(kernel.limits().electionMillis(), CONFIRMED_MILLIS_MAX)) * CONFIRMED_PERCENT / 100;
     this.executor = task -> hand(task, executor);
-    this.revocations = new Revocations(lessor, kernel.proposals(), this.executor);
+    this.revocations = new Revocations(lessor, kernel.proposals(), this.executor, batching);
     lessor.onLeadership(() -> this.executor.execute(this::check));
   }
 

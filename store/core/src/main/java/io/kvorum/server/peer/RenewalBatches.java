@@ -16,8 +16,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * Forwards lease renewals to the leader in batches, because a call costs far more than a renewal.
- * A renewal that may wait is sent after a short delay, together with all that arrive meanwhile. Any
+ * Forwards lease renewals to the leader in batches, because a call costs far more than a renewal. A
+ * renewal that may wait is sent after a short delay, together with all that arrive meanwhile. Any
  * other one is sent as soon as the transport's thread runs, and takes the waiting ones along. No
  * renewal waits for the response to another.
  *

@@ -121,6 +121,11 @@ final class DiskAdmission {
     if (request.hasLeaseRevoke()) {
       return keysOfLease.applyAsLong(request.getLeaseRevoke().getID());
     }
+    if (request.hasLeaseExpiries()) {
+      return request.getLeaseExpiries().getIdsList().stream()
+          .mapToLong(keysOfLease::applyAsLong)
+          .sum();
+    }
     if (request.hasDeleteRange()) {
       return deletedKeys(request.getDeleteRange());
     }

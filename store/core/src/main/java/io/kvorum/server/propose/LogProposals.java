@@ -136,7 +136,7 @@ public final class LogProposals implements Proposals, MetricSource, AutoCloseabl
   }
 
   private <T> void send(LogRequest.Builder request, Completion<T> completion, Route route) {
-    if (lags(request.hasLeaseRevoke() ? revocationLagMax : APPLY_LAG_MAX)) {
+    if (lags(request.hasLeaseRevoke() || request.hasLeaseExpiries() ? revocationLagMax : APPLY_LAG_MAX)) {
       completion.failed(EtcdError.TOO_MANY_REQUESTS.exception());
       return;
     }

@@ -117,6 +117,31 @@ class LeaseKeeperTest {
   }
 
   @Test
+  void anEntryOfSeveralLeasesSkipsThoseThatAreGoneAndIsTriedAgainAfterAFailure() {
+    rig.batching = true;
+    rig.lead(2);
+    for (int i = 1; i <= 1_000; i++) {
+      rig.grant(i, 2);
+      rig.put("key" + i, i);
+    }
+    long before = rig.store.revision();
+    rig.holdProposals = true;
+    rig.pass(2_500);
+    assertThat(rig.held).hasSize(4).allMatch(entry -> entry.getLeaseExpiries().getIdsCount() == Revocations.KEYS_PER_ENTRY);
+    rig.timeOutHeld();
+    rig.pass(1_000);
+    // The entries that timed out are applied after all, and then those that repeat them.
+    for (int round = 0; round < 3; round++) {
+      while (!rig.held.isEmpty()) {
+        rig.applyNext();
+      }
+      rig.pass(500);
+    }
+    assertThat(rig.lessor.all()).isEmpty();
+    assertThat(rig.store.revision()).isEqualTo(before + 1_000);
+  }
+
+  @Test
   void leasesWithManyKeysAreRevokedOneAtATime() {
     rig.lead(2);
     for (int lease = 1; lease <= 2; lease++) {

@@ -49,7 +49,8 @@ final class LeaseRig implements Proposals, WaitingCalls, LinearizableReads {
   final Machine machine = new Machine(new Machine.Parts(store, lessor, new ModelMembers(), new Alarms(), new AuthState()), this, List.of());
   volatile RaftStatus status = status(Role.FOLLOWER, 1, 0, 0, 0);
   final Kernel kernel = new Kernel(0xc, 0xa, store, () -> status, this, this, LIMITS);
-  final LeaseKeeper keeper = new LeaseKeeper(lessor, kernel, Runnable::run);
+  boolean batching;
+  final LeaseKeeper keeper = new LeaseKeeper(lessor, kernel, Runnable::run, () -> batching);
 
   /** Refuses reads with this while set. */
   volatile EtcdError readsFail;

@@ -246,7 +246,7 @@ class LeaseServiceTest {
     rig.follow(2, 9);
     rig.sleep(1_000);
     StreamObserver<LeaseKeepAliveRequest> requests = keepAlive();
-    long[] millisBefore = {0, 1, 500, 1, 18, 1, 199, 199, 200};
+    long[] millisBefore = {0, 1, 500, 1, 48, 1, 249, 249, 250};
     for (int id = 0; id < millisBefore.length; id++) {
       rig.sleep(millisBefore[id]);
       requests.onNext(renewal(id));

@@ -28,6 +28,7 @@ import io.kvorum.server.auth.TokenOptions;
 import io.kvorum.server.auth.Tokens;
 import io.kvorum.server.backup.service.ChainMarks;
 import io.kvorum.server.backup.service.MemberState;
+import io.kvorum.server.base.FeatureLevel;
 import io.kvorum.server.base.Kernel;
 import io.kvorum.server.base.Limits;
 import io.kvorum.server.base.Version;
@@ -413,7 +414,7 @@ final class Member implements AutoCloseable {
     damage.start(threads.timer());
     scrubber.start(threads.scrubber(), verifiedAtStart);
     etcdPeers.watch(threads.timer(), failure::complete);
-    duties = new LeaderDuties(replica.members(), node::status, proposals, Version.CLUSTER);
+    duties = new LeaderDuties(replica.members(), node::status, proposals, Version.CLUSTER, config.batchLeaseExpiries());
     threads.timer().scheduleWithFixedDelay(duties, DUTIES_FIRST_MILLIS, DUTIES_MILLIS, TimeUnit.MILLISECONDS);
     HistoryIdAssigner history = new HistoryIdAssigner(replica.members(), node::status, proposals, new SecureRandom());
     threads.timer().scheduleWithFixedDelay(history, DUTIES_FIRST_MILLIS, DUTIES_MILLIS, TimeUnit.MILLISECONDS);
@@ -421,11 +422,15 @@ final class Member implements AutoCloseable {
     services.standby.start();
   }
 
+  private int announcedLevel() {
+    return config.batchLeaseExpiries() ? FeatureLevel.SUPPORTED : services.standby.announcedLevel();
+  }
+
   /** Announces name and client URLs through the log; completes when they are there, then this member is up to date as of its start. */
   CompletableFuture<Void> publish(String name, List<String> clientUrls) {
     return lostData
         .mayAnnounce(() -> node.status().leader() != 0, threads.timer())
-        .thenCompose(allowed -> new Publisher(proposals, threads.timer()).publish(genesis.memberId(), name, clientUrls, services.standby.announcedLevel(), HistoryId.forNewHistory(new SecureRandom())))
+        .thenCompose(allowed -> new Publisher(proposals, threads.timer()).publish(genesis.memberId(), name, clientUrls, announcedLevel(), HistoryId.forNewHistory(new SecureRandom())))
         .thenCompose(announced -> setVersionIfAlone());
   }
 

@@ -22,6 +22,7 @@ import io.kvorum.server.auth.Tokens;
 import io.kvorum.server.backup.service.BackupService;
 import io.kvorum.server.backup.service.ChainMarks;
 import io.kvorum.server.backup.service.MemberState;
+import io.kvorum.server.base.FeatureLevel;
 import io.kvorum.server.base.Kernel;
 import io.kvorum.server.base.MemoryShares;
 import io.kvorum.server.base.Proposals;
@@ -82,6 +83,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
@@ -149,7 +151,8 @@ final class Services {
     this.calls = new PeerCalls(transport, kernel.limits());
     this.changes = new MembershipProposals(kernel.proposals(), threads.timer(), kernel.limits());
     this.rules = new ReconfigRules(config.cluster().strictReconfigCheck(), kernel.memberId(), transport);
-    this.leases = new LeaseKeeper(replica.lessor(), kernel.with(new OwnProposals(telemetry.ofMember(kernel.proposals()))), threads.leases());
+    BooleanSupplier batching = () -> replica.members().view().featureLevel() >= FeatureLevel.BATCHED_EXPIRIES;
+    this.leases = new LeaseKeeper(replica.lessor(), kernel.with(new OwnProposals(telemetry.ofMember(kernel.proposals()))), threads.leases(), batching);
     this.localLeases = new LocalLeases(replica.lessor(), leases, kernel, threads.timer(), standby.leaseSource(threads.programs()));
     this.promotion = new Promotion(kernel, replica.members(), rules, changes, calls, threads.timer());
     this.hash = new ContentHash(kernel, threads.workers());

@@ -20,8 +20,11 @@ public final class FeatureLevel {
    */
   public static final int STANDBY_AND_QUOTAS = 4;
 
-  /** A standby may stage a snapshot beside its data, and skip revisions when it is promoted by force. Only a standby enters this level. */
+  /** A standby may stage a snapshot beside its data, and skip revisions when it is promoted by force. */
   public static final int STAGED_SEEDS = 5;
+
+  /** One entry may revoke several expired leases. Only standbys and clusters with --batch-lease-expiries enter this level. */
+  public static final int BATCHED_EXPIRIES = 5;
 
   /** Highest level that this software understands, as the build stamped it (-Dkvorum.featureLevel; higher than the default only to test rolls between builds). */
   public static final int SUPPORTED = Version.stamp().featureLevel();

@@ -2,7 +2,10 @@ package io.kvorum.server.audit;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.kvorum.protocol.etcdserverpb.LeaseRevokeRequest;
+import io.kvorum.protocol.etcdserverpb.LeaseRevokeResponse;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
+import io.kvorum.protocol.internal.ExpiredLeases;
 import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.protocol.internal.MemberContext;
 import io.kvorum.raft.MembershipChange;
@@ -50,6 +53,8 @@ final class AuditedProposals implements Proposals {
     String auth = "etcdserverpb.Auth/";
     if (entry.hasLeaseRevoke()) {
       return audited(LEASE_EXPIRED, entry.getLeaseRevoke(), then);
+    } else if (entry.hasLeaseExpiries()) {
+      return eachExpiry(entry.getLeaseExpiries().getIdsList(), then);
     } else if (entry.hasCompaction()) {
       return audited("etcdserverpb.KV/Compact", entry.getCompaction(), then);
     } else if (entry.hasAuthUserAdd()) {
@@ -82,6 +87,32 @@ final class AuditedProposals implements Proposals {
         then.failed(reason);
       }
     };
+  }
+
+  /** Gives each lease the event that it would get with an entry of its own. */
+  private <T> Completion<T> eachExpiry(List<Long> leases, Completion<T> then) {
+    return new Completion<>() {
+      @Override
+      public void done(T response) {
+        ExpiredLeases all = (ExpiredLeases) response;
+        for (int i = 0; i < all.getIdsCount(); i++) {
+          LeaseRevokeResponse.Builder one = LeaseRevokeResponse.newBuilder();
+          one.getHeaderBuilder().setRevision(all.getRevisions(i));
+          expired(all.getIds(i), one.build(), Status.OK);
+        }
+        then.done(response);
+      }
+
+      @Override
+      public void failed(StatusRuntimeException reason) {
+        leases.forEach(id -> expired(id, null, reason.getStatus()));
+        then.failed(reason);
+      }
+    };
+  }
+
+  private void expired(long lease, Object response, Status status) {
+    add(LEASE_EXPIRED, LeaseRevokeRequest.newBuilder().setID(lease).build(), response, status);
   }
 
   private void add(String method, Object request, Object response, Status status) {

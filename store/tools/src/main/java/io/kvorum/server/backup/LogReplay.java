@@ -29,6 +29,7 @@ final class LogReplay {
   private final MvccStore store;
   private final Members members;
   private final StandbyState standby = new StandbyState();
+  private final Lessor leases = new Lessor(System::nanoTime);
   private final Machine machine;
   private final Target target;
   private long term;
@@ -38,7 +39,7 @@ final class LogReplay {
   LogReplay(MvccStore store, Genesis genesis, Target target) {
     this.store = store;
     this.members = new Members(genesis);
-    this.machine = new Machine(new Machine.Parts(store, new Lessor(System::nanoTime), members, new Alarms(), new AuthState(), standby), WaitingCalls.NONE, List.of());
+    this.machine = new Machine(new Machine.Parts(store, leases, members, new Alarms(), new AuthState(), standby), WaitingCalls.NONE, List.of());
     this.target = target;
     this.term = store.checkpoint().term();
   }
@@ -82,7 +83,7 @@ final class LogReplay {
     return true;
   }
 
-  /** One entry of a standby holds many revisions. This cuts off those behind the target. */
+  /** One entry of a standby or of expired leases holds many revisions. This cuts off those behind the target. */
   private Entry upToTarget(Entry entry) {
     LogRequest request;
     try {
@@ -90,13 +91,28 @@ final class LogReplay {
     } catch (InvalidProtocolBufferException deeplyNested) {
       return entry;
     }
-    if (!(target instanceof Target.AtRevision at) || !request.getStandby().hasChanges() || standby.get().getSeeding()) {
+    if (!(target instanceof Target.AtRevision at)) {
       return entry;
     }
     LogRequest.Builder cut = request.toBuilder();
-    List<SourceRow> rows = request.getStandby().getChanges().getRowsList().stream().filter(row -> row.getPair().getModRevision() <= at.revision()).toList();
-    cut.getStandbyBuilder().getChangesBuilder().clearRows().addAllRows(rows);
+    if (request.hasLeaseExpiries()) {
+      cut.getLeaseExpiriesBuilder().clearIds().addAllIds(expiringWithin(request.getLeaseExpiries().getIdsList(), at.revision() - store.revision()));
+    } else if (request.getStandby().hasChanges() && !standby.get().getSeeding()) {
+      List<SourceRow> rows = request.getStandby().getChanges().getRowsList().stream().filter(row -> row.getPair().getModRevision() <= at.revision()).toList();
+      cut.getStandbyBuilder().getChangesBuilder().clearRows().addAllRows(rows);
+    } else {
+      return entry;
+    }
     return new Entry(entry.term(), entry.index(), entry.type(), entry.timeMillis(), cut.build().toByteArray());
+  }
+
+  /** The first of these leases, up to the one that makes the last of so many revisions. A lease without keys makes none. */
+  private List<Long> expiringWithin(List<Long> ids, long revisions) {
+    int count = 0;
+    for (long left = revisions; left > 0 && count < ids.size(); count++) {
+      left -= leases.keyCount(ids.get(count)) > 0 ? 1 : 0;
+    }
+    return ids.subList(0, count);
   }
 
   /** Whether the revision that is wanted is there. A standby that loads a snapshot has it only when that is complete. */

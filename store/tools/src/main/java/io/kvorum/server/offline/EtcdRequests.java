@@ -1,6 +1,7 @@
 package io.kvorum.server.offline;
 
 import com.google.protobuf.CodedInputStream;
+import io.kvorum.protocol.etcdserverpb.LeaseRevokeRequest;
 import io.kvorum.protocol.internal.LogRequest;
 import java.io.IOException;
 import java.util.List;
@@ -14,7 +15,8 @@ final class EtcdRequests {
 
   /**
    * The requests, encoded as etcdserverpb.InternalRaftRequest with our own fields beside: the entry itself, or, for a lease that was granted together with its key,
-   * the grant and behind it the put. Whether an entry was refused when it was applied, it does not tell; where such a pair was, in etcd the half that was allowed would stay.
+   * the grant and behind it the put, or a revocation for each of several expired leases.
+   * Whether an entry was refused when it was applied, it does not tell; where such a pair was, in etcd the half that was allowed would stay.
    *
    * @param data of a committed entry that carries a request
    */
@@ -27,6 +29,10 @@ final class EtcdRequests {
     } catch (IOException unknown) {
       // Shown as it is.
       return List.of(data);
+    }
+    if (request.hasLeaseExpiries()) {
+      LogRequest.Builder one = LogRequest.newBuilder().setHeader(request.getHeader());
+      return request.getLeaseExpiries().getIdsList().stream().map(id -> one.setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id)).build().toByteArray()).toList();
     }
     if (!request.hasPutWithLease()) {
       return List.of(data);

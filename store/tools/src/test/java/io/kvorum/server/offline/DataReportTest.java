@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.kvorum.protocol.etcdserverpb.LeaseGrantRequest;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
+import io.kvorum.protocol.internal.LeaseExpiries;
 import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.protocol.internal.LogRequestHeader;
 import io.kvorum.protocol.internal.MemberContext;
@@ -126,6 +127,14 @@ class DataReportTest {
     assertThat(LogRequest.parseFrom(lines.get(0))).isEqualTo(LogRequest.newBuilder().setHeader(header).setLeaseGrant(grant).build());
     assertThat(LogRequest.parseFrom(lines.get(1))).isEqualTo(LogRequest.newBuilder().setHeader(header).setPut(put).build());
     assertThat(lines.get(2)).asString().isEqualTo("e2");
+  }
+
+  @Test
+  void expired_leases_are_dumped_as_one_revocation_each() throws Exception {
+    LogRequest several = LogRequest.newBuilder().setLeaseExpiries(LeaseExpiries.newBuilder().addIds(7).addIds(9)).build();
+    List<byte[]> requests = EtcdRequests.of(several.toByteArray());
+    assertThat(requests).hasSize(2);
+    assertThat(LogRequest.parseFrom(requests.getLast()).getLeaseRevoke().getID()).isEqualTo(9);
   }
 
   @Test

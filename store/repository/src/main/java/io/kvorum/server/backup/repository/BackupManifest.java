@@ -76,7 +76,7 @@ public record BackupManifest(
   public record Source(String clusterId, String memberId, String memberName, String kvorumVersion, int featureLevel, Optional<History> history) {
     private static final int STANDBY_FEATURE_LEVEL = 4;
 
-    /** Whether the cluster may have been a standby, in whose log one entry can make any number of revisions. */
+    /** Whether the cluster may have been a standby or have batched its expiries, so that one entry of its log can make any number of revisions. */
     public boolean mayHaveBeenStandby() {
       return featureLevel >= STANDBY_FEATURE_LEVEL;
     }
