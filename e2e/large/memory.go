@@ -110,14 +110,3 @@ func gigabytes(dir string) (sum float64, err error) {
 	})
 	return sum, err
 }
-
-func anonymousMiB(pid int) (float64, error) {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
-	if err != nil {
-		return 0, err
-	}
-	_, rest, _ := strings.Cut(string(status), "RssAnon:")
-	var kibibytes float64
-	_, err = fmt.Sscan(rest, &kibibytes)
-	return kibibytes / 1024, err
-}

@@ -51,7 +51,7 @@ func load(r *run) error {
 	if err := r.timed("load", func() error { return r.write(1) }); err != nil {
 		return err
 	}
-	memory, err := anonymousMiB(r.first().Pid())
+	memory, err := r.first().AnonymousMiB()
 	r.note("  anonymous memory, MiB", memory)
 	return errors.Join(err, r.noteSize("  data directory", r.first().Dir))
 }
