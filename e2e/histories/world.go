@@ -86,6 +86,9 @@ func newWorld(s settings) (*world, error) {
 	}
 	flags := []string{"--snapshot-count=" + entriesKept, "--snapshot-catchup-entries=" + entriesKept, "--max-wals=1", "--log-level=info",
 		"--heartbeat-interval=" + heartbeat, "--election-timeout=" + election}
+	if s.old == "" && s.seed%2 == 0 {
+		flags = append(flags, "--batch-lease-expiries")
+	}
 	if w.cluster, err = local.New(program, s.dir, 0, flags...); err != nil {
 		return nil, err
 	}
