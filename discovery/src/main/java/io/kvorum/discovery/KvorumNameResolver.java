@@ -10,114 +10,226 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.random.RandomGenerator;
+import java.util.regex.Pattern;
 
-/** The endpoints of one service, as a channel takes them. While the store is away the channel keeps those that it has. */
+/**
+ * Gives a gRPC channel the addresses of one service. While the cluster is unreachable, the channel
+ * keeps the addresses that it has.
+ *
+ * <p>Each address of an instance is an endpoint of its own, as with gRPC's DNS resolver. The
+ * resolver sends no service config, so the channel's default applies.
+ *
+ * <p>Load balancers such as {@code round_robin} keep their connections after an error or an empty
+ * list. So when no address is left, the resolver first sends a placeholder that nothing can connect
+ * to, and then the error that explains why calls fail.
+ */
 public final class KvorumNameResolver extends NameResolver {
-  /** What is registered, on each address. */
-  public static final Attributes.Key<ServiceInstance> INSTANCE = Attributes.Key.create("io.kvorum.discovery.instance");
+  /** The instance that an address belongs to. */
+  public static final Attributes.Key<ServiceInstance> INSTANCE =
+      Attributes.Key.create("io.kvorum.discovery.instance");
 
-  private final String service;
+  private static final String NO_HOST = "no-instance.invalid";
+  private static final String OCTET = "(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";
+  private static final Pattern IPV4 = Pattern.compile(OCTET + "(\\." + OCTET + "){3}");
+
+  private final Target target;
   private final Route store;
   private final Args args;
+  private final HostLookups.SystemResolver system;
   private final RandomGenerator random;
-  private Followed follower;
-  private List<ServiceInstance> newest = List.of();
-  private boolean found;
+  private Optional<Resolution> resolution = Optional.empty();
 
-  /**
-   * @param service the prefix of its endpoints, without the last slash
-   * @param store ended with the resolver
-   */
-  KvorumNameResolver(String service, Route store, Args args, RandomGenerator random) {
-    this.service = service;
+  /** Creates a resolver, which closes the route when it is shut down. */
+  KvorumNameResolver(
+      Target target,
+      Route store,
+      Args args,
+      HostLookups.SystemResolver system,
+      RandomGenerator random) {
+    this.target = target;
     this.store = store;
     this.args = args;
+    this.system = system;
     this.random = random;
   }
 
-  /** The name of the service: what certificates of its instances would have to say, unless the channel overrides it. */
+  /** Returns the name of the service, which the certificates of its instances must contain. */
   @Override
   public String getServiceAuthority() {
-    return service.substring(service.lastIndexOf('/') + 1);
+    return target.service().substring(target.service().lastIndexOf('/') + 1);
   }
 
   @Override
   public void start(Listener2 listener) {
-    ScheduledExecutorService timer = args.getScheduledExecutorService();
-    follower =
-        InstanceTracker.follow(
-            service, store, args.getSynchronizationContext(), timer, random,
-            new InstanceTracker.Listener() {
-              @Override
-              public void changed(List<ServiceInstance> instances) {
-                newest = instances;
-                tell(listener, instances);
-              }
-
-              @Override
-              public void failed(Status reason) {
-                if (!found) {
-                  listener.onError(Status.UNAVAILABLE.withDescription("cannot look up " + service + " in the store: " + reason.getCode() + " " + reason.getDescription()));
-                }
-              }
-            });
-    follower.start();
+    resolution = Optional.of(new Resolution(listener));
+    resolution.get().follower.start();
   }
 
-  /** Nothing to do: whatever changes is told at once, and a store that is away is tried again and again. */
+  /** Resolves the host names again. The instances need no refresh, because they are watched. */
   @Override
-  public void refresh() {}
+  public void refresh() {
+    resolution.ifPresent(Resolution::refresh);
+  }
 
   @Override
   public void shutdown() {
-    if (follower != null) {
-      follower.close();
-    }
+    resolution.ifPresent(Resolution::close);
+    resolution = Optional.empty();
     store.close();
   }
 
-  /** Host names take a look-up, which may not hold up the channel. */
-  private void tell(Listener2 listener, List<ServiceInstance> instances) {
-    Executor offload = args.getOffloadExecutor();
-    if (offload == null || instances.stream().allMatch(KvorumNameResolver::isLiteral)) {
-      deliver(listener, instances, groups(instances));
-      return;
+  /** Resolving a literal address does not block. */
+  private static boolean isLiteral(String host) {
+    return host.indexOf(':') >= 0 || IPV4.matcher(host).matches();
+  }
+
+  private static EquivalentAddressGroup endpoint(InetSocketAddress at, ServiceInstance instance) {
+    return new EquivalentAddressGroup(at, Attributes.newBuilder().set(INSTANCE, instance).build());
+  }
+
+  /** The state between start and shutdown. It runs in the synchronization context. */
+  private final class Resolution implements InstanceTracker.Listener {
+    private final Listener2 listener;
+    private final Followed follower;
+    private final HostLookups hosts;
+    private boolean loaded;
+    private boolean anyRegistered;
+    private List<ServiceInstance> selected = List.of();
+
+    /** The endpoints that the channel has. */
+    private List<EquivalentAddressGroup> sent = List.of();
+
+    /** Why the channel has only the placeholder. */
+    private Optional<String> error = Optional.empty();
+
+    Resolution(Listener2 listener) {
+      this.listener = listener;
+      Executor ownThread = task -> DaemonThreads.create("kvorum-lookup", task).start();
+      this.hosts =
+          new HostLookups(
+              system,
+              args.getSynchronizationContext(),
+              args.getScheduledExecutorService(),
+              Objects.requireNonNullElse(args.getOffloadExecutor(), ownThread),
+              random,
+              this::update);
+      this.follower =
+          InstanceTracker.follow(
+              target.service(),
+              store,
+              args.getSynchronizationContext(),
+              args.getScheduledExecutorService(),
+              random,
+              this);
     }
-    offload.execute(
-        () -> {
-          List<EquivalentAddressGroup> groups = groups(instances);
-          args.getSynchronizationContext().execute(() -> deliver(listener, instances, groups));
-        });
-  }
 
-  @SuppressWarnings("deprecation") // The replacement needs gRPC 1.68, and the application chooses the version.
-  private void deliver(Listener2 listener, List<ServiceInstance> instances, List<EquivalentAddressGroup> groups) {
-    if (instances != newest) {
-      return;
+    @Override
+    public void changed(List<ServiceInstance> instances) {
+      loaded = true;
+      anyRegistered = !instances.isEmpty();
+      selected = target.selector().select(instances);
+      Set<String> names = new HashSet<>();
+      selected.stream().map(ServiceInstance::host).filter(h -> !isLiteral(h)).forEach(names::add);
+      hosts.track(names);
+      update();
     }
-    found = true;
-    listener.onResult(ResolutionResult.newBuilder().setAddresses(groups).build());
-  }
 
-  private static boolean isLiteral(ServiceInstance instance) {
-    return instance.host().indexOf(':') >= 0 || instance.host().matches("[0-9.]+");
-  }
-
-  /** Without those whose host name is not known at the moment. */
-  private static List<EquivalentAddressGroup> groups(List<ServiceInstance> instances) {
-    List<EquivalentAddressGroup> groups = new ArrayList<>(instances.size());
-    for (ServiceInstance instance : instances) {
-      try {
-        InetSocketAddress address = new InetSocketAddress(InetAddress.getByName(instance.host()), instance.port());
-        groups.add(new EquivalentAddressGroup(address, Attributes.newBuilder().set(INSTANCE, instance).build()));
-      } catch (UnknownHostException unknown) {
-        System.getLogger(KvorumNameResolver.class.getName()).log(System.Logger.Level.WARNING, "{0} is registered with a host name that cannot be resolved: {1}", instance.key(), instance.host());
+    @Override
+    public void failed(Status reason) {
+      if (!loaded) {
+        sendError(
+            "cannot look up %s in the store: %s %s"
+                .formatted(target.service(), reason.getCode(), reason.getDescription()));
       }
     }
-    return groups;
+
+    private void update() {
+      List<EquivalentAddressGroup> endpoints = new ArrayList<>();
+      Set<InetSocketAddress> seen = new HashSet<>();
+      boolean resolving = false;
+      for (ServiceInstance instance : selected) {
+        Optional<List<InetAddress>> addresses = addresses(instance.host());
+        resolving |= addresses.isEmpty();
+        for (InetAddress address : addresses.orElse(List.of())) {
+          InetSocketAddress at = new InetSocketAddress(address, instance.port());
+          if (seen.add(at)) {
+            endpoints.add(endpoint(at, instance));
+          }
+        }
+      }
+      if (!endpoints.isEmpty()) {
+        error = Optional.empty();
+        send(endpoints);
+      } else if (!resolving || !sent.isEmpty()) {
+        // Calls can wait for the first lookup, but must not go to an instance that has left.
+        sendNoAddress(whyNoAddress(resolving));
+      }
+    }
+
+    private Optional<List<InetAddress>> addresses(String host) {
+      try {
+        return isLiteral(host)
+            ? Optional.of(
+                List.of(InetAddress.getByName(host.indexOf(':') < 0 ? host : "[" + host + "]")))
+            : hosts.addresses(host);
+      } catch (UnknownHostException malformed) {
+        return Optional.of(List.of());
+      }
+    }
+
+    private String whyNoAddress(boolean resolving) {
+      if (!anyRegistered) {
+        return "no instance of " + target.service() + " is registered";
+      }
+      if (selected.isEmpty()) {
+        return "no instance of " + target.service() + " matches " + target.selector();
+      }
+      return "no instance of %s has an address: the host %s %s"
+          .formatted(
+              target.service(),
+              selected.get(0).host(),
+              resolving ? "is not resolved yet" : "cannot be resolved");
+    }
+
+    private void sendNoAddress(String reason) {
+      // A custom load balancer may expect the attribute on every address.
+      ServiceInstance none = new ServiceInstance(target.service() + "/", NO_HOST + ":1", Map.of());
+      send(List.of(endpoint(InetSocketAddress.createUnresolved(NO_HOST, 0), none)));
+      if (!error.equals(Optional.of(reason))) {
+        error = Optional.of(reason);
+        sendError(reason);
+      }
+    }
+
+    @SuppressWarnings("deprecation") // The replacement needs gRPC 1.68.
+    private void send(List<EquivalentAddressGroup> endpoints) {
+      if (!endpoints.equals(sent)) {
+        sent = List.copyOf(endpoints);
+        listener.onResult(ResolutionResult.newBuilder().setAddresses(sent).build());
+      }
+    }
+
+    private void sendError(String reason) {
+      listener.onError(Status.UNAVAILABLE.withDescription(reason));
+    }
+
+    /** The failure of the placeholder causes a refresh, and would hide the real reason. */
+    void refresh() {
+      hosts.refresh();
+      error.ifPresent(this::sendError);
+    }
+
+    void close() {
+      follower.close();
+      hosts.track(Set.of());
+    }
   }
 }

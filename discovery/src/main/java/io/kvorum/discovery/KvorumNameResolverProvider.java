@@ -2,33 +2,41 @@ package io.kvorum.discovery;
 
 import io.grpc.NameResolver;
 import io.grpc.NameResolverProvider;
+import java.net.InetAddress;
 import java.net.URI;
 import java.util.Random;
 import java.util.function.Supplier;
 
 /**
- * Names of services for gRPC-Java channels: {@code kvorum:///services/orders} are the endpoints below {@code services/orders/}, as {@code etcd:///services/orders} is with etcd's
- * resolver for Go. {@code kvorum://HOST:PORT,HOST:PORT/services/orders} names where the store is (in the clear); without that it is {@link StoreOptions#fromEnvironment()}. The channel
- * gets all instances and spreads calls over them with {@code defaultLoadBalancingPolicy("round_robin")}; what an instance says of itself is in its address's attribute
- * {@link KvorumNameResolver#INSTANCE}.
+ * Resolves the gRPC targets of the scheme {@code kvorum}.
  *
- * <p>Found by gRPC itself when the jar is there; to be registered with {@code NameResolverRegistry} for other options than the environment's.
+ * <ul>
+ *   <li>{@code kvorum:///services/orders} names the instances under {@code services/orders/}, as
+ *       {@code etcd:///services/orders} does with etcd's resolver for Go.
+ *   <li>{@code kvorum://HOST:PORT,HOST:PORT/services/orders} also names the endpoints of the
+ *       cluster, without TLS.
+ *   <li>{@code kvorum:///services/orders?zone=a&port=grpc} selects instances and a named port with
+ *       the settings of {@link InstanceSelector}.
+ * </ul>
+ *
+ * <p>gRPC finds this provider by itself, and it then uses {@link StoreOptions#fromEnvironment()}.
+ * For other options, register an instance in gRPC's {@code NameResolverRegistry}.
  */
 public final class KvorumNameResolverProvider extends NameResolverProvider {
-  /** Of the targets. */
+  /** The scheme of the targets. */
   public static final String SCHEME = "kvorum";
 
-  /** Below that of gRPC's own resolver of DNS names (5): the provider with the highest priority gets every target that names no scheme. */
+  /** Below gRPC's DNS resolver, because the highest priority gets the targets without a scheme. */
   private static final int PRIORITY = 4;
 
   private final Supplier<StoreOptions> options;
 
-  /** With the environment's options. */
+  /** Creates a provider with the options of the environment. */
   public KvorumNameResolverProvider() {
     this.options = StoreOptions::fromEnvironment;
   }
 
-  /** @param options for targets, whose own endpoints come before these */
+  /** Creates a provider with these options. The endpoints in a target replace theirs. */
   public KvorumNameResolverProvider(StoreOptions options) {
     this.options = () -> options;
   }
@@ -49,21 +57,23 @@ public final class KvorumNameResolverProvider extends NameResolverProvider {
   }
 
   /**
-   * @return null for another scheme
-   * @throws IllegalArgumentException if the target names no service, or its endpoints are none
+   * Returns a resolver, or null for another scheme.
+   *
+   * @throws IllegalArgumentException if the target names no service, or has an invalid endpoint or
+   *     parameter
    */
   @Override
   public NameResolver newNameResolver(URI target, NameResolver.Args args) {
-    if (!SCHEME.equals(target.getScheme())) {
+    if (!SCHEME.equalsIgnoreCase(target.getScheme())) {
       return null;
     }
-    String path = target.getPath() == null ? "" : target.getPath().replaceAll("^/+|/+$", "");
-    if (path.isEmpty()) {
-      throw new IllegalArgumentException("the target must name a service, as in kvorum:///services/NAME, not " + target);
-    }
+    Target wanted = Target.parse(target);
     String authority = target.getAuthority();
-    StoreOptions where = options.get();
-    StoreOptions chosen = authority == null || authority.isEmpty() ? where : where.with(StoreOptions.split(authority));
-    return new KvorumNameResolver(path, new EndpointStore(chosen), args, new Random());
+    StoreOptions chosen =
+        authority == null || authority.isEmpty()
+            ? options.get()
+            : options.get().with(StoreOptions.split(authority));
+    return new KvorumNameResolver(
+        wanted, new EndpointStore(chosen), args, InetAddress::getAllByName, new Random());
   }
 }

@@ -1,8 +1,11 @@
 package io.kvorum.discovery;
 
 import io.kvorum.client.ServiceEntry;
+import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /**
  * One instance of a service.
@@ -13,6 +16,8 @@ import java.util.Optional;
  */
 public record ServiceInstance(String key, String address, Map<String, String> metadata) {
   private static final int PORT_MAX = 65_535;
+  private static final String PORT_PREFIX = "port.";
+  private static final Pattern PORT = Pattern.compile("[0-9]{1,5}");
 
   public ServiceInstance {
     metadata = Map.copyOf(metadata);
@@ -35,6 +40,23 @@ public record ServiceInstance(String key, String address, Map<String, String> me
   /** From 1 to 65535. */
   public int port() {
     return portOf(address);
+  }
+
+  /** Returns the named ports, which are the valid port numbers in the metadata {@code port.NAME}, sorted by name. */
+  public Map<String, Integer> ports() {
+    Map<String, Integer> ports = new TreeMap<>();
+    metadata.forEach(
+        (name, value) -> {
+          if (name.startsWith(PORT_PREFIX) && PORT.matcher(value).matches() && portNumber(value) > 0) {
+            ports.put(name.substring(PORT_PREFIX.length()), portNumber(value));
+          }
+        });
+    return Collections.unmodifiableMap(ports);
+  }
+
+  /** Returns {@code HOST:PORT} with a named port, or nothing if the instance has no port of this name. */
+  public Optional<String> address(String portName) {
+    return Optional.ofNullable(ports().get(portName)).map(port -> address.substring(0, address.lastIndexOf(':') + 1) + port);
   }
 
   /** Its share among the instances: {@code weight} of the metadata, 1 when there is none or it is no positive number. */
@@ -64,8 +86,13 @@ public record ServiceInstance(String key, String address, Map<String, String> me
     if (host.isEmpty() || !bracketed && (host.indexOf(':') >= 0 || host.startsWith("["))) {
       return -1;
     }
+    return portNumber(address.substring(colon + 1));
+  }
+
+  /** Returns -1 if the text is not a port. */
+  private static int portNumber(String text) {
     try {
-      int port = Integer.parseInt(address.substring(colon + 1));
+      int port = Integer.parseInt(text);
       return port > 0 && port <= PORT_MAX ? port : -1;
     } catch (NumberFormatException none) {
       return -1;

@@ -13,17 +13,24 @@ import io.grpc.NameResolverRegistry;
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
 import io.kvorum.client.Route;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a channel is told. */
@@ -34,15 +41,30 @@ class KvorumNameResolverTest {
           (thread, broken) -> {
             throw new AssertionError(broken);
           });
-  private final List<String> told = Collections.synchronizedList(new ArrayList<>());
+  private final List<String> told = new CopyOnWriteArrayList<>();
   private final List<EquivalentAddressGroup> groups = Collections.synchronizedList(new ArrayList<>());
+  private final ExecutorService offload = Executors.newCachedThreadPool();
+  private final List<Long> lookups = new CopyOnWriteArrayList<>();
+  private final CompletableFuture<Void> slow = new CompletableFuture<>();
+  private volatile boolean dnsWorks = true;
   private FakeStore store;
   private NameResolver resolver;
 
   @BeforeEach
   void start() throws Exception {
     store = new FakeStore();
-    resolver = new KvorumNameResolver("services/orders", Route.of(store.channel), args(), new Random(1));
+    resolver = new KvorumNameResolver(Target.parse(URI.create("kvorum:///services/orders")), Route.of(store.channel), args(), this::lookUp, new Random(1));
+  }
+
+  private InetAddress[] lookUp(String host) throws UnknownHostException {
+    lookups.add(System.nanoTime());
+    if (host.equals("slow.test")) {
+      slow.join();
+    }
+    if (!dnsWorks || host.endsWith(".invalid")) {
+      throw new UnknownHostException(host);
+    }
+    return host.equals("two.test") ? new InetAddress[] {InetAddress.ofLiteral("10.0.1.1"), InetAddress.ofLiteral("fd00::1")} : new InetAddress[] {InetAddress.ofLiteral("10.0.1.1")};
   }
 
   @AfterEach
@@ -50,6 +72,8 @@ class KvorumNameResolverTest {
     context.execute(resolver::shutdown);
     store.close();
     timer.shutdownNow();
+    slow.complete(null);
+    offload.shutdownNow();
   }
 
   private NameResolver.Args args() {
@@ -65,7 +89,7 @@ class KvorumNameResolverTest {
                 return NameResolver.ConfigOrError.fromConfig(raw);
               }
             })
-        .setOffloadExecutor(timer)
+        .setOffloadExecutor(offload)
         .build();
   }
 
@@ -95,16 +119,70 @@ class KvorumNameResolverTest {
   @Test
   void addresses_with_what_is_registered() throws Exception {
     store.put("services/orders/a", endpoint("10.0.0.1:81"));
-    store.put("services/orders/b", endpoint("localhost:82"));
+    store.put("services/orders/b", endpoint("one.test:82"));
     begin();
-    Await.until("the base", () -> told.equals(List.of("[81, 82]")));
+    Await.until("the base", () -> told.equals(List.of("[81]", "[81, 82]")));
     assertThat(groups.getFirst().getAttributes().get(KvorumNameResolver.INSTANCE).zone()).contains("a");
     assertThat(resolver.getServiceAuthority()).isEqualTo("orders");
     Await.until("the watch", () -> store.asked.contains("watch 4"));
     store.delete("services/orders/b");
     Await.until("the change", () -> told.getLast().equals("[81]"));
     store.delete("services/orders/a");
-    Await.until("nobody is left", () -> told.getLast().equals("[]"));
+    Await.until("nobody is left", () -> told.getLast().equals("UNAVAILABLE no instance of services/orders is registered"));
+    assertThat(groups).singleElement().satisfies(placeholder -> assertThat(placeholder.getAttributes().get(KvorumNameResolver.INSTANCE)).isNotNull());
+  }
+
+  @Test
+  void each_address_of_a_host_is_an_endpoint_once() throws Exception {
+    store.put("services/orders/a", endpoint("two.test:81"));
+    store.put("services/orders/b", endpoint("two.test:81"));
+    begin();
+    Await.until("the addresses", () -> told.equals(List.of("[81, 81]")));
+    assertThat(lookups).hasSize(1);
+  }
+
+  @Test
+  void a_slow_lookup_delays_no_other_change_and_is_not_reported_after_the_shutdown() throws Exception {
+    store.put("services/orders/a", endpoint("10.0.0.1:81"));
+    store.put("services/orders/b", endpoint("slow.test:82"));
+    begin();
+    Await.until("the watch", () -> store.asked.contains("watch 4"));
+    store.put("services/orders/c", endpoint("one.test:83"));
+    Await.until("another host", () -> told.getLast().equals("[81, 83]"));
+    store.delete("services/orders/c");
+    store.delete("services/orders/a");
+    Await.until("no address", () -> told.getLast().endsWith("the host slow.test is not resolved yet"));
+    CompletableFuture<List<String>> before = new CompletableFuture<>();
+    context.execute(
+        () -> {
+          resolver.shutdown();
+          resolver.refresh();
+          before.complete(List.copyOf(told));
+        });
+    before.join();
+    slow.complete(null);
+    offload.shutdown();
+    assertThat(offload.awaitTermination(30, TimeUnit.SECONDS)).isTrue();
+    assertThat(told).isEqualTo(before.join());
+  }
+
+  @Test
+  @Tag("integration")
+  void refreshes_back_off_and_a_failed_lookup_keeps_the_addresses() throws Exception {
+    store.put("services/orders/a", endpoint("one.test:81"));
+    begin();
+    Await.until("the address", () -> told.equals(List.of("[81]")));
+    dnsWorks = false;
+    Await.until(
+        "four lookups",
+        () -> {
+          context.execute(resolver::refresh);
+          return lookups.size() >= 4;
+        });
+    for (int i = 1; i < 4; i++) {
+      assertThat(TimeUnit.NANOSECONDS.toMillis(lookups.get(i) - lookups.get(i - 1))).isGreaterThanOrEqualTo(800L << (i - 1));
+    }
+    assertThat(told).containsExactly("[81]");
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.kvorum.spring;
 
 import java.net.URI;
 import java.util.Map;
+import java.util.Optional;
 import org.springframework.cloud.client.serviceregistry.Registration;
 
 /**
@@ -47,6 +48,16 @@ public record KvorumServiceInstance(String service, io.kvorum.discovery.ServiceI
   @Override
   public URI getUri() {
     return URI.create(getScheme() + "://" + entry.address());
+  }
+
+  /** Returns the URI of a named port, or nothing if the instance has no port of this name. */
+  public Optional<URI> getUri(String portName) {
+    return entry.address(portName).map(address -> URI.create(getScheme() + "://" + address));
+  }
+
+  /** Returns the named ports, which are also in the metadata as {@code port.NAME}. */
+  public Map<String, Integer> getPorts() {
+    return entry.ports();
   }
 
   @Override

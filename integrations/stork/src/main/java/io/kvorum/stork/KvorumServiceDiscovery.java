@@ -1,5 +1,6 @@
 package io.kvorum.stork;
 
+import io.kvorum.discovery.InstanceSelector;
 import io.kvorum.discovery.ServiceDirectory;
 import io.smallrye.mutiny.Uni;
 import io.smallrye.stork.api.Metadata;
@@ -20,6 +21,7 @@ final class KvorumServiceDiscovery implements ServiceDiscovery {
 
   private final String path;
   private final ServiceDirectory directory;
+  private final InstanceSelector selector;
   private final boolean secure;
   private final CompletableFuture<Void> firstRead;
 
@@ -29,9 +31,11 @@ final class KvorumServiceDiscovery implements ServiceDiscovery {
   private List<io.kvorum.discovery.ServiceInstance> source = List.of();
   private List<ServiceInstance> instances = List.of();
 
-  KvorumServiceDiscovery(String path, ServiceDirectory directory, boolean secure) {
+  KvorumServiceDiscovery(
+      String path, ServiceDirectory directory, InstanceSelector selector, boolean secure) {
     this.path = path;
     this.directory = directory;
+    this.selector = selector;
     this.secure = secure;
     // The listener must not refer to this object, or the directory would keep it reachable.
     CompletableFuture<Void> read = new CompletableFuture<>();
@@ -62,13 +66,14 @@ final class KvorumServiceDiscovery implements ServiceDiscovery {
     List<io.kvorum.discovery.ServiceInstance> latest = directory.instances();
     if (!latest.equals(source)) {
       Map<io.kvorum.discovery.ServiceInstance, ServiceInstance> next = new HashMap<>();
-      for (var instance : latest) {
+      List<io.kvorum.discovery.ServiceInstance> selected = selector.select(latest);
+      for (var instance : selected) {
         ServiceInstance known = converted.get(instance);
         next.put(instance, known != null ? known : convert(instance));
       }
       converted = next;
       source = latest;
-      instances = latest.stream().map(next::get).toList();
+      instances = selected.stream().map(next::get).toList();
     }
     return instances;
   }

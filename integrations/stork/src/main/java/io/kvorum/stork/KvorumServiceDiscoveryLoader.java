@@ -1,5 +1,6 @@
 package io.kvorum.stork;
 
+import io.kvorum.discovery.InstanceSelector;
 import io.kvorum.discovery.ServiceDirectory;
 import io.kvorum.discovery.StoreOptions;
 import io.smallrye.stork.api.ServiceDiscovery;
@@ -16,8 +17,9 @@ import java.util.Objects;
  * The Stork service discovery of the type {@code kvorum}.
  *
  * <p>Its attributes are {@code service} (default: the name of the Stork service), {@code prefix}
- * (default: {@code services/}), {@code secure} (whether the instances serve TLS; default: false)
- * and the connection settings of {@link StoreOptions#fromSettings}.
+ * (default: {@code services/}), {@code secure} (whether the instances serve TLS; default: false),
+ * the settings of {@link InstanceSelector#fromSettings} and the connection settings of {@link
+ * StoreOptions#fromSettings}.
  */
 public final class KvorumServiceDiscoveryLoader implements ServiceDiscoveryLoader {
   /** Stork never closes a discovery, and Quarkus's dev mode creates new ones at each reload. */
@@ -39,8 +41,11 @@ public final class KvorumServiceDiscoveryLoader implements ServiceDiscoveryLoade
     String service = Objects.requireNonNullElse(settings.remove("service"), name);
     String prefix = Objects.requireNonNullElse(settings.remove("prefix"), "services/");
     boolean secure = Boolean.parseBoolean(settings.remove("secure"));
+    InstanceSelector selector;
     StoreOptions options;
     try {
+      selector = InstanceSelector.fromSettings(settings);
+      settings.keySet().removeIf(InstanceSelector::isSetting);
       options = StoreOptions.fromSettings(settings, System.getenv());
     } catch (IllegalArgumentException invalid) {
       throw new IllegalArgumentException(
@@ -50,7 +55,7 @@ public final class KvorumServiceDiscoveryLoader implements ServiceDiscoveryLoade
     String path =
         prefix.isEmpty() || prefix.endsWith("/") ? prefix + service : prefix + "/" + service;
     ServiceDirectory directory = ServiceDirectory.open(path, options);
-    ServiceDiscovery discovery = new KvorumServiceDiscovery(path, directory, secure);
+    ServiceDiscovery discovery = new KvorumServiceDiscovery(path, directory, selector, secure);
     CLEANER.register(discovery, directory::close);
     return discovery;
   }
