@@ -226,7 +226,7 @@ func skipsWithoutRoot() string {
 	if os.Geteuid() == 0 {
 		return ""
 	}
-	return `\.(FullDiskTest|BackupByHandTest)$`
+	return `\.(FullDiskTest|BackupByHandTest|SavedStateTest)$`
 }
 
 func javaIntegration(name, options string) step {

@@ -5,8 +5,9 @@ import io.grpc.Status;
 import io.grpc.SynchronizationContext;
 import io.kvorum.client.Backoff;
 import io.kvorum.client.Followed;
+import io.kvorum.client.FollowedInstances;
 import io.kvorum.client.Route;
-import io.kvorum.protocol.mvccpb.KeyValue;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -14,7 +15,9 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.random.RandomGenerator;
 
 /** Turns the keys of a service into a list of instances. Values of another format are ignored. */
-final class InstanceTracker implements Followed.Listener {
+final class InstanceTracker implements FollowedInstances.Listener<ServiceInstance> {
+  private static final System.Logger LOG = System.getLogger(ServiceDirectory.class.getName());
+
   /** Called in the synchronization context. */
   interface Listener {
     /** Receives all instances, sorted by key, after the first read and after each change. */
@@ -25,30 +28,37 @@ final class InstanceTracker implements Followed.Listener {
 
     /** The watch is established. */
     default void following() {}
+
+    /** Receives the number of expired instances that are kept, whenever it changes. */
+    default void keeping(int instances) {}
   }
 
+  private final String service;
   private final Listener listener;
+  private TreeMap<String, ServiceInstance> instances = new TreeMap<>();
 
-  /** The published instances. During a full read, {@link #current} is a separate map. */
-  private TreeMap<String, ServiceInstance> published = new TreeMap<>();
+  /** Receives a full read, while the previous instances stay published. */
+  private Optional<TreeMap<String, ServiceInstance>> listing = Optional.empty();
 
-  private TreeMap<String, ServiceInstance> current = published;
-  private boolean hasPublished;
-  private boolean changed;
+  private boolean changed = true;
+  private int kept;
 
-  private InstanceTracker(Listener listener) {
+  private InstanceTracker(String service, Listener listener) {
+    this.service = service;
     this.listener = listener;
   }
 
   /** Tracks the keys under {@code service/}. Start the result in the synchronization context. */
   static Followed follow(
       String service,
+      Duration keepExpired,
       Route route,
       SynchronizationContext context,
       ScheduledExecutorService timer,
       RandomGenerator random,
       Listener listener) {
     ByteString prefix = ByteString.copyFromUtf8(service + "/");
+    InstanceTracker tracker = new InstanceTracker(service, listener);
     return new Followed(
         route,
         prefix,
@@ -56,38 +66,61 @@ final class InstanceTracker implements Followed.Listener {
         context,
         timer,
         new Backoff(random),
-        new InstanceTracker(listener));
+        new FollowedInstances<>(keepExpired, route, context, timer, tracker));
+  }
+
+  @Override
+  public Optional<ServiceInstance> parse(String key, ByteString value) {
+    return ServiceInstance.parse(key, value.toStringUtf8());
   }
 
   @Override
   public void begin() {
-    current = new TreeMap<>();
+    listing = Optional.of(new TreeMap<>());
   }
 
   @Override
-  public void put(KeyValue pair) {
-    String key = pair.getKey().toStringUtf8();
-    Optional<ServiceInstance> now = ServiceInstance.parse(key, pair.getValue().toStringUtf8());
-    Optional<ServiceInstance> before =
-        Optional.ofNullable(now.isPresent() ? current.put(key, now.get()) : current.remove(key));
-    changed |= !now.equals(before);
+  public void show(String key, ServiceInstance instance) {
+    ServiceInstance before = listing.orElse(instances).put(key, instance);
+    changed |= listing.isEmpty() && !instance.equals(before);
   }
 
   @Override
-  public void delete(ByteString key) {
-    changed |= current.remove(key.toStringUtf8()) != null;
+  public void hide(String key) {
+    ServiceInstance before = listing.orElse(instances).remove(key);
+    changed |= listing.isEmpty() && before != null;
   }
 
   @Override
-  @SuppressWarnings("ReferenceEquality") // The maps are identical unless a full read has ended.
   public void reached(long revision) {
-    boolean mustPublish =
-        current == published ? changed : !hasPublished || !current.equals(published);
-    published = current;
-    changed = false;
-    if (mustPublish) {
-      hasPublished = true;
-      listener.changed(List.copyOf(published.values()));
+    if (listing.isPresent()) {
+      changed |= !listing.get().equals(instances);
+      instances = listing.get();
+      listing = Optional.empty();
+    }
+    publish();
+  }
+
+  @Override
+  public void retained(int now) {
+    if (now > 0 && kept == 0) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "most instances of {0} have expired at once, so they are kept for a while; check whether"
+              + " they can reach the cluster",
+          service);
+    }
+    if (now != kept) {
+      kept = now;
+      listener.keeping(now);
+    }
+    publish();
+  }
+
+  private void publish() {
+    if (changed) {
+      changed = false;
+      listener.changed(List.copyOf(instances.values()));
     }
   }
 

@@ -124,6 +124,7 @@ public final class KvorumNameResolver extends NameResolver {
       this.follower =
           InstanceTracker.follow(
               target.service(),
+              target.keepExpired(),
               store,
               args.getSynchronizationContext(),
               args.getScheduledExecutorService(),

@@ -17,6 +17,8 @@ import java.util.function.Supplier;
  *       cluster, without TLS.
  *   <li>{@code kvorum:///services/orders?zone=a&port=grpc} selects instances and a named port with
  *       the settings of {@link InstanceSelector}.
+ *   <li>{@code kvorum:///services/orders?keep-expired=5m} keeps the instances for five minutes when
+ *       most of them expire at once.
  * </ul>
  *
  * <p>gRPC finds this provider by itself, and it then uses {@link StoreOptions#fromEnvironment()}.

@@ -4,6 +4,7 @@ import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
 import io.kvorum.client.Followed;
+import io.kvorum.client.FollowedInstances;
 import io.kvorum.client.Route;
 import java.time.Duration;
 import java.util.List;
@@ -39,14 +40,15 @@ public final class ServiceDirectory implements AutoCloseable {
   private final List<Consumer<List<ServiceInstance>>> listeners = new CopyOnWriteArrayList<>();
   private volatile List<ServiceInstance> instances = List.of();
   private volatile Status trouble;
+  private volatile int kept;
 
-  private ServiceDirectory(String service, Route store) {
+  private ServiceDirectory(String service, Route store, Duration keepExpired) {
     this.store = store;
     this.timer = Executors.newSingleThreadScheduledExecutor(task -> DaemonThreads.create("kvorum-directory", task));
     this.context = new SynchronizationContext((thread, broken) -> LOG.log(System.Logger.Level.ERROR, "unexpected error while following the service " + service, broken));
     this.follower =
         InstanceTracker.follow(
-            service, store, context, timer, new Random(),
+            service, keepExpired, store, context, timer, new Random(),
             new InstanceTracker.Listener() {
               @Override
               public void changed(List<ServiceInstance> found) {
@@ -64,6 +66,11 @@ public final class ServiceDirectory implements AutoCloseable {
               public void following() {
                 trouble = null;
               }
+
+              @Override
+              public void keeping(int expired) {
+                kept = expired;
+              }
             });
     context.execute(follower::start);
   }
@@ -79,12 +86,26 @@ public final class ServiceDirectory implements AutoCloseable {
 
   /** As {@link #open(String)}, with options. */
   public static ServiceDirectory open(String service, StoreOptions options) {
-    return new ServiceDirectory(prefix(service), new EndpointStore(options));
+    return open(service, options, Duration.ZERO);
+  }
+
+  /**
+   * As {@link #open(String, StoreOptions)}, but keeps the last known instances when most of their leases expire at once. An instance that deregisters is never kept.
+   *
+   * @param keepExpired how long an instance is kept after its expiry, at most 24 hours; zero for not at all
+   */
+  public static ServiceDirectory open(String service, StoreOptions options, Duration keepExpired) {
+    return new ServiceDirectory(prefix(service), new EndpointStore(options), FollowedInstances.checked(keepExpired));
   }
 
   /** As {@link #open(String)}, over a channel that stays its owner's: for credentials that options do not know. */
   public static ServiceDirectory open(String service, Channel channel) {
-    return new ServiceDirectory(prefix(service), Route.of(channel));
+    return open(service, channel, Duration.ZERO);
+  }
+
+  /** As {@link #open(String, StoreOptions, Duration)}, over a channel that the caller closes. */
+  public static ServiceDirectory open(String service, Channel channel, Duration keepExpired) {
+    return new ServiceDirectory(prefix(service), Route.of(channel), FollowedInstances.checked(keepExpired));
   }
 
   private static String prefix(String service) {
@@ -98,6 +119,11 @@ public final class ServiceDirectory implements AutoCloseable {
   /** Those that are registered, as far as is known, by key. Empty before the store has answered for the first time. */
   public List<ServiceInstance> instances() {
     return instances;
+  }
+
+  /** Returns how many of the {@link #instances} have expired and are kept. */
+  public int keptInstances() {
+    return kept;
   }
 
   /**

@@ -1,8 +1,10 @@
 package io.kvorum.discovery;
 
+import io.kvorum.client.FollowedInstances;
 import java.net.URI;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -11,8 +13,10 @@ import java.util.Objects;
  * What the path and the query of a gRPC target ask for.
  *
  * @param service the prefix of the service's keys, without the final slash
+ * @param keepExpired how long the instances stay when most of them expire at once
  */
-record Target(String service, InstanceSelector selector) {
+record Target(String service, InstanceSelector selector, Duration keepExpired) {
+  private static final String KEEP_EXPIRED = "keep-expired";
   private static final System.Logger LOG = System.getLogger(KvorumNameResolver.class.getName());
 
   /**
@@ -27,7 +31,11 @@ record Target(String service, InstanceSelector selector) {
           "the target must name a service, as in kvorum:///services/NAME, not " + target);
     }
     try {
-      return new Target(service, InstanceSelector.fromSettings(parameters(target)));
+      Map<String, String> parameters = parameters(target);
+      return new Target(
+          service,
+          InstanceSelector.fromSettings(parameters),
+          FollowedInstances.parseKeepExpired(parameters.getOrDefault(KEEP_EXPIRED, "0")));
     } catch (IllegalArgumentException invalid) {
       throw new IllegalArgumentException(
           "invalid target " + target + ": " + invalid.getMessage(), invalid);
@@ -39,7 +47,7 @@ record Target(String service, InstanceSelector selector) {
     for (String parameter : Objects.requireNonNullElse(target.getRawQuery(), "").split("&")) {
       String[] parts = parameter.split("=", 2);
       String name = decoded(parts[0]);
-      if (InstanceSelector.isSetting(name)) {
+      if (InstanceSelector.isSetting(name) || name.equals(KEEP_EXPIRED)) {
         if (parameters.put(name, parts.length == 2 ? decoded(parts[1]) : "") != null) {
           throw new IllegalArgumentException(name + " is given twice");
         }
@@ -48,7 +56,7 @@ record Target(String service, InstanceSelector selector) {
         LOG.log(
             System.Logger.Level.WARNING,
             "the target {0} has the unknown parameter {1}, which is ignored; the parameters are"
-                + " zone, version, metadata.KEY and port",
+                + " zone, version, metadata.KEY, port and keep-expired",
             target,
             name);
       }

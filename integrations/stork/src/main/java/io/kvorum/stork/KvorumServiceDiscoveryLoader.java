@@ -1,5 +1,6 @@
 package io.kvorum.stork;
 
+import io.kvorum.client.FollowedInstances;
 import io.kvorum.discovery.InstanceSelector;
 import io.kvorum.discovery.ServiceDirectory;
 import io.kvorum.discovery.StoreOptions;
@@ -9,6 +10,7 @@ import io.smallrye.stork.api.config.ServiceConfig;
 import io.smallrye.stork.spi.StorkInfrastructure;
 import io.smallrye.stork.spi.internal.ServiceDiscoveryLoader;
 import java.lang.ref.Cleaner;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -18,8 +20,9 @@ import java.util.Objects;
  *
  * <p>Its attributes are {@code service} (default: the name of the Stork service), {@code prefix}
  * (default: {@code services/}), {@code secure} (whether the instances serve TLS; default: false),
- * the settings of {@link InstanceSelector#fromSettings} and the connection settings of {@link
- * StoreOptions#fromSettings}.
+ * {@code keep-expired} (a duration such as {@code 5m}; see {@link ServiceDirectory#open(String,
+ * StoreOptions, Duration)}), the settings of {@link InstanceSelector#fromSettings} and the
+ * connection settings of {@link StoreOptions#fromSettings}.
  */
 public final class KvorumServiceDiscoveryLoader implements ServiceDiscoveryLoader {
   /** Stork never closes a discovery, and Quarkus's dev mode creates new ones at each reload. */
@@ -42,8 +45,12 @@ public final class KvorumServiceDiscoveryLoader implements ServiceDiscoveryLoade
     String prefix = Objects.requireNonNullElse(settings.remove("prefix"), "services/");
     boolean secure = Boolean.parseBoolean(settings.remove("secure"));
     InstanceSelector selector;
+    Duration keepExpired;
     StoreOptions options;
     try {
+      keepExpired =
+          FollowedInstances.parseKeepExpired(
+              Objects.requireNonNullElse(settings.remove("keep-expired"), "0"));
       selector = InstanceSelector.fromSettings(settings);
       settings.keySet().removeIf(InstanceSelector::isSetting);
       options = StoreOptions.fromSettings(settings, System.getenv());
@@ -54,7 +61,7 @@ public final class KvorumServiceDiscoveryLoader implements ServiceDiscoveryLoade
     }
     String path =
         prefix.isEmpty() || prefix.endsWith("/") ? prefix + service : prefix + "/" + service;
-    ServiceDirectory directory = ServiceDirectory.open(path, options);
+    ServiceDirectory directory = ServiceDirectory.open(path, options, keepExpired);
     ServiceDiscovery discovery = new KvorumServiceDiscovery(path, directory, selector, secure);
     CLEANER.register(discovery, directory::close);
     return discovery;

@@ -66,6 +66,11 @@ public final class Followed {
     /** A key was deleted. */
     void delete(ByteString key);
 
+    /** A key was deleted in this revision. */
+    default void delete(ByteString key, long revision) {
+      delete(key);
+    }
+
     /**
      * The pairs are complete as of this revision. Called after a listing and after each batch of
      * changes.
@@ -80,6 +85,9 @@ public final class Followed {
 
     /** The cluster is unreachable or rejected a request. The request will be retried. */
     void failed(Status reason);
+
+    /** The watcher was closed. This is the last call. */
+    default void closed() {}
   }
 
   private final Route route;
@@ -140,11 +148,15 @@ public final class Followed {
     load(true);
   }
 
-  /** Stops watching. The listener is not called again. The caller closes the route. */
+  /** Stops watching. The listener is not called afterwards. The caller closes the route. */
   public void close() {
+    if (closed) {
+      return;
+    }
     closed = true;
     attempt++;
     endWatch();
+    listener.closed();
   }
 
   /** Reports that the client has lost its read permission, which an open watch does not notice. */
@@ -332,7 +344,7 @@ public final class Followed {
     KeyValue pair = event.getKv();
     revision = pair.getModRevision();
     if (event.getType() == Event.EventType.DELETE) {
-      listener.delete(pair.getKey());
+      listener.delete(pair.getKey(), revision);
     } else {
       listener.put(pair);
     }

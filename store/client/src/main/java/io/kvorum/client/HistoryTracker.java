@@ -51,6 +51,20 @@ public final class HistoryTracker {
     listeners.forEach(Runnable::run);
   }
 
+  /**
+   * Continues the history of an earlier process, so that a response of another one is a change.
+   *
+   * @param earlier what {@link #id} returned in that process
+   * @return false if a response has already come from another history
+   */
+  public synchronized boolean resume(String earlier) {
+    if (id.isEmpty() && !answered) {
+      id = earlier;
+      answered = true;
+    }
+    return id.equals(earlier) || (earlier.isEmpty() && HistoryId.isLate(id));
+  }
+
   private void received(String sent) {
     if (sent == null || sent.isEmpty()) {
       answered = true;

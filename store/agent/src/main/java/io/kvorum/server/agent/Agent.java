@@ -36,6 +36,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -79,6 +80,7 @@ final class Agent implements AutoCloseable {
   private final ExecutorService checks = worker("agent-checks", CHECKS_MAX);
   private final ExecutorService readers = worker("agent-reads", READS_MAX);
   private final List<MetricSource> metrics = new ArrayList<>();
+  private Optional<AgentFiles> files = Optional.empty();
   private ServiceDns dns;
   private Upstream upstream;
   private Seen shown;
@@ -129,8 +131,9 @@ final class Agent implements AutoCloseable {
         "credentials", settings.upstream().credentials().toString(), "listen-client-urls", local.clientUrls(), "listen-metrics-urls", local.metricsUrls(),
         "mirror", mirror == null ? List.of() : mirror.prefixes().stream().map(PrefixText::of).toList(), "stale-reads", mirror != null && mirror.staleReads(),
         "pid", ProcessHandle.current().pid());
+    files = AgentFiles.open(settings);
     if (!settings.discovery().dns().listen().isEmpty()) {
-      dns = new ServiceDns(settings.discovery(), timer, random);
+      dns = new ServiceDns(settings.discovery(), files.flatMap(AgentFiles::savedDns), timer, random);
       metrics.add(dns);
     }
     LocalTokens tokens = local.tokenFile() == null ? null : new LocalTokens(local.tokenFile());
@@ -141,7 +144,7 @@ final class Agent implements AutoCloseable {
     budgeted = ClientInterceptors.intercept(upstream.channel(), new UpstreamBudget(settings.upstream().answerBytesMax() / 2));
     shown = new Seen(upstream.history()::changed);
     upstream.history().onChange(shown::reset);
-    mirroring = mirror == null ? null : Mirroring.start(mirror, budgeted, upstream.history(), timer, random);
+    mirroring = mirror == null ? null : Mirroring.start(mirror, files.orElseThrow(), budgeted, upstream.history(), timer, random);
     UidCheck check = local.allowedUids() == null ? null : new UidCheck(local.allowedUids(), new PeerUids(PROC_NET), checks);
     LocalAccess access = new LocalAccess(tokens);
     OutboundBudget outbound =
@@ -234,6 +237,7 @@ final class Agent implements AutoCloseable {
     if (mirroring != null) {
       mirroring.close();
     }
+    files.ifPresent(AgentFiles::close);
     if (upstream != null) {
       upstream.close();
     }

@@ -82,7 +82,7 @@ public final class AgentCommand implements Callable<Integer> {
   /** All options together. */
   AgentSettings settings() throws IOException {
     LocalSettings own = local.settings();
-    return new AgentSettings(upstream.settings(environment, own.clientUrls(), this::srvEndpoints), own, mirror.settings(), discovery());
+    return new AgentSettings(upstream.settings(environment, own.clientUrls(), this::srvEndpoints), own, mirror.settings(), discovery(), mirror.dataDirectory());
   }
 
   /** The system's resolver may be this agent, which has not started yet, so a temporary server forwards the lookup. */

@@ -1,5 +1,6 @@
 package io.kvorum.server.agent;
 
+import io.kvorum.client.FollowedInstances;
 import io.kvorum.server.agent.dns.DnsSettings;
 import io.kvorum.server.agent.dns.WatchedServices;
 import io.kvorum.server.config.GoSyntax;
@@ -13,7 +14,6 @@ import picocli.CommandLine.Option;
 /** The flags of the agent's DNS server. */
 final class DnsOptions {
   private static final int DNS_PORT = 53;
-  private static final Duration PERIOD_MAX = Duration.ofHours(24);
 
   @Option(
       names = "--dns-listen",
@@ -49,6 +49,15 @@ final class DnsOptions {
               + " (default: ${DEFAULT-VALUE})")
   private String loginGrace;
 
+  @Option(
+      names = "--dns-keep-expired",
+      paramLabel = "DURATION",
+      defaultValue = "0",
+      description =
+          "how long DNS keeps the instances of a service when most of their leases expire at once"
+              + " (default: not at all)")
+  private String keepExpired;
+
   /** Returns the settings of the server, or throws an exception that names the wrong flag. */
   DnsSettings settings() throws IOException {
     try {
@@ -62,14 +71,15 @@ final class DnsOptions {
   }
 
   WatchedServices.Settings services(String prefix) throws IOException {
-    return new WatchedServices.Settings(prefix, period("--dns-login-grace", loginGrace));
+    return new WatchedServices.Settings(
+        prefix, period("--dns-login-grace", loginGrace), period("--dns-keep-expired", keepExpired));
   }
 
   private static Duration period(String flag, String text) throws IOException {
     String refusal = flag + "=" + text + " is not a duration from 0 to 24h, such as 5m";
     try {
       Duration period = GoSyntax.duration(text);
-      if (period.isNegative() || period.compareTo(PERIOD_MAX) > 0) {
+      if (period.isNegative() || period.compareTo(FollowedInstances.KEEP_MAX) > 0) {
         throw new IOException(refusal);
       }
       return period;

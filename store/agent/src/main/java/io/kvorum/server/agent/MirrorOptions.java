@@ -5,6 +5,7 @@ import io.kvorum.server.config.ArgumentBytes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Option;
 
 /** The local copy. */
@@ -19,7 +20,7 @@ final class MirrorOptions {
       description = "serve serializable reads from the stale copy while the cluster is unreachable; such responses have the header kvorum-stale")
   private boolean staleReads;
 
-  @Option(names = "--data-dir", paramLabel = "DIR", description = "directory for the copy; emptied at each start (default: a new temporary directory)")
+  @Option(names = "--data-dir", paramLabel = "DIR", description = "directory for the copy, and for the DNS records and stale reads that survive a restart (default: a new temporary directory)")
   private Path directory;
 
   @Option(
@@ -31,6 +32,10 @@ final class MirrorOptions {
       names = "--mirror-history", paramLabel = "REVISIONS", defaultValue = "10000",
       description = "number of past revisions that stay readable in the copy (default: ${DEFAULT-VALUE})")
   private long history;
+
+  Optional<Path> dataDirectory() {
+    return Optional.ofNullable(directory);
+  }
 
   /**
    * What they say.
@@ -48,6 +53,6 @@ final class MirrorOptions {
     if (maxBytes <= 0 || history <= 0) {
       throw new IOException("--mirror-max-bytes and --mirror-history must be above 0");
     }
-    return new MirrorSettings(prefixes.stream().map(ArgumentBytes::of).map(ByteString::copyFrom).toList(), staleReads, directory, maxBytes, history);
+    return new MirrorSettings(prefixes.stream().map(ArgumentBytes::of).map(ByteString::copyFrom).toList(), staleReads, maxBytes, history);
   }
 }

@@ -5,22 +5,17 @@ import io.kvorum.client.HistoryTracker;
 import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.StoreClosedException;
 import io.kvorum.server.agent.copy.LocalCopy;
-import io.kvorum.server.logging.Log;
 import java.io.IOException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.random.RandomGenerator;
 
-/** The local copy and the directory that it lies in. */
+/** The local copy and its settings. */
 final class Mirroring implements AutoCloseable {
-  private static final Log LOG = Log.of(Mirroring.class);
-
   private final MirrorSettings settings;
-  private final CopyDirectory directory;
   private final LocalCopy copy;
 
-  private Mirroring(MirrorSettings settings, CopyDirectory directory, LocalCopy copy) {
+  private Mirroring(MirrorSettings settings, LocalCopy copy) {
     this.settings = settings;
-    this.directory = directory;
     this.copy = copy;
   }
 
@@ -29,17 +24,11 @@ final class Mirroring implements AutoCloseable {
    *
    * @throws IOException when the directory cannot be used
    */
-  static Mirroring start(MirrorSettings settings, Channel upstream, HistoryTracker history, ScheduledExecutorService timer, RandomGenerator random) throws IOException {
-    CopyDirectory directory = CopyDirectory.open(settings.directory());
-    LocalCopy.Settings copied = new LocalCopy.Settings(directory.path(), settings.prefixes(), settings.maxBytes(), settings.historyRevisions());
-    LocalCopy copy = new LocalCopy(copied, upstream, history, timer, System::nanoTime, random);
-    try {
-      copy.start();
-    } catch (IOException e) {
-      directory.close();
-      throw e;
-    }
-    return new Mirroring(settings, directory, copy);
+  static Mirroring start(MirrorSettings settings, AgentFiles files, Channel upstream, HistoryTracker history, ScheduledExecutorService timer, RandomGenerator random) throws IOException {
+    LocalCopy.Settings copied = new LocalCopy.Settings(files.path(), settings.prefixes(), settings.maxBytes(), settings.historyRevisions());
+    LocalCopy copy = new LocalCopy(copied, files.savedCopy(), upstream, history, timer, System::nanoTime, random);
+    copy.start();
+    return new Mirroring(settings, copy);
   }
 
   MirrorSettings settings() {
@@ -65,10 +54,5 @@ final class Mirroring implements AutoCloseable {
   @Override
   public void close() {
     copy.close();
-    try {
-      directory.close();
-    } catch (IOException e) {
-      LOG.warn("cannot remove the directory of the local copy", "data-dir", directory.path().toString(), "error", String.valueOf(e.getMessage()));
-    }
   }
 }

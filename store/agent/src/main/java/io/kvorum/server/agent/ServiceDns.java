@@ -4,12 +4,14 @@ import io.grpc.Channel;
 import io.kvorum.server.agent.dns.DnsServer;
 import io.kvorum.server.agent.dns.DnsSettings;
 import io.kvorum.server.agent.dns.WatchedServices;
+import io.kvorum.server.agent.saved.SavedState;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.random.RandomGenerator;
 
@@ -28,10 +30,19 @@ final class ServiceDns implements MetricSource, AutoCloseable {
    *
    * @throws IOException if an address cannot be bound
    */
-  ServiceDns(DiscoverySettings settings, ScheduledExecutorService timer, RandomGenerator random)
+  ServiceDns(
+      DiscoverySettings settings,
+      Optional<SavedState> saved,
+      ScheduledExecutorService timer,
+      RandomGenerator random)
       throws IOException {
-    services = new WatchedServices(settings.services(), timer, random);
-    server = DnsServer.open(settings.dns(), services);
+    services = new WatchedServices(settings.services(), saved, timer, random);
+    try {
+      server = DnsServer.open(settings.dns(), services);
+    } catch (IOException e) {
+      services.close();
+      throw e;
+    }
     LOG.info(
         "serving DNS",
         "addresses",

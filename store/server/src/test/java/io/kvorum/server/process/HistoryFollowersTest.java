@@ -35,6 +35,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -114,7 +115,10 @@ class HistoryFollowersTest {
 
   private WatchedServices services() {
     return new WatchedServices(
-        new WatchedServices.Settings("s", Duration.ZERO), timer, new Random(1));
+        new WatchedServices.Settings("s", Duration.ZERO, Duration.ZERO),
+        Optional.empty(),
+        timer,
+        new Random(1));
   }
 
   @ParameterizedTest

@@ -11,7 +11,6 @@ import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -131,22 +130,9 @@ final class BaseReader {
     } else if (++span < spans.size()) {
       next = spans.get(span).rangeKey();
     } else {
-      result.complete(sorted());
+      result.complete(Base.of(header, pairs));
       return;
     }
     page();
-  }
-
-  private Base sorted() {
-    pairs.sort(Comparator.comparingLong(Change::main));
-    long main = 0;
-    int sub = 0;
-    for (int i = 0; i < pairs.size(); i++) {
-      Change pair = pairs.get(i);
-      sub = pair.main() == main ? sub + 1 : 0;
-      main = pair.main();
-      pairs.set(i, Changes.at(pair, sub));
-    }
-    return new Base(header, pairs);
   }
 }

@@ -8,9 +8,12 @@ import io.kvorum.client.HistoryTracker;
 import io.kvorum.mvcc.Change;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.server.agent.copy.LocalCopy.State;
+import io.kvorum.server.agent.saved.Position;
 import io.kvorum.server.logging.Log;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
@@ -28,6 +31,8 @@ import java.util.random.RandomGenerator;
  *   <li>Each second a heartbeat asks how far the cluster is; if the copy is not there, progress is asked for. A stream that tells nothing although the cluster went on, for as
  *       long as it takes to be cut off, is given up for another.
  *   <li>Refused by the cluster, or too large, the content is dropped. The heartbeat goes on; once it is answered again, or {@value #TOO_LARGE_SECONDS} s later, a base is read.
+ *   <li>If the cluster is unreachable before the first base, the saved copy becomes the content, as if the agent had been cut off since it was saved. A dropped content is
+ *       deleted from the saved copy too.
  * </ol>
  */
 final class Follower implements Following.Listener {
@@ -60,6 +65,7 @@ final class Follower implements Following.Listener {
   }
 
   private final LocalCopy.Settings settings;
+  private final Optional<SavedCopy> saved;
   private final List<Span> spans;
   private final Channel channel;
   private final HistoryTracker history;
@@ -75,6 +81,7 @@ final class Follower implements Following.Listener {
   private final Contents contents;
   private final Attempts attempts;
   private boolean needsBase = true;
+  private boolean mayResume = true;
   private BaseReader reading;
   private Following following;
   private Status refused;
@@ -84,13 +91,18 @@ final class Follower implements Following.Listener {
   /** Calls of {@link #startOver} that wait for the readers of the old content. */
   private int startsOver;
   private long heardAt;
+
+  /** The history id of the content. The tracker has the next one before the content is dropped. */
+  private String contentHistory = "";
+
   private String trouble = "no answer yet";
 
   /** @param counters for the metrics; read by any thread */
   Follower(
-      LocalCopy.Settings settings, Channel channel, HistoryTracker history, CopyLoop loop, LongSupplier nanoClock, RandomGenerator random, CopyStore store, Audience audience,
-      CopyCounters counters) {
+      LocalCopy.Settings settings, Optional<SavedCopy> saved, Channel channel, HistoryTracker history, CopyLoop loop, LongSupplier nanoClock, RandomGenerator random, CopyStore store,
+      Audience audience, CopyCounters counters) {
     this.settings = settings;
+    this.saved = saved;
     this.spans = Span.of(settings.prefixes());
     this.channel = channel;
     this.history = history;
@@ -121,7 +133,47 @@ final class Follower implements Following.Listener {
     if (following != null && fresh.behind(now) && now - heardAt > Freshness.CUT_OFF_NANOS) {
       watchBroken(Status.UNAVAILABLE.withDescription("the watch received nothing although the cluster has newer revisions"));
     }
+    if (fresh.cutOff(now)) {
+      resume();
+    }
     settle();
+    position().ifPresent(position -> saved.ifPresent(copy -> copy.save(position)));
+  }
+
+  /** Returns the position of the content, unless there is none or it is still that of the saved copy. */
+  private Optional<Position> position() {
+    if (contents.present() == null || fresh.isUnconfirmed()) {
+      return Optional.empty();
+    }
+    return Optional.of(new Position(store.revision(), contents.clusterId(), contentHistory, Duration.ofNanos(nanoClock.getAsLong() - fresh.freshAt())));
+  }
+
+  private void resume() {
+    if (mayResume) {
+      mayResume = false;
+      saved.flatMap(SavedCopy::load).ifPresent(this::resume);
+    }
+  }
+
+  private void resume(SavedCopy.Loaded loaded) {
+    Position position = loaded.position();
+    if (!history.resume(position.historyId())) {
+      LOG.warn("the saved copy is from before the cluster was restored or replaced, deleting it", "revision", position.revision());
+      saved.ifPresent(SavedCopy::discard);
+      return;
+    }
+    try {
+      contents.become(loaded.base());
+      contentHistory = position.historyId();
+      // Without a history id, nothing would show that the cluster was restored in the meantime.
+      needsBase = position.historyId().isEmpty();
+      fresh.resumed(nanoClock.getAsLong() - position.age().toNanos());
+      counters.heard = loaded.base().header();
+      audience.replaced(position.revision());
+      LOG.warn("cannot reach the cluster, serving stale reads from the saved copy", "revision", position.revision(), "keys", loaded.base().pairs().size(), "age-seconds", position.age().toSeconds());
+    } catch (IOException | RuntimeException e) {
+      contentFailed(e);
+    }
   }
 
   private void ask() {
@@ -139,6 +191,7 @@ final class Follower implements Following.Listener {
               heartbeats--;
               if (failure != null) {
                 unanswered(Status.fromThrowable(failure));
+                resume();
               } else if (changes == history.changes()) {
                 answered(header, asked, revision);
               } else {
@@ -189,6 +242,7 @@ final class Follower implements Following.Listener {
 
   /** The content goes once nobody uses it any more; a fresh base is needed. */
   private void drop(Status reason) {
+    saved.ifPresent(SavedCopy::discard);
     stopFollowing();
     needsBase = true;
     contents.drop(
@@ -250,6 +304,9 @@ final class Follower implements Following.Listener {
     try {
       CopyContent old = contents.become(base);
       needsBase = false;
+      mayResume = false;
+      contentHistory = history.id();
+      saved.ifPresent(SavedCopy::replaced);
       attempts.succeeded();
       counters.bases.increment();
       heard(base.header());
@@ -295,6 +352,7 @@ final class Follower implements Following.Listener {
    */
   void startOver(Runnable dropped) {
     LOG.warn("the cluster was replaced or restored, rebuilding the local copy", "copied-revision", store.revision());
+    saved.ifPresent(SavedCopy::discard);
     startsOver++;
     stopFollowing();
     needsBase = true;
@@ -342,6 +400,7 @@ final class Follower implements Following.Listener {
     CopyContent content = contents.present();
     try {
       boolean floorMoved = content.apply(revision, changes);
+      saved.ifPresent(copy -> copy.changed(changes));
       audience.applied(revision, changes);
       if (floorMoved) {
         audience.floorMoved(store.compactRevision());
@@ -431,6 +490,7 @@ final class Follower implements Following.Listener {
   void stop() {
     stopFollowing();
     reaching.fail(EtcdError.SERVER_STOPPED.exception());
+    saved.ifPresent(copy -> copy.close(position()));
     contents.close();
   }
 }

@@ -19,6 +19,7 @@ final class Freshness {
 
   private long answeredAt;
   private long freshAt;
+  private boolean unconfirmed;
 
   /** @param now when it begins; as if all had been well then */
   Freshness(long now) {
@@ -26,8 +27,27 @@ final class Freshness {
     freshAt = now;
   }
 
+  /** The copy is a saved one, which was current at this time. It is cut off until a heartbeat is answered. */
+  void resumed(long currentAt) {
+    ahead.clear();
+    answeredAt = currentAt;
+    freshAt = currentAt;
+    unconfirmed = true;
+  }
+
+  /** Whether the copy is a saved one and no heartbeat has been answered since it was loaded. */
+  boolean isUnconfirmed() {
+    return unconfirmed;
+  }
+
+  /** The latest time at which the cluster is known to have had nothing that the copy lacks. */
+  long freshAt() {
+    return freshAt;
+  }
+
   /** A heartbeat was answered. */
   void answered(long asked, long revision) {
+    unconfirmed = false;
     answeredAt = Math.max(answeredAt, asked);
     if (ahead.size() < BEATS_MAX) {
       ahead.add(new Beat(asked, revision));
@@ -52,7 +72,7 @@ final class Freshness {
   }
 
   boolean cutOff(long now) {
-    return now - answeredAt > CUT_OFF_NANOS;
+    return unconfirmed || now - answeredAt > CUT_OFF_NANOS;
   }
 
   /** Whether the copy lacks what the cluster had five seconds ago. */

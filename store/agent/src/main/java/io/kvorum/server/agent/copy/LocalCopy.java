@@ -9,6 +9,7 @@ import io.kvorum.client.HistoryTracker;
 import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
+import io.kvorum.server.agent.saved.SavedState;
 import io.kvorum.server.apply.ChangeListener;
 import io.kvorum.server.base.Limits;
 import io.kvorum.server.metrics.MetricSource;
@@ -19,6 +20,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledExecutorService;
@@ -44,6 +46,7 @@ public final class LocalCopy implements MetricSource, AutoCloseable {
   private static final Limits LIMITS = new Limits(1_572_864, 128, 100, 1_000, 0, 600_000);
 
   private final Settings settings;
+  private final Optional<SavedState> saved;
   private final List<Span> spans;
   private final ScheduledExecutorService timer;
   private final LongSupplier nanoClock;
@@ -126,14 +129,16 @@ public final class LocalCopy implements MetricSource, AutoCloseable {
   /**
    * Makes no calls before {@link #start}.
    *
+   * @param saved keeps the pairs for a restart during an outage; the copy closes it
    * @param upstream calls on it carry the agent's credentials and go to a member that works
    * @param history tracks the upstream channel
    * @param timer used for short tasks only
    * @param nanoClock monotonic
    * @param random spreads attempts
    */
-  public LocalCopy(Settings settings, Channel upstream, HistoryTracker history, ScheduledExecutorService timer, LongSupplier nanoClock, RandomGenerator random) {
+  public LocalCopy(Settings settings, Optional<SavedState> saved, Channel upstream, HistoryTracker history, ScheduledExecutorService timer, LongSupplier nanoClock, RandomGenerator random) {
     this.history = history;
+    this.saved = saved;
     this.settings = settings;
     this.spans = Span.of(settings.prefixes());
     this.timer = timer;
@@ -141,7 +146,7 @@ public final class LocalCopy implements MetricSource, AutoCloseable {
     this.upstream = upstream;
     this.hub = new WatchHub(store, this::toldHeader, LIMITS, nanoClock, random);
     this.loop = new CopyLoop(timer);
-    this.follower = new Follower(settings, upstream, history, loop, nanoClock, random, store, new Telling(), counters);
+    this.follower = new Follower(settings, saved.map(file -> new SavedCopy(file, settings, store)), upstream, history, loop, nanoClock, random, store, new Telling(), counters);
   }
 
   /** Deletes what an earlier copy left, and begins. */
@@ -248,13 +253,14 @@ public final class LocalCopy implements MetricSource, AutoCloseable {
         .gauge("kvorum_agent_slow_watchers", "Watchers of the local copy that read history, because they started in the past or their client is slow.", hub.slowWatchers())
         .gauge("kvorum_agent_watch_streams", "Open watch streams of local clients.", hub.streams())
         .counter("kvorum_agent_watch_events_total", "Events sent to local clients from the local copy.", hub.events());
+    saved.ifPresent(file -> file.collect(out, "kvorum_agent_copy"));
     RoutedWatchService service = watches;
     if (service != null) {
       service.collect(out);
     }
   }
 
-  /** Ends all watches and takes the files away. Views that are open stay good. */
+  /** Ends all watches and takes the files away, except for the saved state. Views that are open stay good. */
   @Override
   public void close() {
     hub.close();

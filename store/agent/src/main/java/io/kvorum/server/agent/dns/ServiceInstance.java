@@ -103,6 +103,18 @@ public record ServiceInstance(
     return number <= NUMBER_MAX ? number : otherwise;
   }
 
+  /** Returns an entry from which {@link #of} makes an equal instance. */
+  ServiceEntry toEntry() {
+    Map<String, String> metadata = new HashMap<>();
+    namedPorts.forEach((label, number) -> metadata.put(PORT_PREFIX + label, number.toString()));
+    metadata.put("priority", priority == 0 ? "" : Integer.toString(priority));
+    metadata.put("weight", weight == 1 ? "" : Integer.toString(weight));
+    metadata.put("zone", zone);
+    metadata.put("version", version);
+    metadata.values().removeIf(String::isEmpty);
+    return new ServiceEntry((host.contains(":") ? "[" + host + "]" : host) + ":" + port, metadata);
+  }
+
   /** Returns a label such as {@code ip-0a000001}, or the empty string if the host is a name. */
   String addressLabel() {
     return address

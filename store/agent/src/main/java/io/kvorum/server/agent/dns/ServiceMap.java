@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * The services and instances of the entries under a prefix. Thread-safe.
@@ -73,24 +74,28 @@ final class ServiceMap implements ServiceTable {
     return new Place(new SplittableRandom(salt + key.hashCode()).nextLong(), key);
   }
 
-  /** Adds or replaces an entry, and returns whether DNS serves it. */
-  boolean put(ByteString key, ByteString value) {
-    String text = key.toStringUtf8();
-    Optional<String> service = serviceOf(text);
-    if (service.isEmpty()) {
-      return false;
-    }
-    String name = text.substring(text.lastIndexOf('/') + 1);
-    Optional<ServiceInstance> instance =
-        ServiceEntry.parse(value.toStringUtf8()).flatMap(entry -> ServiceInstance.of(name, entry));
-    if (instance.isEmpty()) {
-      delete(key);
-      return false;
-    }
-    return put(service.get(), placeOf(text), instance.get());
+  /** Returns the instance of an entry, or nothing if DNS cannot serve it. */
+  Optional<ServiceInstance> parse(String key, ByteString value) {
+    String name = key.substring(key.lastIndexOf('/') + 1);
+    return serviceOf(key)
+        .flatMap(service -> ServiceEntry.parse(value.toStringUtf8()))
+        .flatMap(entry -> ServiceInstance.of(name, entry));
   }
 
-  private synchronized boolean put(String name, Place place, ServiceInstance instance) {
+  /** Adds, replaces or deletes an entry, and returns whether DNS serves it. */
+  boolean put(ByteString key, ByteString value) {
+    String text = key.toStringUtf8();
+    Optional<ServiceInstance> instance = parse(text, value);
+    if (instance.isEmpty()) {
+      delete(text);
+    }
+    return instance.isPresent() && put(text, instance.get());
+  }
+
+  /** Adds or replaces a {@linkplain #parse parsed} instance, and returns whether there is room. */
+  synchronized boolean put(String key, ServiceInstance instance) {
+    String name = serviceOf(key).orElseThrow();
+    Place place = placeOf(key);
     Service service = services.get(name);
     if (instances >= INSTANCES_MAX && (service == null || !service.instances.containsKey(place))) {
       return false;
@@ -107,11 +112,10 @@ final class ServiceMap implements ServiceTable {
     return true;
   }
 
-  synchronized void delete(ByteString key) {
-    String text = key.toStringUtf8();
-    Optional<String> name = serviceOf(text);
+  synchronized void delete(String key) {
+    Optional<String> name = serviceOf(key);
     Service service = name.map(services::get).orElse(null);
-    if (service == null || service.instances.remove(placeOf(text)) == null) {
+    if (service == null || service.instances.remove(placeOf(key)) == null) {
       return;
     }
     instances--;
@@ -172,6 +176,15 @@ final class ServiceMap implements ServiceTable {
   @Override
   public synchronized long serial() {
     return serial;
+  }
+
+  /** Returns the instances whose keys are wanted. */
+  synchronized List<Map.Entry<String, ServiceInstance>> entries(Predicate<String> wanted) {
+    return services.values().stream()
+        .flatMap(service -> service.instances.entrySet().stream())
+        .filter(entry -> wanted.test(entry.getKey().key()))
+        .map(entry -> Map.entry(entry.getKey().key(), entry.getValue()))
+        .toList();
   }
 
   synchronized int services() {

@@ -8,11 +8,13 @@ import io.grpc.SynchronizationContext.ScheduledHandle;
 import io.kvorum.client.Backoff;
 import io.kvorum.client.Calls;
 import io.kvorum.client.Followed;
+import io.kvorum.client.FollowedInstances;
 import io.kvorum.client.Route;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
-import io.kvorum.protocol.mvccpb.KeyValue;
 import io.kvorum.server.agent.registration.RegistrationSettings;
+import io.kvorum.server.agent.saved.Position;
+import io.kvorum.server.agent.saved.SavedState;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
@@ -20,8 +22,10 @@ import io.kvorum.server.quota.PrefixText;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.random.RandomGenerator;
 
@@ -35,11 +39,14 @@ import java.util.random.RandomGenerator;
  *       #CHECK_SECONDS} seconds.
  *   <li>When the agent cannot log in, the table is dropped after a grace period, because a new
  *       password usually reaches the agent later than the cluster.
+ *   <li>With a saved state, the table starts with the entries of the agent's previous run. A
+ *       dropped table is deleted there too.
  * </ul>
  */
 public final class WatchedServices implements ServiceTable, MetricSource, AutoCloseable {
   private static final long CHECK_SECONDS = 5;
   private static final long CALL_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final int ENTRY_BYTES_MAX = 4 << 20;
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
   private static final Log LOG = Log.of(WatchedServices.class);
 
@@ -48,8 +55,9 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
    *
    * @param prefix the prefix of the entries; a missing final slash is added
    * @param loginGrace how long the table is kept while the agent cannot log in
+   * @param keepExpired how long the instances of a service stay when most of them expire at once
    */
-  public record Settings(String prefix, Duration loginGrace) {}
+  public record Settings(String prefix, Duration loginGrace, Duration keepExpired) {}
 
   private final Settings settings;
   private final String prefix;
@@ -63,14 +71,20 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
           (thread, failure) ->
               LOG.error("unexpected error while watching the registered services", failure));
   private final ServiceMap services;
+  private final Optional<SavedState> saved;
   private final LongAdder passedOver = new LongAdder();
   private final LongAdder resyncs = new LongAdder();
+  private final AtomicBoolean closed = new AtomicBoolean();
   private Optional<Changes> changes = Optional.empty();
   private volatile boolean watching;
+  private volatile int keptInstances;
 
-  /** Creates an empty table. Nothing blocks on the timer. */
+  /** Creates the table from the saved state, which it closes later. Nothing blocks on the timer. */
   public WatchedServices(
-      Settings settings, ScheduledExecutorService timer, RandomGenerator random) {
+      Settings settings,
+      Optional<SavedState> saved,
+      ScheduledExecutorService timer,
+      RandomGenerator random) {
     this.settings = settings;
     this.prefix = RegistrationSettings.withSlash(settings.prefix());
     this.begin = prefix.isEmpty() ? ZERO : ByteString.copyFromUtf8(prefix);
@@ -79,6 +93,25 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
     this.random = random;
     this.salt = random.nextLong();
     this.services = new ServiceMap(prefix, salt);
+    this.saved = saved;
+    saved.ifPresent(this::restore);
+  }
+
+  private void restore(SavedState state) {
+    ServiceMap restored = new ServiceMap(prefix, salt);
+    Optional<Position> position = state.load(ENTRY_BYTES_MAX, restored::put);
+    if (position.isPresent()) {
+      services.replace(restored);
+      services.reached(position.get().revision());
+      LOG.info(
+          "serving the saved DNS records until the cluster responds",
+          "instances",
+          services.size(),
+          "revision",
+          position.get().revision(),
+          "age-seconds",
+          position.get().age().toSeconds());
+    }
   }
 
   /** Starts to read from the cluster, or from the agent's own copy of it. Call this only once. */
@@ -87,13 +120,16 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
         () -> {
           changes = Optional.of(new Changes(channel));
           changes.get().followed.start();
+          changes.get().saveLater();
         });
   }
 
   /** Applies what the watch reports to the table. */
-  private final class Changes implements Followed.Listener {
+  private final class Changes implements FollowedInstances.Listener<ServiceInstance> {
     private final Channel channel;
     private final Followed followed;
+    private final Optional<SavedServices> saving;
+    private Optional<ScheduledHandle> nextSave = Optional.empty();
 
     /** Receives a listing, while the previous table is still served. */
     private Optional<ServiceMap> listing = Optional.empty();
@@ -106,8 +142,22 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
 
     Changes(Channel channel) {
       this.channel = channel;
-      this.followed =
-          new Followed(Route.of(channel), begin, end, queue, timer, new Backoff(random), this);
+      Route route = Route.of(channel);
+      FollowedInstances<ServiceInstance> instances =
+          new FollowedInstances<>(settings.keepExpired(), route, queue, timer, this);
+      this.saving =
+          saved.map(state -> new SavedServices(state, services, instances::isDeleted, instances));
+      Followed.Listener first = saving.isPresent() ? saving.get() : instances;
+      this.followed = new Followed(route, begin, end, queue, timer, new Backoff(random), first);
+    }
+
+    void saveLater() {
+      nextSave = saving.map(present -> queue.schedule(this::save, 1, TimeUnit.SECONDS, timer));
+    }
+
+    private void save() {
+      saveLater();
+      saving.orElseThrow().save();
     }
 
     @Override
@@ -116,16 +166,48 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
     }
 
     @Override
-    public void put(KeyValue pair) {
-      if (!listing.orElse(services).put(pair.getKey(), pair.getValue())) {
-        passedOver.increment();
-        LOG.debug("ignored an entry that DNS cannot serve", "key", PrefixText.of(pair.getKey()));
+    public Optional<ServiceInstance> parse(String key, ByteString value) {
+      Optional<ServiceInstance> instance = services.parse(key, value);
+      if (instance.isEmpty()) {
+        passOver(key);
       }
+      return instance;
     }
 
     @Override
-    public void delete(ByteString key) {
+    public void show(String key, ServiceInstance instance) {
+      if (!listing.orElse(services).put(key, instance)) {
+        passOver(key);
+      }
+    }
+
+    private void passOver(String key) {
+      passedOver.increment();
+      LOG.debug(
+          "ignored an entry that DNS cannot serve",
+          "key",
+          PrefixText.of(ByteString.copyFromUtf8(key)));
+    }
+
+    @Override
+    public void hide(String key) {
       listing.orElse(services).delete(key);
+    }
+
+    @Override
+    public void retained(int kept) {
+      if (kept > 0 && keptInstances == 0) {
+        LOG.warn(
+            "most instances of a service have expired at once, so DNS keeps serving them; check"
+                + " whether they can reach the cluster",
+            "instances",
+            kept,
+            "keep-seconds",
+            settings.keepExpired().toSeconds());
+      } else if (kept == 0 && keptInstances > 0) {
+        LOG.info("DNS serves no expired instances any more");
+      }
+      keptInstances = kept;
     }
 
     @Override
@@ -207,6 +289,7 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
 
     private void drop(String reason) {
       endGrace();
+      saved.ifPresent(SavedState::discard);
       services.forget();
       LOG.warn(
           "the agent may not read the registered services; DNS answers SERVFAIL for them until its"
@@ -253,6 +336,7 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
 
     void close() {
       followed.close();
+      nextSave.ifPresent(ScheduledHandle::cancel);
       endGrace();
       turn++;
     }
@@ -280,7 +364,13 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
 
   @Override
   public void collect(MetricsText out) {
+    saved.ifPresent(state -> state.collect(out, "kvorum_agent_dns"));
     out.gauge(
+            "kvorum_agent_dns_kept_instances",
+            "Expired instances that DNS still answers for, because most of their service expired at"
+                + " once.",
+            keptInstances)
+        .gauge(
             "kvorum_agent_dns_services",
             "Number of services that DNS answers for.",
             services.services())
@@ -304,9 +394,15 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
             passedOver.sum());
   }
 
-  /** Stops watching. The table stays as it is. */
+  /** Stops watching, and saves the table, which stays as it is. */
   @Override
   public void close() {
-    queue.execute(() -> changes.ifPresent(Changes::close));
+    if (closed.getAndSet(true)) {
+      return;
+    }
+    CompletableFuture.runAsync(() -> changes.ifPresent(Changes::close), queue).join();
+    changes
+        .flatMap(ended -> ended.saving)
+        .ifPresentOrElse(SavedServices::saveAndClose, () -> saved.ifPresent(SavedState::close));
   }
 }

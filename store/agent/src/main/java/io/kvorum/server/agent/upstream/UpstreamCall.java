@@ -46,7 +46,7 @@ final class UpstreamCall<Q, R> extends ClientCall<Q, R> {
           "etcdserverpb.KV/Range", "etcdserverpb.KV/RangeStream", "etcdserverpb.Lease/LeaseTimeToLive", "etcdserverpb.Lease/LeaseLeases",
           "etcdserverpb.Cluster/MemberList", "etcdserverpb.Maintenance/Status", "etcdserverpb.Maintenance/Hash", "etcdserverpb.Maintenance/HashKV",
           "etcdserverpb.Maintenance/Snapshot", "etcdserverpb.Auth/UserGet", "etcdserverpb.Auth/UserList", "etcdserverpb.Auth/RoleGet", "etcdserverpb.Auth/RoleList",
-          "etcdserverpb.Auth/AuthStatus");
+          "etcdserverpb.Auth/AuthStatus", "kvorum.v1.Leases/ListExpiries");
 
   /** A member that says so may be cut off, or about to end: another one may do better. */
   private static final Set<String> MEMBER_FAILURES =

@@ -23,6 +23,7 @@ import io.kvorum.protocol.mvccpb.KeyValue;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -55,7 +56,7 @@ public final class CopyRig implements AutoCloseable {
   public CopyRig(Channel cluster, LocalCopy.Settings settings) throws Exception {
     upstream.to = cluster;
     HistoryTracker history = new HistoryTracker();
-    copy = new LocalCopy(settings, history.track(upstream), history, timer, System::nanoTime, new Random(1));
+    copy = new LocalCopy(settings, Optional.empty(), history.track(upstream), history, timer, System::nanoTime, new Random(1));
     String name = InProcessServerBuilder.generateName();
     server = InProcessServerBuilder.forName(name).directExecutor().addService(copy.watches(shown::get, revision -> shown.accumulateAndGet(revision, Math::max))).build().start();
     local = InProcessChannelBuilder.forName(name).build();

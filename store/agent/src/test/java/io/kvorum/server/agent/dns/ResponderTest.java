@@ -183,7 +183,7 @@ class ResponderTest {
     for (int i = 0; i < 200; i++) {
       Set<String> before = records(ask("web", Resource.A, 0).answers());
       if (i % 2 == 0) {
-        table.delete(copyFromUtf8("services/web/web-5d8f7c9b6d-" + (10_000 + i)));
+        table.delete("services/web/web-5d8f7c9b6d-" + (10_000 + i));
       } else {
         put("web/new-" + i, "10.9.0." + i + ":80");
       }

@@ -38,7 +38,7 @@ class ServiceMapTest {
           model.put(key, address);
         }
         case 5, 6, 7 -> {
-          map.delete(bytes(key));
+          map.delete(key);
           model.remove(key);
         }
         case 8 -> {

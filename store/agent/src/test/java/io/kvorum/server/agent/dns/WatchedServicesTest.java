@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -69,7 +70,7 @@ class WatchedServicesTest {
   }
 
   private void watch(Channel channel) {
-    services = new WatchedServices(new WatchedServices.Settings("services", Duration.ofHours(1)), timer, new Random(3));
+    services = new WatchedServices(new WatchedServices.Settings("services", Duration.ofHours(1), Duration.ZERO), Optional.empty(), timer, new Random(3));
     services.start(channel);
   }
 
@@ -148,7 +149,7 @@ class WatchedServicesTest {
   void a_user_who_may_no_longer_read_the_services_learns_nothing_of_them() throws Exception {
     Map<String, String> tokens = new PermissionWorld(member.channel, "x").build();
     PermissionWorld.put(member.channel, tokens.get("root"), "b/web/a", new ServiceEntry("10.9.0.1:80", Map.of()).toJson());
-    services = new WatchedServices(new WatchedServices.Settings("b", Duration.ofHours(1)), timer, new Random(3));
+    services = new WatchedServices(new WatchedServices.Settings("b", Duration.ofHours(1), Duration.ZERO), Optional.empty(), timer, new Random(3));
     services.start(ClientInterceptors.intercept(member.channel, PermissionWorld.token(tokens.get("keeper"))));
     await("what it may read", () -> hosts("web").equals(List.of("10.9.0.1")));
     AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(member.channel).withInterceptors(PermissionWorld.token(tokens.get("root")));

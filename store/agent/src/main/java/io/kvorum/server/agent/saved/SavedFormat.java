@@ -1,0 +1,151 @@
+package io.kvorum.server.agent.saved;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import java.io.BufferedInputStream;
+import java.io.DataInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.zip.CRC32C;
+
+/**
+ * The format of a saved file: a header, and batches of pairs that each end with a commit. The first
+ * batch is a snapshot, and the others are changes.
+ *
+ * <p>Each record has its length, the complement of its length, its CRC-32C and its content, whose
+ * first byte is its type. A reader uses the batches before the first incomplete or damaged record,
+ * so it always gets a state that the cluster once had.
+ */
+final class SavedFormat {
+  private static final byte HEADER = 1;
+  private static final byte PAIR = 2;
+  private static final byte COMMIT = 3;
+  private static final int FRAME_BYTES = 3 * Integer.BYTES;
+  private static final int BUFFER_BYTES = 1 << 16;
+
+  /** An agent ignores the files of other formats, so a new format needs only a new name. */
+  private static final ByteString NAME = ByteString.copyFromUtf8("kvorum agent state 1\n");
+
+  private SavedFormat() {}
+
+  static void writeHeader(OutputStream out, ByteString identity) throws IOException {
+    write(out, new byte[] {HEADER}, NAME.concat(identity));
+  }
+
+  static void writePair(OutputStream out, ByteString key, ByteString value) throws IOException {
+    write(
+        out,
+        ByteBuffer.allocate(1 + Integer.BYTES).put(PAIR).putInt(key.size()).array(),
+        key.concat(value));
+  }
+
+  static void writeCommit(OutputStream out, Position position, long wallMillis) throws IOException {
+    ByteBuffer fields = ByteBuffer.allocate(1 + 3 * Long.BYTES).put(COMMIT);
+    fields.putLong(position.revision()).putLong(position.clusterId());
+    fields.putLong(wallMillis - position.age().toMillis());
+    write(out, fields.array(), ByteString.copyFromUtf8(position.historyId()));
+  }
+
+  private static void write(OutputStream out, byte[] fields, ByteString rest) throws IOException {
+    CRC32C checksum = new CRC32C();
+    checksum.update(fields);
+    rest.asReadOnlyByteBufferList().forEach(checksum::update);
+    int length = fields.length + rest.size();
+    ByteBuffer frame = ByteBuffer.allocate(FRAME_BYTES).putInt(length).putInt(~length);
+    out.write(frame.putInt((int) checksum.getValue()).array());
+    out.write(fields);
+    rest.writeTo(out);
+  }
+
+  /**
+   * Replays the complete batches of a file.
+   *
+   * @param pairBytesMax the size above which a record counts as damaged
+   * @throws IOException if the file has another identity, or no complete batch
+   */
+  static Position read(
+      Path file, ByteString identity, int pairBytesMax, long wallMillis, PairSink sink)
+      throws IOException {
+    long pairs = 0;
+    long committedPairs = 0;
+    Optional<Position> position = Optional.empty();
+    try (DataInputStream in = open(file, identity)) {
+      for (var next = next(in, pairBytesMax); next.isPresent(); next = next(in, pairBytesMax)) {
+        if (next.get().get() == COMMIT) {
+          position = Optional.of(position(next.get(), wallMillis));
+          committedPairs = pairs;
+        } else {
+          pairs++;
+        }
+      }
+    }
+    if (position.isEmpty()) {
+      throw new IOException("it is incomplete or damaged");
+    }
+    try (DataInputStream in = open(file, identity)) {
+      while (committedPairs > 0) {
+        ByteBuffer record =
+            next(in, pairBytesMax)
+                .orElseThrow(() -> new IOException("it changed while it was read"));
+        if (record.get() == PAIR) {
+          ByteString key = ByteString.copyFrom(record, record.getInt());
+          sink.accept(key, UnsafeByteOperations.unsafeWrap(record));
+          committedPairs--;
+        }
+      }
+    }
+    return position.get();
+  }
+
+  private static Position position(ByteBuffer fields, long wallMillis) {
+    long revision = fields.getLong();
+    long clusterId = fields.getLong();
+    Duration age = Duration.ofMillis(Math.max(0, wallMillis - fields.getLong()));
+    return new Position(revision, clusterId, ByteString.copyFrom(fields).toStringUtf8(), age);
+  }
+
+  private static DataInputStream open(Path file, ByteString identity) throws IOException {
+    DataInputStream in =
+        new DataInputStream(
+            new BufferedInputStream(
+                Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS), BUFFER_BYTES));
+    try {
+      ByteBuffer header =
+          next(in, BUFFER_BYTES).orElseThrow(() -> new IOException("it is incomplete or damaged"));
+      if (header.get() != HEADER || !ByteString.copyFrom(header).equals(NAME.concat(identity))) {
+        throw new IOException(
+            "it was written for other endpoints, credentials or prefixes, or in another format");
+      }
+      return in;
+    } catch (IOException e) {
+      in.close();
+      throw e;
+    }
+  }
+
+  /** Returns the content of the next record, or nothing at the end of the valid ones. */
+  private static Optional<ByteBuffer> next(DataInputStream in, int bytesMax) throws IOException {
+    try {
+      int length = in.readInt();
+      if (in.readInt() != ~length || length <= 0 || length > bytesMax) {
+        return Optional.empty();
+      }
+      int expected = in.readInt();
+      byte[] content = new byte[length];
+      in.readFully(content);
+      CRC32C checksum = new CRC32C();
+      checksum.update(content);
+      return Optional.of(ByteBuffer.wrap(content))
+          .filter(c -> (int) checksum.getValue() == expected);
+    } catch (EOFException end) {
+      return Optional.empty();
+    }
+  }
+}
