@@ -4,6 +4,7 @@ import io.grpc.Attributes;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
 import io.grpc.Status;
+import io.grpc.SynchronizationContext.ScheduledHandle;
 import io.kvorum.client.Followed;
 import io.kvorum.client.Route;
 import java.net.InetAddress;
@@ -17,6 +18,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 
@@ -30,6 +32,10 @@ import java.util.regex.Pattern;
  * <p>Load balancers such as {@code round_robin} keep their connections after an error or an empty
  * list. So when no address is left, the resolver first sends a placeholder that nothing can connect
  * to, and then the error that explains why calls fail.
+ *
+ * <p>{@code pick_first} abandons its subchannel after an error, but listens to it for five more
+ * seconds. If that subchannel fails after the next one has connected, the channel stays failed for
+ * ever. Such a failure causes a refresh, so the resolver then makes the load balancer start again.
  */
 public final class KvorumNameResolver extends NameResolver {
   /** The instance that an address belongs to. */
@@ -37,6 +43,10 @@ public final class KvorumNameResolver extends NameResolver {
       Attributes.Key.create("io.kvorum.discovery.instance");
 
   private static final String NO_HOST = "no-instance.invalid";
+
+  /** A little more than the time for which gRPC keeps a subchannel after its shutdown. */
+  private static final long ABANDONED_MILLIS = 5_500;
+
   private static final String OCTET = "(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";
   private static final Pattern IPV4 = Pattern.compile(OCTET + "(\\." + OCTET + "){3}");
 
@@ -107,8 +117,16 @@ public final class KvorumNameResolver extends NameResolver {
     /** The endpoints that the channel has. */
     private List<EquivalentAddressGroup> sent = List.of();
 
-    /** Why the channel has only the placeholder. */
+    /** Why the channel has no address, or only the placeholder. */
     private Optional<String> error = Optional.empty();
+
+    /** Whether the channel has received an address since the last error. */
+    private boolean mayHaveSubchannel;
+
+    /** Runs when the subchannel that the last error has abandoned is gone. */
+    private Optional<ScheduledHandle> abandoned = Optional.empty();
+
+    private boolean refreshedWhileAbandoned;
 
     Resolution(Listener2 listener) {
       this.listener = listener;
@@ -168,7 +186,7 @@ public final class KvorumNameResolver extends NameResolver {
       }
       if (!endpoints.isEmpty()) {
         error = Optional.empty();
-        send(endpoints);
+        sendIfChanged(endpoints);
       } else if (!resolving || !sent.isEmpty()) {
         // Calls can wait for the first lookup, but must not go to an instance that has left.
         sendNoAddress(whyNoAddress(resolving));
@@ -201,35 +219,70 @@ public final class KvorumNameResolver extends NameResolver {
     }
 
     private void sendNoAddress(String reason) {
-      // A custom load balancer may expect the attribute on every address.
-      ServiceInstance none = new ServiceInstance(target.service() + "/", NO_HOST + ":1", Map.of());
-      send(List.of(endpoint(InetSocketAddress.createUnresolved(NO_HOST, 0), none)));
+      if (!sent.isEmpty()) {
+        // A custom load balancer may expect the attribute on every address.
+        ServiceInstance none =
+            new ServiceInstance(target.service() + "/", NO_HOST + ":1", Map.of());
+        sendIfChanged(List.of(endpoint(InetSocketAddress.createUnresolved(NO_HOST, 0), none)));
+      } else if (error.isEmpty()) {
+        // Older channels apply their default service config only when they get a result.
+        send();
+      }
       if (!error.equals(Optional.of(reason))) {
         error = Optional.of(reason);
         sendError(reason);
       }
     }
 
-    @SuppressWarnings("deprecation") // The replacement needs gRPC 1.68.
-    private void send(List<EquivalentAddressGroup> endpoints) {
+    private void sendIfChanged(List<EquivalentAddressGroup> endpoints) {
       if (!endpoints.equals(sent)) {
         sent = List.copyOf(endpoints);
-        listener.onResult(ResolutionResult.newBuilder().setAddresses(sent).build());
+        send();
       }
+    }
+
+    @SuppressWarnings("deprecation") // The replacement needs gRPC 1.68.
+    private void send() {
+      mayHaveSubchannel = !sent.isEmpty();
+      listener.onResult(ResolutionResult.newBuilder().setAddresses(sent).build());
     }
 
     private void sendError(String reason) {
       listener.onError(Status.UNAVAILABLE.withDescription(reason));
+      if (mayHaveSubchannel) {
+        mayHaveSubchannel = false;
+        refreshedWhileAbandoned = false;
+        abandoned.ifPresent(ScheduledHandle::cancel);
+        abandoned =
+            Optional.of(
+                args.getSynchronizationContext()
+                    .schedule(
+                        this::restartIfStuck,
+                        ABANDONED_MILLIS,
+                        TimeUnit.MILLISECONDS,
+                        args.getScheduledExecutorService()));
+      }
     }
 
-    /** The failure of the placeholder causes a refresh, and would hide the real reason. */
+    /** Load balancers other than {@code pick_first} ignore this while they have a connection. */
+    private void restartIfStuck() {
+      abandoned = Optional.empty();
+      if (refreshedWhileAbandoned && error.isEmpty()) {
+        sendError("reconnecting to the instances of " + target.service());
+        send();
+      }
+    }
+
     void refresh() {
       hosts.refresh();
+      refreshedWhileAbandoned |= abandoned.isPresent() && error.isEmpty();
+      // The failure of the placeholder causes a refresh, and would hide the real reason.
       error.ifPresent(this::sendError);
     }
 
     void close() {
       follower.close();
+      abandoned.ifPresent(ScheduledHandle::cancel);
       hosts.track(Set.of());
     }
   }

@@ -19,6 +19,7 @@ import io.kvorum.client.Route;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.protocol.etcdserverpb.StatusRequest;
 import io.kvorum.protocol.etcdserverpb.StatusResponse;
+import io.kvorum.server.base.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -164,13 +165,17 @@ class BalancersTest {
   }
 
   private void awaitCalls(String... outcomes) throws InterruptedException {
-    Await.until(
-        "calls end with " + List.of(outcomes),
-        () ->
-            Stream.generate(this::call)
-                .limit(20)
-                .collect(Collectors.toSet())
-                .equals(Set.of(outcomes)));
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+    Set<String> found = twentyCalls();
+    while (!found.equals(Set.of(outcomes)) && System.nanoTime() < deadline) {
+      Thread.sleep(10);
+      found = twentyCalls();
+    }
+    assertThat(found).containsOnly(outcomes);
+  }
+
+  private Set<String> twentyCalls() {
+    return Stream.generate(this::call).limit(20).collect(Collectors.toSet());
   }
 
   private void awaitWatch() throws InterruptedException {
@@ -225,6 +230,24 @@ class BalancersTest {
     assertThat(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - moved))
         .as("a refresh is sooner than the periodic lookup")
         .isLessThan(HostLookups.PERIOD_MILLIS * 2 / 3);
+  }
+
+  /** The connection attempts to the dead instance go on for five seconds after it has left. */
+  @Tag("integration")
+  @ParameterizedTest
+  @MethodSource("policies")
+  void aChannelRecoversWhenADeadInstanceIsReplacedAtOnce(Map<String, ?> policy) throws Exception {
+    String replacement = "127.0.0.1:" + serve("b");
+    register("a", "127.0.0.1:" + FreePorts.one(), Map.of());
+    open("", policy, Map.of());
+    awaitCalls("UNAVAILABLE: io exception");
+    awaitWatch();
+    store.delete("s/orders/a");
+    awaitCalls(NO_INSTANCE);
+    register("b", replacement, Map.of());
+    long quiet = System.nanoTime() + TimeUnit.SECONDS.toNanos(5);
+    Await.until("a call after that time", () -> System.nanoTime() > quiet && call().equals("b"));
+    awaitCalls("b");
   }
 
   @ParameterizedTest
