@@ -16,7 +16,6 @@ import java.util.regex.Pattern;
  */
 public record ServiceInstance(String key, String address, Map<String, String> metadata) {
   private static final int PORT_MAX = 65_535;
-  private static final String PORT_PREFIX = "port.";
   private static final Pattern PORT = Pattern.compile("[0-9]{1,5}");
 
   public ServiceInstance {
@@ -47,8 +46,8 @@ public record ServiceInstance(String key, String address, Map<String, String> me
     Map<String, Integer> ports = new TreeMap<>();
     metadata.forEach(
         (name, value) -> {
-          if (name.startsWith(PORT_PREFIX) && PORT.matcher(value).matches() && portNumber(value) > 0) {
-            ports.put(name.substring(PORT_PREFIX.length()), portNumber(value));
+          if (name.startsWith(ServiceEntry.PORT_PREFIX) && PORT.matcher(value).matches() && portNumber(value) > 0) {
+            ports.put(name.substring(ServiceEntry.PORT_PREFIX.length()), portNumber(value));
           }
         });
     return Collections.unmodifiableMap(ports);

@@ -35,7 +35,6 @@ public record ServiceInstance(
   /** The start of a label that names an instance by its address. */
   static final String ADDRESS_LABEL = "ip-";
 
-  private static final String PORT_PREFIX = "port.";
   private static final Pattern NUMBER = Pattern.compile("[0-9]{1,5}");
   private static final int NUMBER_MAX = 65_535;
 
@@ -71,8 +70,8 @@ public record ServiceInstance(
     Map<String, Integer> ports = new HashMap<>();
     metadata.forEach(
         (key, value) -> {
-          if (key.startsWith(PORT_PREFIX) && number(value, 0) > 0) {
-            ports.put(shared(key.substring(PORT_PREFIX.length())), number(value, 0));
+          if (key.startsWith(ServiceEntry.PORT_PREFIX) && number(value, 0) > 0) {
+            ports.put(shared(key.substring(ServiceEntry.PORT_PREFIX.length())), number(value, 0));
           }
         });
     return Map.copyOf(ports);
@@ -106,7 +105,8 @@ public record ServiceInstance(
   /** Returns an entry from which {@link #of} makes an equal instance. */
   ServiceEntry toEntry() {
     Map<String, String> metadata = new HashMap<>();
-    namedPorts.forEach((label, number) -> metadata.put(PORT_PREFIX + label, number.toString()));
+    namedPorts.forEach(
+        (label, number) -> metadata.put(ServiceEntry.PORT_PREFIX + label, number.toString()));
     metadata.put("priority", priority == 0 ? "" : Integer.toString(priority));
     metadata.put("weight", weight == 1 ? "" : Integer.toString(weight));
     metadata.put("zone", zone);
