@@ -145,6 +145,12 @@ public final class Followed {
 
   /** Starts the listing. Call this only once. */
   public void start() {
+    start(0);
+  }
+
+  /** Starts for a listener that has the pairs of a revision, so an older listing needs a quorum. */
+  public void start(long knownRevision) {
+    revision = knownRevision;
     load(true);
   }
 

@@ -16,6 +16,7 @@ import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.server.agent.copy.CopyRig;
 import io.kvorum.server.agent.copy.LocalCopy;
 import io.kvorum.server.agent.copy.WatchClient;
+import io.kvorum.server.agent.dns.WatchedServices;
 import io.kvorum.server.agent.saved.SavedState;
 import io.kvorum.server.logging.LogCapture;
 import io.kvorum.server.runtime.FixedAddressMembers;
@@ -162,6 +163,26 @@ class RestartDuringOutageTest {
       assertThat(addresses(agent.dns(), "web")).containsExactly("10.0.0.1");
       assertThat(readiness(agent)).isEqualTo(503);
       assertThat(addresses(second.dns(), "web")).as("locked out").isEqualTo(DnsLookups.FAILED);
+    }
+  }
+
+  @Test
+  void anOlderSavedCopyDoesNotReplaceNewerRecords() throws Exception {
+    saveOneInstance();
+    byte[] olderCopy = Files.readAllBytes(temp.resolve("agent/saved-copy"));
+    try (var member = cluster.start(temp.resolve("m"))) {
+      CopyRig.delete(member.channel(), "services/web/1");
+      register(member.channel(), 2);
+      try (TestAgent agent = agent("--dial-timeout=8s")) {
+        awaitSeen(agent, "10.0.0.2");
+      }
+    }
+    Files.write(temp.resolve("agent/saved-copy"), olderCopy);
+    try (LogCapture log = new LogCapture(WatchedServices.class);
+        TestAgent agent = agent()) {
+      AgentCopyTest.awaitState(agent, "cut_off");
+      log.awaitOne("times=4");
+      assertThat(addresses(agent.dns(), "web")).containsExactly("10.0.0.2");
     }
   }
 

@@ -119,7 +119,7 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
     queue.execute(
         () -> {
           changes = Optional.of(new Changes(channel));
-          changes.get().followed.start();
+          changes.get().followed.start(services.serial());
           changes.get().saveLater();
         });
   }
