@@ -55,7 +55,7 @@ def upstream_response(wire: bytes, tcp: bool) -> bytes:
         else:
             response.answer.append(dns.rrset.from_text_list(question.name, 30, "IN", question.rdtype, data[:20]))
             response.flags |= dns.flags.TC
-    return response.to_wire(max_size=65535)
+    return bytes(response.to_wire(max_size=65535))
 
 
 class UpstreamUdp(socketserver.DatagramRequestHandler):
