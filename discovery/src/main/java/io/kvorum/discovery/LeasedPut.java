@@ -2,230 +2,248 @@ package io.kvorum.discovery;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
-import io.kvorum.client.Backoff;
 import io.kvorum.client.Route;
+import io.kvorum.client.ServiceEntry;
+import io.kvorum.client.registration.Reason;
+import io.kvorum.client.registration.Registrant;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
 
 /**
- * A key that is there as long as this is: written with its lease in one call ({@code kvorum.v1.Leases.PutWithLease}; by grant and put where the server does not have that), kept alive, written
- * again when the lease has ended meanwhile, and taken away by {@link #close}. A process that dies leaves it for the TTL at most. Any thread.
+ * Keeps a key in the store until it is closed. It renews the key's lease, and writes the key again
+ * if it expires, or if somebody deletes or changes it. If the process dies, the key disappears
+ * within the TTL.
  *
- * <p>Lives on a thread of its own. What fails is tried again after a pause of {@link Backoff}, at the next endpoint.
+ * <p>If the first value is the entry of a service instance, the instance can be drained and given
+ * another weight, here or with {@code kvorum services}.
+ *
+ * <p>It works in the background, and retries a failed call at the next endpoint. Thread-safe.
  */
 public final class LeasedPut implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(LeasedPut.class.getName());
+  private static final Duration CLOSE_WAIT = Duration.ofSeconds(2);
+  private static final Duration REFRESH_WAIT = Duration.ofSeconds(5);
 
-  /** Renewals within one TTL. */
-  private static final int RENEWALS = 3;
-
-  private static final long CLOSE_SECONDS = 2;
+  /** How long a daemon thread keeps trying to remove the key after {@link #close} has returned. */
+  private static final Duration REMOVAL_MAX = Duration.ofMinutes(15);
 
   private final Route store;
-  private final ByteString key;
-  private final long ttlSeconds;
-  private final LeaseCalls calls;
-  private final LongSupplier nanoClock;
-  private final Backoff backoff;
-  private final Thread keeper;
+  private final String key;
+  private final boolean service;
+  private final ScheduledThreadPoolExecutor timer;
+  private final Registrant registrant;
 
-  /** Guards what follows, and is told of its changes. */
-  private final Object lock = new Object();
+  /** Is notified when the registrant's state changes. */
+  private final Object changes = new Object();
 
-  private ByteString value;
+  private volatile boolean closed;
 
-  /** What the store has; another object than {@link #value} while that is to be written. */
-  private ByteString written;
-
-  /** When the lease ends unless it is renewed; meaningless before the first write. */
-  private long heldUntil;
-
-  private boolean held;
-  private boolean closed;
-  private Status trouble;
-
-  /**
-   * @param ttl at least a second; fractions are cut off
-   * @param random for lease ids and pauses
-   */
-  LeasedPut(Route store, String key, String value, Duration ttl, LongSupplier nanoClock, RandomGenerator random) {
-    if (key.isEmpty() || ttl.toSeconds() < 1) {
-      throw new IllegalArgumentException(key.isEmpty() ? "the key must not be empty" : "the TTL must be at least one second, not " + ttl);
+  LeasedPut(
+      Route store,
+      String key,
+      String value,
+      Duration ttl,
+      LongSupplier nanoClock,
+      RandomGenerator random) {
+    if (key.isEmpty()) {
+      throw new IllegalArgumentException("the key must not be empty");
+    }
+    if (ttl.toSeconds() < 1) {
+      throw new IllegalArgumentException("the TTL must be at least one second, not " + ttl);
     }
     this.store = store;
-    this.key = ByteString.copyFromUtf8(key);
-    this.value = ByteString.copyFromUtf8(value);
-    this.ttlSeconds = ttl.toSeconds();
-    this.nanoClock = nanoClock;
-    // A store that comes back begins the TTL anew: it is asked before that has passed.
-    this.backoff = new Backoff(random, Backoff.FIRST_MILLIS, Math.min(Backoff.LAST_MILLIS, TimeUnit.SECONDS.toMillis(ttlSeconds) / RENEWALS));
-    this.calls = new LeaseCalls(this.key, ttlSeconds, random);
-    this.keeper = DaemonThreads.create("kvorum-lease-" + key, this::keep);
-    keeper.start();
+    this.key = key;
+    this.service = ServiceEntry.parse(value).isPresent();
+    this.timer =
+        new ScheduledThreadPoolExecutor(
+            1, task -> DaemonThreads.create("kvorum-lease-" + key, task));
+    timer.setRemoveOnCancelPolicy(true);
+    this.registrant =
+        new Registrant(
+            store,
+            ByteString.copyFromUtf8(key),
+            ByteString.copyFromUtf8(value),
+            ttl.toSeconds(),
+            timer,
+            nanoClock,
+            random,
+            new Events());
+    // The first call reads the TLS files, which the caller should not wait for.
+    timer.execute(registrant::ready);
   }
 
-  /** With the options of the environment, see {@link StoreOptions#fromEnvironment()}. Returns at once; {@link #await} waits for the key. */
+  /**
+   * Starts with {@link StoreOptions#fromEnvironment()}. It returns at once, and {@link #await}
+   * waits for the key.
+   *
+   * @param ttl at least a second; fractions are cut off
+   */
   public static LeasedPut start(String key, String value, Duration ttl) {
     return start(key, value, ttl, StoreOptions.fromEnvironment());
   }
 
-  /** As the other one, with options. */
+  /** Starts with a connection of its own. */
   public static LeasedPut start(String key, String value, Duration ttl, StoreOptions options) {
-    return new LeasedPut(new EndpointStore(options), key, value, ttl, System::nanoTime, new SecureRandom());
+    return new LeasedPut(
+        new EndpointStore(options), key, value, ttl, System::nanoTime, new SecureRandom());
   }
 
-  /** As the other one, over a channel that stays its owner's. */
+  /** Starts over a channel that the caller closes. */
   public static LeasedPut start(String key, String value, Duration ttl, Channel channel) {
     return new LeasedPut(Route.of(channel), key, value, ttl, System::nanoTime, new SecureRandom());
   }
 
-  /** Registers an instance under its key, as clientv3's naming/endpoints would. */
+  /** Registers an instance under its key, in the format of clientv3's naming/endpoints. */
   public static LeasedPut register(ServiceInstance instance, Duration ttl, StoreOptions options) {
     return start(instance.key(), instance.toJson(), ttl, options);
   }
 
-  /** Writes another value, under the same lease; soon, not now. */
+  /** Writes another value under the same lease, in the background. */
   public void set(String newValue) {
-    synchronized (lock) {
-      value = ByteString.copyFromUtf8(newValue);
-      lock.notifyAll();
+    if (!closed) {
+      registrant.set(ByteString.copyFromUtf8(newValue));
     }
-  }
-
-  /** Whether the key is there with the newest value, and its lease cannot have ended yet. */
-  public boolean held() {
-    synchronized (lock) {
-      return isHeld();
-    }
-  }
-
-  private boolean isHeld() {
-    return held && !closed && written == value && nanoClock.getAsLong() - heldUntil < 0;
   }
 
   /**
-   * Waits until the key is there.
+   * Whether the key is there with the newest value, and its lease cannot have expired yet. It is
+   * false while the instance is drained.
+   */
+  public boolean held() {
+    return !closed && registrant.isHeld();
+  }
+
+  /** Whether the instance is drained, by whomever. */
+  public boolean drained() {
+    return !closed && registrant.isDrained();
+  }
+
+  /**
+   * Waits until the key is there. It also returns when a drained instance has registered, so that
+   * such an application can start.
    *
-   * @throws TimeoutException if it is not in time; its message says what the trouble is
+   * @throws TimeoutException with the {@link #trouble} in its message
    */
   public void await(Duration timeout) throws InterruptedException, TimeoutException {
+    if (!waitUntil(registrant::isStored, timeout)) {
+      throw new TimeoutException(
+          key
+              + " was not written in time: "
+              + (closed ? "closed" : trouble().orElse("no answer yet")));
+    }
+  }
+
+  private boolean waitUntil(BooleanSupplier condition, Duration timeout)
+      throws InterruptedException {
     long deadline = System.nanoTime() + timeout.toNanos();
-    synchronized (lock) {
-      while (!isHeld()) {
-        long left = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
-        if (closed || left <= 0) {
-          throw new TimeoutException(key.toStringUtf8() + " was not written in time: " + (closed ? "closed" : trouble().orElse("no answer yet")));
+    synchronized (changes) {
+      while (!closed && !condition.getAsBoolean()) {
+        long left = deadline - System.nanoTime();
+        if (left <= 0) {
+          return false;
         }
-        lock.wait(left);
+        TimeUnit.NANOSECONDS.timedWait(changes, left);
       }
     }
+    return !closed;
   }
 
-  /** The store's last refusal; empty after a success. */
+  /** Returns why the key is not as it should be, or why its lease is in danger. */
   public Optional<String> trouble() {
-    synchronized (lock) {
-      return trouble == null ? Optional.empty() : Optional.of(trouble.getCode() + " " + trouble.getDescription());
-    }
+    return registrant.trouble();
   }
 
-  private void keep() {
+  /**
+   * Hides the instance from all consumers until it is restored, also across restarts. It blocks
+   * until the store has confirmed that.
+   *
+   * @param reason a note for administrators, of up to 256 characters
+   * @throws io.grpc.StatusRuntimeException if a call fails; the drain may still have taken effect
+   * @throws IllegalStateException if this is closed, or is not the registration of an instance
+   */
+  public void drain(String reason) {
+    override(control -> control.drainRevision(key, reason, true));
+  }
+
+  /** Ends a drain. It blocks and fails like {@link #drain}. */
+  public void restore() {
+    override(control -> control.restoreRevision(key));
+  }
+
+  private void override(ToLongFunction<InstanceControl> change) {
+    if (closed || !service) {
+      throw new IllegalStateException(
+          key + (closed ? " is closed" : " is not the entry of a service instance"));
+    }
+    long revision = change.applyAsLong(new InstanceControl(store));
+    registrant.refresh();
     try {
-      while (true) {
-        Channel channel = store.channel();
-        try {
-          step(channel);
-          rest();
-        } catch (StatusRuntimeException refused) {
-          failed(refused.getStatus());
-          store.turn(channel);
-          TimeUnit.MILLISECONDS.sleep(backoff.nextMillis());
-        }
-      }
-    } catch (InterruptedException ended) {
-      // By close.
+      waitUntil(() -> registrant.revision() >= revision, REFRESH_WAIT);
+    } catch (InterruptedException hurried) {
+      Thread.currentThread().interrupt();
     }
   }
 
-  /** What is due: the first write, a new value, or a renewal. */
-  private void step(Channel channel) throws InterruptedException {
-    ByteString wanted;
-    boolean fresh;
-    synchronized (lock) {
-      wanted = value;
-      fresh = !held || wanted != written;
-    }
-    long began = nanoClock.getAsLong();
-    if (calls.isGranted() && !calls.renew(channel)) {
-      // It has ended, and the key with it.
-      calls.forget();
-      fresh = true;
-    }
-    if (fresh) {
-      calls.write(channel, wanted);
-    }
-    synchronized (lock) {
-      held = true;
-      written = wanted;
-      heldUntil = began + TimeUnit.SECONDS.toNanos(calls.grantedSeconds());
-      trouble = null;
-      backoff.reset();
-      lock.notifyAll();
-    }
-  }
-
-  private void failed(Status reason) {
-    synchronized (lock) {
-      if (trouble == null && !closed) {
-        LOG.log(System.Logger.Level.WARNING, "cannot keep the key {0} in the store, retrying: {1} {2}", key.toStringUtf8(), reason.getCode(), reason.getDescription());
-      }
-      trouble = reason;
-    }
-  }
-
-  /** Until the next renewal, or a new value. */
-  private void rest() throws InterruptedException {
-    long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(calls.grantedSeconds()) / RENEWALS;
-    synchronized (lock) {
-      for (long left = until - System.nanoTime(); left > 0 && value == written; left = until - System.nanoTime()) {
-        TimeUnit.NANOSECONDS.timedWait(lock, left);
-      }
-    }
-  }
-
-  /** Takes the key away at once; when the store does not answer within two seconds, it goes with its lease. */
+  /**
+   * Removes the key. If the store does not confirm that within two seconds, it returns, and keeps
+   * trying in the background for 15 minutes. Meanwhile the key expires with its lease.
+   */
   @Override
   public void close() {
-    synchronized (lock) {
+    synchronized (changes) {
       if (closed) {
         return;
       }
       closed = true;
-      lock.notifyAll();
+      changes.notifyAll();
     }
-    keeper.interrupt();
-    boolean interrupted = false;
+    timer.schedule(this::release, REMOVAL_MAX.toNanos(), TimeUnit.NANOSECONDS);
+    CompletableFuture<Void> removed = registrant.withdraw(Reason.STOPPED);
+    registrant.finished().thenRun(this::release);
     try {
-      keeper.join(TimeUnit.SECONDS.toMillis(CLOSE_SECONDS));
+      removed.get(CLOSE_WAIT.toNanos(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException hurried) {
-      interrupted = true;
-    }
-    try {
-      calls.revoke(store.channel(), CLOSE_SECONDS);
-    } catch (StatusRuntimeException away) {
-      LOG.log(System.Logger.Level.DEBUG, "cannot revoke the lease, it expires by itself", away);
-    } catch (InterruptedException hurried) {
-      interrupted = true;
-    }
-    store.close();
-    if (interrupted) {
       Thread.currentThread().interrupt();
+    } catch (ExecutionException | TimeoutException unconfirmed) {
+      LOG.log(System.Logger.Level.DEBUG, "the store has not confirmed the removal of {0} yet", key);
+    }
+  }
+
+  private void release() {
+    registrant.close();
+    store.close();
+    timer.shutdownNow();
+  }
+
+  private final class Events implements Registrant.Listener {
+    @Override
+    public void noted(Reason reason, long lease, int times, String detail) {
+      System.Logger.Level level =
+          times > 1 || closed
+              ? System.Logger.Level.DEBUG
+              : reason.isTrouble()
+                  ? System.Logger.Level.WARNING
+                  : reason == Reason.DRAINED || reason == Reason.RESTORED
+                      ? System.Logger.Level.INFO
+                      : System.Logger.Level.DEBUG;
+      LOG.log(level, "{0}: {1}{2}", key, reason.text(), detail.isEmpty() ? "" : ": " + detail);
+    }
+
+    @Override
+    public void changed() {
+      synchronized (changes) {
+        changes.notifyAll();
+      }
     }
   }
 }

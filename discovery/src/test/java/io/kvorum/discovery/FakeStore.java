@@ -154,7 +154,7 @@ final class FakeStore implements AutoCloseable {
           answer(observer, response.setHeader(ResponseHeader.newBuilder().setRevision(behind)).build());
           return;
         }
-        pairs.subMap(request.getKey().toStringUtf8(), request.getRangeEnd().toStringUtf8()).values().forEach(response::addKvs);
+        pairs.subMap(request.getKey().toStringUtf8(), request.getRangeEnd().isEmpty() ? request.getKey().toStringUtf8() + "\0" : request.getRangeEnd().toStringUtf8()).values().forEach(response::addKvs);
         answer(observer, response.build());
       }
     }

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 
 /** A cluster of one member, as a process of the laid out distribution. */
 final class KvorumProcess implements AutoCloseable {
-  private static final Path PROGRAM = Path.of(System.getProperty("kvorum.dist", "../store/server/target/kvorum")).toAbsolutePath().resolve("bin").resolve("kvorum");
+  static final Path PROGRAM = Path.of(System.getProperty("kvorum.dist", "../store/server/target/kvorum")).toAbsolutePath().resolve("bin").resolve("kvorum");
 
   final String url;
   private final Path log;

@@ -53,13 +53,24 @@ public record LeasedKey(ByteString key, long callNanos) {
 
   private CompletableFuture<Long> grantAndPut(
       Channel channel, ByteString value, long lease, long ttlSeconds) {
+    return grant(channel, lease, ttlSeconds)
+        .thenCompose(granted -> put(channel, value, lease).thenApply(done -> granted));
+  }
+
+  /**
+   * Grants the lease without a key. If it already exists, it is taken to be from an earlier
+   * attempt.
+   *
+   * @return the granted TTL in seconds
+   */
+  public CompletableFuture<Long> grant(Channel channel, long lease, long ttlSeconds) {
     LeaseGrantRequest grant =
         LeaseGrantRequest.newBuilder().setID(lease).setTTL(ttlSeconds).build();
     return Calls.unary(channel, LeaseGrpc.getLeaseGrantMethod(), grant, callNanos)
         .thenApply(LeaseGrantResponse::getTTL)
         .exceptionallyCompose(
-            failure -> ifExists(failure, () -> CompletableFuture.completedFuture(null), ttlSeconds))
-        .thenCompose(granted -> put(channel, value, lease).thenApply(done -> granted));
+            failure ->
+                ifExists(failure, () -> CompletableFuture.completedFuture(null), ttlSeconds));
   }
 
   private static CompletableFuture<Long> ifExists(

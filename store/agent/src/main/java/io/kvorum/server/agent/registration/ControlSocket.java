@@ -1,5 +1,6 @@
 package io.kvorum.server.agent.registration;
 
+import io.kvorum.client.registration.Reason;
 import io.kvorum.server.logging.Log;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;

@@ -1,7 +1,6 @@
 /**
- * The agent's registration: keeps {@code services/NAME/POD} alive under a lease while the application is ready, in the format of clientv3's {@code naming/endpoints}.
- *
- * <p>{@link io.kvorum.server.agent.registration.Lifecycle} decides and does nothing itself; {@link io.kvorum.server.agent.registration.Registrar} drives it with probes, calls and
- * a clock.
+ * The agent's registration. {@link io.kvorum.server.agent.registration.Registrar} connects the
+ * application's probes to a {@link io.kvorum.client.registration.Registrant}, and {@link
+ * io.kvorum.server.agent.registration.ControlSocket} lets a preStop hook end the registration.
  */
 package io.kvorum.server.agent.registration;

@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.grpc.Status;
 import io.kvorum.client.ServiceEntry;
+import io.kvorum.protocol.etcdserverpb.KVGrpc;
+import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.server.agent.probe.ReadinessSettings;
 import io.kvorum.server.front.EventLoops;
+import io.kvorum.server.runtime.Await;
+import io.kvorum.server.runtime.LoneMember;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,7 +18,6 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import org.junit.jupiter.api.AfterEach;
@@ -26,55 +28,39 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The command against the socket. */
 @Timeout(60)
+@Tag("integration")
 class DeregisterTest {
   @TempDir Path temp;
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
   private final EventLoops loops = EventLoops.single("deregister-test");
-  private final Memory entries = new Memory();
   private final StringBuffer out = new StringBuffer();
   private final StringBuffer err = new StringBuffer();
 
-  /** A cluster of one lease. */
-  private static final class Memory implements EntryStore {
-    private volatile long lease;
-    private volatile boolean away;
-
-    @Override
-    public CompletableFuture<Long> write(ByteString key, ByteString value, long id, long ttlSeconds) {
-      lease = id;
-      return CompletableFuture.completedFuture(ttlSeconds);
-    }
-
-    @Override
-    public CompletableFuture<Renewal> renew(ByteString key, long id) {
-      return CompletableFuture.completedFuture(new Renewal(lease == id ? 60 : 0, Event.Holder.OURS));
-    }
-
-    @Override
-    public CompletableFuture<Void> revoke(long id) {
-      if (away) {
-        return CompletableFuture.failedFuture(Status.UNAVAILABLE.withDescription("etcdserver: no leader").asRuntimeException());
-      }
-      lease = 0;
-      return CompletableFuture.completedFuture(null);
-    }
-  }
+  private LoneMember member;
 
   @AfterEach
-  void stop() {
+  void stop() throws Exception {
     timer.shutdownNow();
     loops.close();
+    if (member != null) {
+      member.close();
+    }
   }
 
-  private Registrar registrar() {
+  private Registrar registrar() throws Exception {
+    member = new LoneMember(temp.resolve("m0"));
     RegistrationSettings settings =
         new RegistrationSettings("services", "web", "pod-0", new ServiceEntry("10.0.0.1:80", Map.of()), 60, ReadinessSettings.ALWAYS);
-    Registrar registrar =
-        new Registrar(settings, entries, loops, timer, System::nanoTime, new Random(1));
+    Registrar registrar = Registrar.over(member.channel, settings, loops, timer, System::nanoTime, new Random(1));
     registrar.start();
-    assertThat(entries.lease).isPositive();
-    assertThat(registrar.isRegistered()).isTrue();
+    Await.until("it is registered", registrar::isRegistered);
+    assertThat(entries()).isOne();
     return registrar;
+  }
+
+  private long entries() {
+    RangeRequest entry = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("services/web/pod-0")).build();
+    return KVGrpc.newBlockingStub(member.channel).range(entry).getCount();
   }
 
   private int run(Map<String, String> environment, String... arguments) {
@@ -87,7 +73,7 @@ class DeregisterTest {
     try (ControlSocket ignored = ControlSocket.open(path, registrar())) {
       assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(path))).isEqualTo("rw-------");
       assertThat(run(Map.of(), "--control-socket=" + path)).as(err.toString()).isZero();
-      assertThat(entries.lease).isZero();
+      assertThat(entries()).isZero();
       assertThat(out.toString()).isEqualTo("deregistered\n");
       assertThat(run(Map.of(Deregister.VARIABLE, path.toString()))).as("again, by the environment").isZero();
     }
@@ -97,13 +83,12 @@ class DeregisterTest {
   }
 
   @Test
-  @Tag("integration")
   void what_is_not_confirmed_is_told_with_the_reason() throws Exception {
-    entries.away = true;
     Path path = temp.resolve("agent.sock");
     try (ControlSocket ignored = ControlSocket.open(path, registrar())) {
+      member.channel.shutdownNow();
       assertThat(run(Map.of(), "--control-socket=" + path)).isEqualTo(1);
-      assertThat(err.toString()).contains("not confirmed within 10 s", "etcdserver: no leader", "60 s after the last renewal");
+      assertThat(err.toString()).contains("not confirmed within 10 s", "UNAVAILABLE Channel shutdown", "60 s after the last renewal");
     }
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.client.ServiceEntry;
+import io.kvorum.client.registration.Reason;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
@@ -151,7 +152,7 @@ class RegistrationTest {
       long second = entry().orElseThrow().getLease();
       KVGrpc.newBlockingStub(member.channel).deleteRange(DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(KEY)).build());
       await("the entry that somebody deleted", () -> entry().isPresent());
-      assertThat(leases()).containsExactly(entry().orElseThrow().getLease()).doesNotContain(second);
+      assertThat(leases()).containsExactly(entry().orElseThrow().getLease()).containsExactly(second);
 
       long created = entry().orElseThrow().getCreateRevision();
       long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(TTL_SECONDS + 1);

@@ -1,0 +1,643 @@
+package io.kvorum.client.registration;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.kvorum.client.Backoff;
+import io.kvorum.client.Calls;
+import io.kvorum.client.EtcdError;
+import io.kvorum.protocol.etcdserverpb.RequestOp;
+import io.kvorum.protocol.mvccpb.KeyValue;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
+
+/**
+ * The state machine of one registration. It has no clock, thread or connection of its own, and all
+ * its methods run in one synchronization context. After each event it compares the keys with what
+ * should be there, and makes at most one call at a time besides the renewals.
+ *
+ * <p>While the instance is ready:
+ *
+ * <ol>
+ *   <li>It reads its keys, grants a lease, and stores the entry as the override demands. That write
+ *       fails if a key has changed since the read, so a drained instance never becomes visible.
+ *   <li>It renews the lease after a third of its TTL, and replaces a lease that is lost.
+ *   <li>It writes a deleted or edited entry again under the same lease. If the key has become
+ *       somebody else's, it waits for one TTL or until the key is free, so that two registrants
+ *       with one name take turns no faster.
+ * </ol>
+ *
+ * <p>When the instance is no longer ready, or withdraws:
+ *
+ * <ol>
+ *   <li>A full store could not take the entry back. So an instance that is only not ready checks
+ *       for that first, and then keeps the entry for one more TTL.
+ *   <li>It revokes the lease, which never removes another registrant's entry.
+ *   <li>It deletes an entry that has lost its lease by an edit, but still names this instance.
+ *   <li>If the lease had expired and the key is free, it puts a tombstone under a new lease and
+ *       revokes that. Consumers that keep expired instances then drop this one.
+ * </ol>
+ *
+ * <p>A failed call is repeated after a pause that doubles from 100 ms to a sixth of the TTL, but to
+ * at most 5 s. The owner bounds the retries by calling {@link #stop}.
+ */
+final class Lifecycle {
+  private static final long PAUSE_MIN_NANOS = TimeUnit.MILLISECONDS.toNanos(Backoff.FIRST_MILLIS);
+  private static final long PAUSE_MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(Backoff.LAST_MILLIS);
+  private static final int PAUSES_PER_TTL = 6;
+
+  /**
+   * What the registrant's owner may know.
+   *
+   * @param value the value that the other components refer to
+   * @param storedUntil when the lease may expire, if the entry is stored as it should be
+   * @param revision the revision at which the keys were last read
+   * @param left whether the instance has withdrawn, and the store has confirmed that it is gone
+   * @param finished whether nothing remains to be done after that
+   */
+  record Snapshot(
+      ByteString value,
+      boolean ready,
+      OptionalLong storedUntil,
+      boolean drained,
+      long revision,
+      Optional<String> trouble,
+      boolean left,
+      boolean finished) {}
+
+  private final InstanceKeys keys;
+  private final long ttlNanos;
+  private final EntryStore store;
+  private final Executor context;
+  private final RandomGenerator random;
+  private final Registrant.Listener listener;
+  private final Schedule schedule;
+  private final LeaseIds ids;
+  private final KeyTracker tracker;
+  private final OverrideKeeper overrides;
+
+  /** Only the entry of a service has overrides and tombstones. */
+  private final boolean service;
+
+  private ByteString value;
+  private boolean ready;
+  private boolean withdrawn;
+  private boolean stopped;
+
+  private Access access;
+  private boolean accessInDoubt;
+  private Optional<Lease> lease = Optional.empty();
+  private boolean visible;
+  private boolean hasRegistered;
+  private boolean drained;
+
+  private boolean calling;
+  private int failures;
+  private long retryAt;
+  private Optional<String> callTrouble = Optional.empty();
+  private Optional<String> renewalTrouble = Optional.empty();
+  private boolean onlyReadFails;
+
+  private OptionalLong takenUntil = OptionalLong.empty();
+  private int repairs;
+  private long repairedAt;
+
+  /** Until when the entry stays although the instance is not ready. Empty before that is known. */
+  private OptionalLong keepUntil = OptionalLong.empty();
+
+  private OptionalLong expiredBy = OptionalLong.empty();
+  private boolean mayHaveLeftovers;
+  private boolean owesTombstone;
+  private boolean tombstoneRefused;
+
+  Lifecycle(
+      ByteString key,
+      ByteString value,
+      long ttlSeconds,
+      EntryStore store,
+      Executor context,
+      LongSupplier nanoTime,
+      RandomGenerator random,
+      Registrant.Listener listener) {
+    this.keys = new InstanceKeys(key);
+    this.value = value;
+    this.ttlNanos = TimeUnit.SECONDS.toNanos(ttlSeconds);
+    this.store = store;
+    this.context = context;
+    this.random = random;
+    this.listener = listener;
+    this.schedule = new Schedule(nanoTime);
+    this.ids = new LeaseIds(key, random);
+    this.tracker = new KeyTracker(keys, store, schedule, random, this::advance);
+    this.overrides = new OverrideKeeper(keys, store, schedule, context, this::advance);
+    this.service = EntryValues.parse(value).isPresent();
+    this.access = service ? Access.ALL_KEYS : Access.ONE_KEY;
+    this.retryAt = schedule.now();
+    this.repairedAt = retryAt - ttlNanos;
+  }
+
+  void setReady(boolean nowReady, String detail) {
+    if (ready != nowReady && !withdrawn) {
+      ready = nowReady;
+      note(ready ? Reason.READY : Reason.NOT_READY, 1, detail);
+      if (ready && lease.isEmpty()) {
+        setAccess(Access.ALL_KEYS);
+      }
+      changeGoal();
+    }
+  }
+
+  void setValue(ByteString newValue) {
+    value = newValue;
+    retryAt = schedule.now();
+    advance();
+  }
+
+  /** Removes the entry for good. */
+  void withdraw(Reason reason) {
+    if (withdrawn) {
+      return;
+    }
+    withdrawn = true;
+    note(reason, 1, "");
+    if (reason == Reason.DEREGISTERED && !hasRegistered) {
+      // The entry of an earlier process may have expired, and consumers may still keep it.
+      mayHaveLeftovers = true;
+      owesTombstone = true;
+    }
+    tracker.unwatch();
+    tracker.requestRead();
+    changeGoal();
+  }
+
+  private void changeGoal() {
+    failures = 0;
+    retryAt = schedule.now();
+    keepUntil = OptionalLong.empty();
+    takenUntil = OptionalLong.empty();
+    renewalTrouble = Optional.empty();
+    tombstoneRefused = false;
+    expiredBy =
+        isWanted() || lease.isEmpty() ? OptionalLong.empty() : OptionalLong.of(retryAt + ttlNanos);
+    advance();
+  }
+
+  /** Reads the keys again, because the owner has changed them. */
+  void refresh() {
+    tracker.requestRead();
+    advance();
+  }
+
+  /** Makes no more calls. Whatever is still stored expires with its lease. */
+  void stop() {
+    stopped = true;
+    tracker.unwatch();
+    store.close();
+    advance();
+  }
+
+  /** Returns when {@link #advance} must be called, unless another event comes first. */
+  OptionalLong wakeAt() {
+    return schedule.wakeAt();
+  }
+
+  Snapshot snapshot() {
+    Optional<Lease> storing = lease.filter(this::isStored);
+    Optional<String> trouble =
+        callTrouble
+            .filter(text -> !onlyReadFails || storing.isEmpty())
+            .or(() -> renewalTrouble)
+            .or(() -> lease.filter(it -> isWanted() && it.overdue).map(it -> Reason.OVERDUE.text()))
+            .or(
+                () ->
+                    lease.filter(it -> isWanted()).flatMap(placement()::damage).map(Reason::text));
+    boolean finished = withdrawn && lease.isEmpty() && !mayHaveLeftovers;
+    return new Snapshot(
+        value,
+        ready,
+        storing.map(it -> OptionalLong.of(it.expiresAt)).orElse(OptionalLong.empty()),
+        drained,
+        tracker.state().revision(),
+        trouble,
+        finished || (withdrawn && tombstoneRefused),
+        finished);
+  }
+
+  private boolean isStored(Lease current) {
+    return !stopped
+        && (isWanted() || isKept())
+        && current.granted
+        && !tracker.isOutdated()
+        && placement().isStored(current.id);
+  }
+
+  /** Starts whatever is due. */
+  void advance() {
+    schedule.clear();
+    if (!stopped) {
+      if (!calling && schedule.isDue(retryAt)) {
+        if (isWanted()) {
+          register();
+        } else {
+          leave();
+        }
+      }
+      lease
+          .filter(it -> it.granted && fitsAccess(it) && (isWanted() || isKept()))
+          .ifPresent(this::keepAlive);
+      if (!withdrawn && access != Access.WRITE_ONLY) {
+        tracker.watch(access);
+        overrides.keep(tracker.state(), ttlNanos / PAUSES_PER_TTL);
+      }
+    }
+    listener.changed();
+  }
+
+  private boolean isWanted() {
+    return ready && !withdrawn;
+  }
+
+  private boolean isKept() {
+    return keepUntil.isPresent() && !schedule.isDue(keepUntil.getAsLong());
+  }
+
+  private boolean mustRead() {
+    return access != Access.WRITE_ONLY && tracker.mustRead();
+  }
+
+  private Placement placement() {
+    return new Placement(keys, tracker.state(), value, ids);
+  }
+
+  private void register() {
+    // Without overrides, a new value or a new lease needs no read before it is written.
+    boolean unwritten =
+        access != Access.ALL_KEYS && !lease.flatMap(it -> it.stored).equals(Optional.of(value));
+    if (accessInDoubt) {
+      detectAccess(Reason.WRITE_FAILED);
+    } else if (lease.isPresent() && !fitsAccess(lease.get())) {
+      revoke(lease.get());
+    } else if (mustRead() && !unwritten) {
+      read(Reason.READ_FAILED);
+    } else if (lease.isEmpty() || !lease.get().granted) {
+      grant(Reason.WRITE_FAILED, access != Access.ALL_KEYS);
+    } else if (unwritten || !placement().changes(lease.get().id).isEmpty()) {
+      Optional<Reason> damage = placement().damage(lease.get());
+      if (damage.equals(Optional.of(Reason.ENTRY_TAKEN)) && !mayTakeBack(lease.get())) {
+        rest();
+      } else {
+        write(lease.get(), damage);
+      }
+    } else {
+      takenUntil = OptionalLong.empty();
+      rest();
+    }
+  }
+
+  private boolean mayTakeBack(Lease current) {
+    if (takenUntil.isEmpty()) {
+      takenUntil = OptionalLong.of(schedule.now() + current.ttlNanos);
+      note(Reason.ENTRY_TAKEN, 1, "");
+    }
+    return schedule.isDue(takenUntil.getAsLong());
+  }
+
+  private void write(Lease current, Optional<Reason> damage) {
+    ByteString written = value;
+    Runnable done =
+        () -> {
+          takenUntil = OptionalLong.empty();
+          damage.filter(reason -> reason != Reason.ENTRY_TAKEN).ifPresent(this::repaired);
+        };
+    use(current);
+    if (access == Access.ALL_KEYS) {
+      commit(Reason.WRITE_FAILED, placement().changes(current.id), done);
+    } else {
+      call(
+          Reason.WRITE_FAILED,
+          store.put(current.id, written),
+          none -> {
+            done.run();
+            assumeWritten(current, written);
+          });
+    }
+  }
+
+  private void use(Lease current) {
+    current.used = true;
+    current.forTombstone = false;
+    current.stored = Optional.empty();
+    mayHaveLeftovers = true;
+  }
+
+  /** Slows down a contest with a program that keeps deleting or editing the entry. */
+  private void repaired(Reason damage) {
+    repairs = schedule.now() - repairedAt < ttlNanos ? repairs + 1 : 1;
+    repairedAt = schedule.now();
+    note(damage, repairs, "");
+    if (repairs > 1) {
+      retryAt = repairedAt + pause(repairs - 1);
+    }
+  }
+
+  private void leave() {
+    if (lease.isPresent() && !(lease.get().forTombstone && owesTombstone)) {
+      if (!withdrawn && visible && keepUntil.isEmpty()) {
+        checkSpace();
+      } else if (!isKept()) {
+        revoke(lease.get());
+      }
+    } else if (withdrawn && !mayHaveLeftovers) {
+      rest();
+    } else if (accessInDoubt) {
+      detectAccess(mayHaveLeftovers ? Reason.REMOVAL_FAILED : Reason.READ_FAILED);
+    } else if (mustRead()) {
+      read(mayHaveLeftovers ? Reason.REMOVAL_FAILED : Reason.READ_FAILED);
+    } else if (mayHaveLeftovers) {
+      cleanUp();
+    } else {
+      rest();
+    }
+  }
+
+  private void checkSpace() {
+    call(
+        Reason.REMOVAL_FAILED,
+        store
+            .checkWrite()
+            .handle(
+                (none, failure) ->
+                    failure != null && EtcdError.NO_SPACE.is(Status.fromThrowable(failure))),
+        full -> {
+          if (!ready && !withdrawn) {
+            keepUntil = OptionalLong.of(schedule.now() + (full ? ttlNanos : 0));
+            if (full) {
+              expiredBy = OptionalLong.of(keepUntil.getAsLong() + ttlNanos);
+              note(Reason.REMOVAL_POSTPONED, 1, "");
+            }
+          }
+        });
+  }
+
+  private void revoke(Lease current) {
+    current.stored = Optional.empty();
+    tracker.invalidate();
+    call(
+        Reason.REMOVAL_FAILED,
+        store.revoke(current.id),
+        existed -> {
+          if (current.confirmed) {
+            note(Reason.REMOVED, 1, "");
+          }
+          owesTombstone |= current.used && !existed;
+          forgetLease();
+        });
+  }
+
+  private void cleanUp() {
+    boolean readable = access != Access.WRITE_ONLY;
+    if (readable && !placement().leftovers().isEmpty()) {
+      commit(Reason.REMOVAL_FAILED, placement().leftovers(), () -> {});
+    } else if (!readable
+        || !service
+        || !owesTombstone
+        || InstanceState.exists(tracker.state().entryPair())) {
+      owesTombstone = false;
+      mayHaveLeftovers = false;
+      leave();
+    } else if (lease.isEmpty() || !lease.get().granted) {
+      grant(Reason.REMOVAL_FAILED, false);
+      lease.get().forTombstone = true;
+    } else {
+      RequestOp tombstone = InstanceKeys.put(keys.entry(), EntryValues.TOMBSTONE, lease.get().id);
+      commit(Reason.REMOVAL_FAILED, List.of(tombstone), () -> owesTombstone = false);
+    }
+  }
+
+  /** Nothing is to be done, so earlier failures no longer matter. */
+  private void rest() {
+    failures = 0;
+    callTrouble = Optional.empty();
+  }
+
+  private void grant(Reason onFailure, boolean withEntry) {
+    Lease current =
+        lease.orElseGet(() -> new Lease(ids.next(access == Access.ALL_KEYS), schedule.now()));
+    lease = Optional.of(current);
+    ByteString written = value;
+    if (withEntry) {
+      use(current);
+    }
+    call(
+        onFailure,
+        withEntry ? store.create(current.id, written) : store.grant(current.id),
+        ttlSeconds -> {
+          current.extend(current.requestedAt, ttlSeconds);
+          // After many retries, only the renewal that is now due can tell when the lease ends.
+          current.overdue = schedule.isDue(current.expiresAt);
+          if (withEntry) {
+            assumeWritten(current, written);
+          }
+        });
+  }
+
+  private void keepAlive(Lease current) {
+    if (!current.overdue && schedule.isDue(current.expiresAt)) {
+      current.overdue = true;
+      note(Reason.OVERDUE, 1, "");
+    }
+    if (!current.renewing && schedule.isDue(current.renewAt)) {
+      long sentAt = schedule.now();
+      current.renewing = true;
+      store
+          .renew(current.id)
+          .whenCompleteAsync(
+              (ttlSeconds, failure) -> {
+                current.renewing = false;
+                if (!stopped && lease.equals(Optional.of(current))) {
+                  renewed(current, sentAt, ttlSeconds, failure);
+                }
+                advance();
+              },
+              context);
+    }
+  }
+
+  private void renewed(Lease current, long sentAt, Long ttlSeconds, Throwable failure) {
+    if (failure != null) {
+      Status status = Status.fromThrowable(failure);
+      current.renewAt = schedule.now() + pause(++current.renewalFailures);
+      renewalTrouble = Optional.of(describe(status));
+      note(Reason.RENEWAL_FAILED, current.renewalFailures, Calls.reason(status));
+      tracker.unwatch();
+    } else if (ttlSeconds > 0) {
+      current.extend(sentAt, ttlSeconds);
+      renewalTrouble = Optional.empty();
+      tracker.leaseRenewed();
+    } else if (isWanted() || isKept()) {
+      leaseLost();
+    }
+  }
+
+  private void leaseLost() {
+    if (lease.filter(it -> it.used).isPresent()) {
+      note(Reason.LEASE_LOST, 1, "");
+      owesTombstone = true;
+    }
+    forgetLease();
+    if (isWanted()) {
+      setAccess(Access.ALL_KEYS);
+    }
+  }
+
+  private void forgetLease() {
+    lease = Optional.empty();
+    visible = false;
+    takenUntil = OptionalLong.empty();
+    expiredBy = OptionalLong.empty();
+    renewalTrouble = Optional.empty();
+    tracker.invalidate();
+  }
+
+  private void read(Reason onFailure) {
+    Consumer<InstanceState> result = tracker.beginRead();
+    call(onFailure, store.read(access), result.andThen(state -> observe()));
+  }
+
+  private void commit(Reason onFailure, List<RequestOp> changes, Runnable ifApplied) {
+    Consumer<InstanceState> result = tracker.beginRead();
+    call(
+        onFailure,
+        store.commit(access, tracker.state(), changes),
+        commit -> {
+          if (commit.applied()) {
+            callTrouble = Optional.empty();
+            ifApplied.run();
+          }
+          result.accept(commit.state());
+          observe();
+        });
+  }
+
+  private void assumeWritten(Lease current, ByteString written) {
+    KeyValue pair =
+        KeyValue.newBuilder().setKey(keys.entry()).setValue(written).setLease(current.id).build();
+    tracker.assume(new InstanceState(keys, 0, List.of(pair)));
+    current.stored = Optional.of(written);
+    callTrouble = Optional.empty();
+    observe();
+  }
+
+  /** Draws the conclusions from a new state of the keys. */
+  private void observe() {
+    Placement placement = placement();
+    if (drained != placement.isDrained()) {
+      drained = placement.isDrained();
+      note(drained ? Reason.DRAINED : Reason.RESTORED, 1, tracker.state().drainReason());
+    }
+    Optional<Lease> carrying = lease.filter(it -> it.used);
+    if (carrying.isPresent() && placement.isStored(carrying.get().id)) {
+      carrying.get().confirmed = true;
+      carrying.get().stored = Optional.of(placement.wantedValue());
+    }
+    boolean wasVisible = visible;
+    KeyValue entry = tracker.state().entryPair();
+    visible =
+        InstanceState.isOccupied(entry)
+            && carrying.filter(it -> it.id == entry.getLease()).isPresent();
+    if (visible) {
+      hasRegistered = true;
+      owesTombstone = false;
+      if (!wasVisible) {
+        note(Reason.REGISTERED, 1, "");
+      }
+    }
+  }
+
+  private void detectAccess(Reason onFailure) {
+    call(
+        onFailure,
+        store.detectAccess(),
+        detected -> {
+          accessInDoubt = false;
+          if (service && access == Access.ALL_KEYS && detected != access) {
+            note(Reason.LIMITED_ACCESS, 1, "");
+          }
+          setAccess(detected);
+        });
+  }
+
+  private void setAccess(Access widest) {
+    Access usable = widest == Access.ALL_KEYS && !service ? Access.ONE_KEY : widest;
+    if (usable != access) {
+      access = usable;
+      tracker.unwatch();
+      tracker.assume(new InstanceState(keys, 0, List.of()));
+      lease.ifPresent(it -> it.stored = Optional.empty());
+      lease.ifPresent(it -> it.confirmed = false);
+      drained = false;
+    }
+  }
+
+  /** The id of a lease tells administrators whether its registrant obeys overrides. */
+  private boolean fitsAccess(Lease current) {
+    return LeaseIds.isMarked(keys.entry(), current.id) == (access == Access.ALL_KEYS);
+  }
+
+  private <T> void call(Reason onFailure, CompletableFuture<T> response, Consumer<T> onSuccess) {
+    Optional<Lease> leaseOfCall = lease;
+    calling = true;
+    response.whenCompleteAsync(
+        (result, failure) -> {
+          calling = false;
+          if (failure == null) {
+            onSuccess.accept(result);
+          } else if (!EtcdError.LEASE_NOT_FOUND.is(Status.fromThrowable(failure))) {
+            failed(onFailure, Status.fromThrowable(failure));
+          } else if (lease.equals(leaseOfCall)) {
+            // The pause grows only if new leases keep expiring before they can be used.
+            retryAt = schedule.now() + (failures++ == 0 ? 0 : pause(failures));
+            leaseLost();
+          }
+          advance();
+        },
+        context);
+  }
+
+  private void failed(Reason reason, Status status) {
+    retryAt = schedule.now() + pause(++failures);
+    callTrouble = Optional.of(describe(status));
+    onlyReadFails = reason == Reason.READ_FAILED;
+    accessInDoubt |= status.getCode() == Status.Code.PERMISSION_DENIED;
+    // Only the tombstone adds data to a full store. The entry itself is already gone by then.
+    tombstoneRefused =
+        reason == Reason.REMOVAL_FAILED
+            && lease.filter(it -> it.forTombstone).isPresent()
+            && EtcdError.NO_SPACE.is(status);
+    tracker.requestRead();
+    note(reason, failures, Calls.reason(status));
+    if (expiredBy.isPresent() && schedule.isDue(expiredBy.getAsLong())) {
+      expiredBy = OptionalLong.empty();
+      note(Reason.LEFT_TO_EXPIRE, 1, "");
+    }
+  }
+
+  private long pause(int attempts) {
+    long longest = Math.max(PAUSE_MIN_NANOS, Math.min(PAUSE_MAX_NANOS, ttlNanos / PAUSES_PER_TTL));
+    return Backoff.pause(random, PAUSE_MIN_NANOS, longest, attempts);
+  }
+
+  private static String describe(Status status) {
+    return status.getCode() + " " + Calls.reason(status);
+  }
+
+  private void note(Reason reason, int times, String detail) {
+    listener.noted(reason, lease.map(it -> it.id).orElse(0L), times, detail);
+  }
+}

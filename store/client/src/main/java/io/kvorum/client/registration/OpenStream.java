@@ -1,0 +1,100 @@
+package io.kvorum.client.registration;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.kvorum.client.Headers;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+/**
+ * A bidirectional call that stays open, and that a member ends when it loses its leader. Its
+ * methods and callbacks run in one synchronization context, and no callback follows its end.
+ */
+final class OpenStream<Q, A> {
+  private final Channel channel;
+  private final ClientCall<Q, A> call;
+  private final Consumer<Status> onEnd;
+  private boolean open = true;
+
+  OpenStream(
+      Channel channel,
+      MethodDescriptor<Q, A> method,
+      Executor context,
+      Consumer<A> onResponse,
+      Consumer<Status> onEnd) {
+    this.channel = channel;
+    this.onEnd = onEnd;
+    // The stream must outlive a call of the application in whose context it happens to be opened.
+    Context previous = Context.ROOT.attach();
+    try {
+      call = Headers.withLeader(channel).newCall(method, CallOptions.DEFAULT);
+      call.start(new Responses(context, onResponse), new Metadata());
+    } finally {
+      Context.ROOT.detach(previous);
+    }
+    call.request(1);
+  }
+
+  /** Whether the stream is open and uses this channel. */
+  boolean isOn(Channel other) {
+    return open && channel.equals(other);
+  }
+
+  void send(Q request) {
+    call.sendMessage(request);
+  }
+
+  /** Ends the stream without a callback. */
+  void cancel() {
+    if (open) {
+      open = false;
+      call.cancel("the stream is no longer needed", null);
+    }
+  }
+
+  /** Ends the stream as if the member had. */
+  void fail(Status status) {
+    if (open) {
+      open = false;
+      // A channel that fails over by itself can tell from the cause that its member is silent.
+      call.cancel("the stream has failed", status.asRuntimeException());
+      onEnd.accept(status);
+    }
+  }
+
+  private final class Responses extends ClientCall.Listener<A> {
+    private final Executor context;
+    private final Consumer<A> onResponse;
+
+    Responses(Executor context, Consumer<A> onResponse) {
+      this.context = context;
+      this.onResponse = onResponse;
+    }
+
+    @Override
+    public void onMessage(A response) {
+      context.execute(
+          () -> {
+            if (open) {
+              call.request(1);
+              onResponse.accept(response);
+            }
+          });
+    }
+
+    @Override
+    public void onClose(Status status, Metadata trailers) {
+      context.execute(
+          () ->
+              fail(
+                  status.isOk()
+                      ? Status.UNAVAILABLE.withDescription("the member ended the stream")
+                      : status));
+    }
+  }
+}

@@ -1,0 +1,314 @@
+package io.kvorum.client.registration;
+
+import static io.kvorum.client.registration.Simulation.KEYS;
+import static io.kvorum.client.registration.Simulation.MILLI;
+import static io.kvorum.client.registration.Simulation.SECOND;
+import static io.kvorum.client.registration.Simulation.TTL_SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.client.ServiceEntry;
+import io.kvorum.protocol.mvccpb.KeyValue;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The state machine in simulated time. {@code RegistrationContract} has it with a real member. */
+class LifecycleTest {
+  private static final ByteString VALUE = entry("1");
+  private static final ByteString PLAIN = ByteString.copyFromUtf8("plain");
+  private static final long TTL = TTL_SECONDS * SECOND;
+
+  private Simulation world = new Simulation(1);
+
+  private static ByteString entry(String version) {
+    return ByteString.copyFromUtf8(
+        new ServiceEntry("10.0.0.1:80", Map.of("version", version)).toJson());
+  }
+
+  private Simulation.Node registered(ByteString value) {
+    Simulation.Node node = world.new Node(value);
+    node.lifecycle.setReady(true, "");
+    world.runFor(SECOND);
+    assertThat(node.isHeld()).as("%s", world).isTrue();
+    return node;
+  }
+
+  private Optional<KeyValue> stored() {
+    return world.cluster.pair(KEYS.entry());
+  }
+
+  private void put(ByteString value, long lease) {
+    world.cluster.apply(List.of(InstanceKeys.put(KEYS.entry(), value, lease)), false);
+  }
+
+  private void delete(ByteString key) {
+    world.cluster.apply(List.of(InstanceKeys.delete(key)), false);
+  }
+
+  @Test
+  void nothingIsWrittenBeforeTheInstanceIsReadyAndAStopNeedsNoStore() {
+    Simulation.Node node = world.new Node(VALUE);
+    node.lifecycle.refresh();
+    world.runFor(100 * SECOND);
+    assertThat(world.cluster.leases).isEmpty();
+    world.loss = 1;
+    node.lifecycle.withdraw(Reason.STOPPED);
+    assertThat(node.lifecycle.snapshot().finished()).isTrue();
+  }
+
+  @Test
+  void aDeregistrationAlsoEndsWhatAnEarlierProcessHasLetExpire() {
+    Simulation.Node node = world.new Node(VALUE);
+    node.lifecycle.withdraw(Reason.DEREGISTERED);
+    world.runFor(SECOND);
+    assertThat(world.entryChanges)
+        .extracting(change -> change.pair().getValue())
+        .containsExactly(EntryValues.TOMBSTONE, ByteString.EMPTY);
+    assertThat(node.lifecycle.snapshot().finished()).isTrue();
+  }
+
+  @Test
+  void theSteadyStateIsThreeRenewalsPerTtlAndNothingElse() {
+    Simulation.Node node = registered(VALUE);
+    world.calls = 0;
+    world.runFor(100 * TTL);
+    assertThat(world.calls).isEqualTo(300).isEqualTo(world.renewals);
+    assertThat(node.notes).containsExactly(Reason.READY, Reason.REGISTERED);
+  }
+
+  @Test
+  void withoutAWatchADeletedEntryReturnsAtTheNextRenewal() {
+    world.watchesWork = false;
+    Simulation.Node node = registered(VALUE);
+    world.runFor(100 * TTL);
+    delete(KEYS.entry());
+    world.runFor(TTL / 3 + 100 * MILLI);
+    assertThat(stored()).isPresent();
+    assertThat(node.notes).endsWith(Reason.ENTRY_LOST, Reason.REGISTERED);
+  }
+
+  @Test
+  void twoRegistrantsWithOneNameTakeTurnsNoFasterThanTheTtlAndOnlyOneHoldsTheKey() {
+    Simulation.Node first = registered(VALUE);
+    Simulation.Node second = registered(VALUE);
+    assertThat(first.isHeld()).isFalse();
+    assertThat(first.lifecycle.snapshot().trouble()).contains(Reason.ENTRY_TAKEN.text());
+    world.entryChanges.clear();
+    world.runFor(10 * TTL);
+    assertThat(world.entryChanges).hasSizeBetween(9, 10);
+    assertThat(first.isHeld()).isNotEqualTo(second.isHeld());
+  }
+
+  @Test
+  void aContestWithAProgramThatKeepsDeletingTheEntrySlowsDown() {
+    Simulation.Node node = registered(VALUE);
+    for (int i = 0; i < 6_000; i++) {
+      delete(KEYS.entry());
+      world.runFor(10 * MILLI);
+    }
+    assertThat(node.notes).filteredOn(Reason.ENTRY_LOST::equals).hasSizeBetween(40, 80);
+  }
+
+  @Test
+  void anUnreachableStoreIsCalledAtABoundedPaceAndTheEntryCountsAsHeldOnlyForItsTtl() {
+    Simulation.Node node = registered(VALUE);
+    world.loss = 1;
+    world.runFor(TTL - 2 * SECOND);
+    assertThat(node.isHeld()).isTrue();
+    world.runFor(SECOND + 100 * MILLI);
+    assertThat(node.isHeld()).isFalse();
+    world.calls = 0;
+    world.runFor(600 * SECOND);
+    assertThat(world.calls).isBetween(200, 450);
+    assertThat(node.notes).containsOnlyOnce(Reason.OVERDUE);
+    assertThat(node.lifecycle.snapshot().trouble()).isPresent();
+    world.loss = 0;
+    world.runFor(4 * SECOND);
+    assertThat(node.isHeld()).isTrue();
+    assertThat(node.lifecycle.snapshot().trouble()).isEmpty();
+  }
+
+  @Test
+  void inAFullStoreAnUnreadyInstanceStaysForOneTtlButAWithdrawnOneLeavesAtOnce() {
+    Simulation.Node node = registered(VALUE);
+    world.cluster.full = true;
+    node.lifecycle.setReady(false, "closed");
+    world.runFor(TTL - 100 * MILLI);
+    node.lifecycle.setReady(true, "");
+    world.runFor(10 * TTL);
+    assertThat(node.isHeld()).isTrue();
+    node.lifecycle.setReady(false, "closed");
+    world.runFor(TTL + 200 * MILLI);
+    assertThat(stored()).isEmpty();
+    assertThat(world.entryChanges).noneMatch(SimulatedCluster.Change::expiry);
+
+    world.cluster.full = false;
+    node.lifecycle.setReady(true, "");
+    world.runFor(SECOND);
+    world.cluster.full = true;
+    node.lifecycle.setReady(false, "closed");
+    world.runFor(SECOND);
+    node.lifecycle.withdraw(Reason.STOPPED);
+    world.runFor(200 * MILLI);
+    assertThat(stored()).isEmpty();
+    assertThat(node.lifecycle.snapshot().finished()).isTrue();
+  }
+
+  @Test
+  void aTombstoneThatAFullStoreRefusesDoesNotDelayTheConfirmationAndIsWrittenLater() {
+    Simulation.Node node = registered(VALUE);
+    world.cluster.full = true;
+    world.cluster.revoke(stored().orElseThrow().getLease(), true);
+    node.lifecycle.withdraw(Reason.STOPPED);
+    world.runFor(SECOND);
+    assertThat(List.of(node.lifecycle.snapshot().left(), node.lifecycle.snapshot().finished()))
+        .containsExactly(true, false);
+    world.cluster.full = false;
+    world.runFor(2 * SECOND);
+    assertThat(node.lifecycle.snapshot().finished()).isTrue();
+    assertThat(world.entryChanges)
+        .anyMatch(change -> change.pair().getValue().equals(EntryValues.TOMBSTONE));
+  }
+
+  @Test
+  void aKeyThatIsNoEntryGetsNoTombstone() {
+    Simulation.Node node = registered(PLAIN);
+    world.cluster.revoke(stored().orElseThrow().getLease(), true);
+    node.lifecycle.withdraw(Reason.STOPPED);
+    world.runFor(SECOND);
+    assertThat(node.lifecycle.snapshot().finished()).isTrue();
+    assertThat(world.entryChanges).hasSize(2);
+  }
+
+  @Test
+  void anotherRegistrantsEntryIsLeftAloneAlsoAfterTheOwnLeaseHasExpired() {
+    Simulation.Node node = registered(VALUE);
+    world.cluster.revoke(stored().orElseThrow().getLease(), true);
+    world.cluster.grant(77, 600);
+    put(VALUE, 77);
+    world.entryChanges.clear();
+    node.lifecycle.withdraw(Reason.DEREGISTERED);
+    world.runFor(SECOND);
+    assertThat(node.lifecycle.snapshot().finished()).isTrue();
+    assertThat(world.entryChanges).isEmpty();
+  }
+
+  private static LongStream seeds() {
+    long first = Long.getLong("kvorum.seed", 1);
+    return LongStream.range(
+        first,
+        first + Long.getLong("kvorum.tries", Boolean.getBoolean("kvorum.quick") ? 150 : 3_000));
+  }
+
+  @Test
+  @Tag("randomized")
+  void afterAnyFaultsTheStoreHoldsExactlyWhatItShould() {
+    seeds()
+        .forEach(
+            seed -> {
+              world = new Simulation(seed);
+              boolean service = seed % 5 != 0;
+              Simulation.Node node = world.new Node(service ? VALUE : PLAIN);
+              node.lifecycle.refresh();
+              for (int step = world.random.nextInt(80); step > 0; step--) {
+                disturb(node, service);
+                world.runFor(
+                    world.random.nextLong(world.random.nextBoolean() ? 60 * MILLI : 3 * SECOND));
+              }
+              int end = world.random.nextInt(3);
+              node.lifecycle.setReady(end == 0, "");
+              if (end == 2) {
+                node.lifecycle.withdraw(Reason.STOPPED);
+              }
+              world.runFor(world.random.nextLong(2 * TTL));
+              world.loss = 0;
+              world.cluster.full = false;
+              world.runFor(25 * TTL);
+              check(node, service, end == 0, end == 2);
+            });
+  }
+
+  private void check(Simulation.Node node, boolean service, boolean ready, boolean withdrawn) {
+    InstanceState state = world.admin.read(KEYS.entry());
+    Lifecycle.Snapshot snapshot = node.lifecycle.snapshot();
+    long ownLeases =
+        world.cluster.leases.values().stream()
+            .filter(grant -> grant.ttlSeconds() == TTL_SECONDS)
+            .count();
+    assertThat(ownLeases).as("%s", world).isEqualTo(ready ? 1 : 0);
+    assertThat(snapshot.trouble()).as("%s", world).isEmpty();
+    assertThat(snapshot.finished()).as("%s", world).isEqualTo(withdrawn);
+    assertThat(node.isHeld()).as("%s", world).isEqualTo(ready && !state.isDrainRequested());
+    if (ready) {
+      assertThat(state.pair().map(pair -> EntryValues.reveal(pair.getValue())))
+          .as("%s", world)
+          .contains(state.override().applyWeight(snapshot.value()));
+      assertThat(state.status() == InstanceState.Status.DRAINED)
+          .as("%s", world)
+          .isEqualTo(state.isDrainRequested());
+    } else {
+      assertThat(state.pair()).as("%s", world).isEmpty();
+      // A consumer that keeps expired instances must not be left with this one.
+      List<SimulatedCluster.Change> changes = world.entryChanges;
+      if (service && !changes.isEmpty() && changes.get(changes.size() - 1).expiry()) {
+        KeyValue expired = changes.get(changes.size() - 2).pair();
+        assertThat(EntryValues.parse(expired.getValue())).as("%s", world).isEmpty();
+      }
+    }
+    world.calls = 0;
+    world.renewals = 0;
+    world.runFor(5 * TTL);
+    assertThat(world.calls)
+        .as("%s", world)
+        .isEqualTo(world.renewals)
+        .isLessThanOrEqualTo(withdrawn ? 0 : 17);
+  }
+
+  private void disturb(Simulation.Node node, boolean service) {
+    int kind = world.random.nextInt(service ? 17 : 12);
+    world.tell("disturbance " + kind);
+    try {
+      switch (kind) {
+        case 0 -> world.loss = world.random.nextInt(3) == 0 ? 1 : world.random.nextDouble() * 0.6;
+        case 1 -> world.loss = 0;
+        case 2 ->
+            world
+                .admin
+                .read(KEYS.entry())
+                .pair()
+                .filter(pair -> pair.getLease() != 0)
+                .ifPresent(pair -> world.cluster.revoke(pair.getLease(), false));
+        case 3 -> delete(world.random.nextBoolean() ? KEYS.entry() : KEYS.drained());
+        case 4 -> {
+          long foreign = 1 + world.random.nextInt(1_000);
+          world.cluster.grant(foreign, 3 + 10 * world.random.nextInt(2));
+          put(ByteString.copyFromUtf8("foreign"), foreign);
+        }
+        case 5 -> world.breakWatches();
+        case 6 -> world.cluster.full = world.random.nextInt(3) == 0;
+        case 7 -> node.lifecycle.setReady(false, "");
+        case 8, 9, 10 -> node.lifecycle.setReady(true, "");
+        case 11 ->
+            node.lifecycle.setValue(
+                service
+                    ? entry("v" + world.random.nextInt(3))
+                    : ByteString.copyFromUtf8("p" + world.random.nextInt(3)));
+        case 12 ->
+            stored()
+                .filter(pair -> LeaseIds.isMarked(KEYS.entry(), pair.getLease()))
+                .ifPresent(pair -> put(entry("edited"), 0));
+        case 13 -> world.admin.drain(KEYS.entry(), "", true);
+        case 14 -> world.admin.restore(KEYS.entry());
+        case 15 -> world.admin.setWeight(KEYS.entry(), 1 + world.random.nextInt(9));
+        default -> world.admin.resetWeight(KEYS.entry());
+      }
+    } catch (StatusRuntimeException refused) {
+      assertThat(world.cluster.full).isTrue();
+    }
+  }
+}
