@@ -105,6 +105,13 @@ func (w *world) sidecars(program, dir string, others []*backend) error {
 		return err
 	}
 	w.say("s comes and goes with its readiness, no call has failed")
+	if err := w.drained(program, s, others); err != nil {
+		return err
+	}
+	// Go's endpoints manager has registered this one.
+	if err := w.drained(program, others[0], append([]*backend{s}, others[1:]...), "--force"); err != nil {
+		return err
+	}
 	if err := w.inDNS(agent, len(with)); err != nil {
 		return err
 	}

@@ -15,6 +15,10 @@ import io.kvorum.server.cli.QuotaDeleteCommand;
 import io.kvorum.server.cli.QuotaListCommand;
 import io.kvorum.server.cli.QuotaSetCommand;
 import io.kvorum.server.cli.ReloadCommand;
+import io.kvorum.server.cli.ServicesDrainCommand;
+import io.kvorum.server.cli.ServicesListCommand;
+import io.kvorum.server.cli.ServicesRestoreCommand;
+import io.kvorum.server.cli.ServicesWeightCommand;
 import io.kvorum.server.cli.StandbyCommand;
 import io.kvorum.server.cli.StatusCommand;
 import io.kvorum.server.cli.TopCommand;
@@ -50,12 +54,28 @@ final class CommandDispatcher {
   private static final int USAGE = 2;
   private static final Set<String> CLIENT_COMMANDS =
       Set.of(
-          "put", "get", "del", "watch", "status", "usage", "quota", "top", "reload", "standby",
-          "promote");
+          "put",
+          "get",
+          "del",
+          "watch",
+          "status",
+          "usage",
+          "quota",
+          "top",
+          "reload",
+          "standby",
+          "promote",
+          "services");
 
   /** The second words of the commands that have two. */
   static final Map<String, List<String>> SUBCOMMANDS =
-      Map.of("backup", List.of("list", "delete"), "quota", List.of("list", "set", "delete"));
+      Map.of(
+          "backup",
+          List.of("list", "delete"),
+          "quota",
+          List.of("list", "set", "delete"),
+          "services",
+          List.of("list", "drain", "restore", "weight"));
 
   private final String name;
   private final CommandContext shell;
@@ -170,6 +190,10 @@ final class CommandDispatcher {
           case "quota", "quota list" -> new QuotaListCommand(shell).commandLine();
           case "quota set" -> new QuotaSetCommand(shell).commandLine();
           case "quota delete" -> new QuotaDeleteCommand(shell).commandLine();
+          case "services", "services list" -> new ServicesListCommand(shell).commandLine();
+          case "services drain" -> new ServicesDrainCommand(shell).commandLine();
+          case "services restore" -> new ServicesRestoreCommand(shell).commandLine();
+          case "services weight" -> new ServicesWeightCommand(shell).commandLine();
           case "top" -> new TopCommand(shell).commandLine();
           case "reload" -> new ReloadCommand(shell).commandLine();
           case "standby" -> new StandbyCommand(shell).commandLine();

@@ -72,6 +72,7 @@ final class CommandList {
                   new Entry("usage", "Show which prefixes fill the store"),
                   new Entry("quota", "List the quotas by prefix; also: quota set, quota delete"),
                   new Entry("top", "Show which clients load the cluster"),
+                  new Entry("services", "List services; also: services drain, restore, weight"),
                   new Entry("reload", "Make members read their configuration file again"),
                   new Entry("agent", "Run a sidecar proxy for an application"))),
           new Group(
