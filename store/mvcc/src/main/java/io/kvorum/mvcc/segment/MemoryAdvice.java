@@ -44,12 +44,17 @@ final class MemoryAdvice {
   }
 
   private static void advise(MemorySegment file, long offset, long length, int advice) {
+    long start = offset & -PAGE_BYTES;
+    madvise(file.address() + start, offset + length - start, advice);
+  }
+
+  /** The native executable replaces this method with {@code DirectMadvise}. */
+  private static void madvise(long address, long length, int advice) {
     if (MADVISE == null) {
       return;
     }
-    long start = offset & -PAGE_BYTES;
     try {
-      int _ = (int) MADVISE.invokeExact(file.address() + start, offset + length - start, advice);
+      int _ = (int) MADVISE.invokeExact(address, length, advice);
     } catch (Throwable e) {
       throw new IllegalStateException("cannot call madvise", e);
     }
