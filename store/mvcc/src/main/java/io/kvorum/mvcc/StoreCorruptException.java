@@ -18,6 +18,13 @@ public final class StoreCorruptException extends IOException {
     return failure.getCause() instanceof StoreCorruptException damage ? Optional.of(damage) : Optional.empty();
   }
 
+  /** For callers that handle only damage. */
+  public static void rethrowUnlessIn(RuntimeException failure) {
+    if (in(failure).isEmpty()) {
+      throw failure;
+    }
+  }
+
   /** For callers that cannot throw a checked exception; the message stays the same. */
   public UncheckedIOException unchecked() {
     return new UncheckedIOException(getMessage(), this);

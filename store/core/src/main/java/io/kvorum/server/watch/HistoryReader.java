@@ -1,17 +1,28 @@
 package io.kvorum.server.watch;
 
+import io.grpc.Status;
 import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.Record;
+import io.kvorum.mvcc.StoreCorruptException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Gives watchers that are behind what they missed, a slice of history at a time, so that live delivery is held up for milliseconds at most. Those whose
  * next revision lies in the slice share it: each record is read and encoded once. A watcher whose stream does not keep up waits; its memory is its revision.
  * A revision that does not fit a slice is left to {@link LargeRevisions}.
+ *
+ * <p>If a shared slice meets a damaged record, each stream reads its next slice alone, and only those that meet the damage again are ended.
  */
 final class HistoryReader {
+  /** Clients resume after this code, and another member may have an intact copy. DamageAlarm logs the file. */
+  private static final Status DAMAGED =
+      Status.UNAVAILABLE.withDescription("kvorum: this member's copy of the watched history is damaged; use another member, and replace this one");
+
   private final WatchCore core;
   private final WatchBounds bounds;
   private final LargeRevisions large;
@@ -28,6 +39,34 @@ final class HistoryReader {
    * @param watchers some or all of those that are behind
    */
   boolean readSlice(Collection<Watcher> watchers) {
+    try {
+      return readTogether(watchers);
+    } catch (UncheckedIOException e) {
+      StoreCorruptException.rethrowUnlessIn(e);
+      readByStream(watchers);
+      return true;
+    }
+  }
+
+  private void readByStream(Collection<Watcher> watchers) {
+    Map<WatchStream, List<Watcher>> streams = new LinkedHashMap<>();
+    for (Watcher watcher : watchers) {
+      watcher.clearPending();
+      streams.computeIfAbsent(watcher.stream, _ -> new ArrayList<>()).add(watcher);
+    }
+    streams.forEach(
+        (stream, own) -> {
+          own.removeIf(watcher -> !core.behind().contains(watcher));
+          try {
+            readTogether(own);
+          } catch (UncheckedIOException e) {
+            StoreCorruptException.rethrowUnlessIn(e);
+            core.close(stream, DAMAGED);
+          }
+        });
+  }
+
+  private boolean readTogether(Collection<Watcher> watchers) {
     long from = Long.MAX_VALUE;
     boolean withPrevious = false;
     List<Watcher> inLargeRevision = new ArrayList<>();

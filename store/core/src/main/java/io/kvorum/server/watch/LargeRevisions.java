@@ -65,17 +65,24 @@ final class LargeRevisions {
   void divide(ReadView view, long main, List<Watcher> watchers) {
     WatcherIndex index = new WatcherIndex();
     watchers.forEach(index::add);
-    view.changes(
-        main,
-        0,
-        record -> {
-          if (record.main() != main) {
-            return false;
-          }
-          index.match(record.key(), bag -> extend(bag, record));
-          return true;
-        });
-    watchers.forEach(index::remove);
+    try {
+      view.changes(
+          main,
+          0,
+          record -> {
+            if (record.main() != main) {
+              return false;
+            }
+            index.match(record.key(), bag -> extend(bag, record));
+            return true;
+          });
+    } catch (UncheckedIOException e) {
+      // A part that ends at a damaged record would be sent as if it were the whole revision.
+      watchers.forEach(watcher -> watcher.part = null);
+      throw e;
+    } finally {
+      watchers.forEach(index::remove);
+    }
     for (Watcher watcher : watchers) {
       if (watcher.part == null) {
         core.advance(watcher, main);

@@ -3,8 +3,10 @@ package io.kvorum.server.watch;
 import io.grpc.Status;
 import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.StoreCorruptException;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -303,14 +305,20 @@ final class WatchCore {
     touched.clear();
   }
 
-  /** Copies the previous pairs that a watcher needs; false when the revision has too many bytes of them. */
+  /** Copies the previous pairs that a watcher needs; false when the revision has too many bytes of them, or one is damaged. */
   private boolean copyPrevious(Watcher watcher, LazyView view) {
     if (!watcher.options.previous()) {
       return true;
     }
-    OptionalLong copied = EncodedEvent.copyPrevious(watcher.pending, view::get, bounds.revisionBytes() - previousBytes);
-    previousBytes += copied.orElse(0);
-    return copied.isPresent();
+    try {
+      OptionalLong copied = EncodedEvent.copyPrevious(watcher.pending, view::get, bounds.revisionBytes() - previousBytes);
+      previousBytes += copied.orElse(0);
+      return copied.isPresent();
+    } catch (UncheckedIOException e) {
+      // The history reader meets the same pair, and ends this watcher's stream.
+      StoreCorruptException.rethrowUnlessIn(e);
+      return false;
+    }
   }
 
   /** Sends what is pending for a watcher as one response (or its fragments); false when the stream refused it. Empties pending in either case. */

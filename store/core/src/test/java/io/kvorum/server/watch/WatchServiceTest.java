@@ -2,6 +2,7 @@ package io.kvorum.server.watch;
 
 import static io.kvorum.server.watch.CoreRig.on;
 import static io.kvorum.server.watch.CoreRig.put;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.ManagedChannel;
@@ -25,9 +26,14 @@ import io.kvorum.protocol.etcdserverpb.WatchRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.server.auth.Principal;
 import io.kvorum.server.base.Limits;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -35,10 +41,13 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The service over real connections and the real store. */
 class WatchServiceTest {
@@ -148,6 +157,102 @@ class WatchServiceTest {
       assertThat(System.nanoTime()).isLessThan(until);
       Thread.onSpinWait();
     }
+  }
+
+  /** Seals what was written, and changes the word "fragile" in the files, which the store has mapped. */
+  private void damageFragileValues() throws IOException {
+    store.checkpoint(1, 1, new byte[0]);
+    store.publish();
+    int damaged = 0;
+    try (Stream<Path> files = Files.list(directory)) {
+      for (Path file : files.filter(path -> path.toString().endsWith(".seg")).toList()) {
+        int at = Files.readString(file, ISO_8859_1).indexOf("fragile");
+        if (at >= 0) {
+          try (FileChannel content = FileChannel.open(file, StandardOpenOption.WRITE)) {
+            damaged += content.write(ByteBuffer.wrap(new byte[] {'F'}), at);
+          }
+        }
+      }
+    }
+    assertThat(damaged).isPositive();
+  }
+
+  private Client watching(WatchCreateRequest.Builder request) throws InterruptedException {
+    Client client = new Client(false);
+    client.create(request);
+    assertThat(client.next().getCreated()).isTrue();
+    return client;
+  }
+
+  private static void assertEndsAsDamaged(Client client) throws InterruptedException {
+    Status status = client.end();
+    assertThat(status.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+    assertThat(status.getDescription()).contains("is damaged; use another member");
+  }
+
+  /** Writes one revision that is too large for a slice of history; the value in its middle is fragile. */
+  private long writeLargeRevision() {
+    return write(IntStream.range(0, 6_000).mapToObj(i -> put("k" + i, i == 3_000 ? "fragile" : "v")).toArray(CoreRig.Op[]::new));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void damagedHistoryEndsOnlyTheStreamsThatReadIt(boolean large) throws Exception {
+    long damaged = large ? writeLargeRevision() : write(put("k", "fragile"));
+    long intact = write(put("k", "intact"));
+    damageFragileValues();
+    Client live = watching(on("k"));
+    // All three start to read history in the same round.
+    hub.held(true);
+    Client first = watching(on("k", "l").setStartRevision(damaged));
+    Client second = watching(on("k", "l").setStartRevision(damaged).setFragment(true));
+    Client later = watching(on("k").setStartRevision(intact));
+    hub.held(false);
+    write(put("k", "new"));
+
+    assertEndsAsDamaged(first);
+    assertEndsAsDamaged(second);
+    assertThat(later.next().getEvents(0).getKv().getModRevision()).isEqualTo(intact);
+    long newest = write(put("k", "newest"));
+    assertThat(live.next().getEvents(0).getKv().getModRevision()).isEqualTo(newest - 1);
+    assertThat(live.next().getEvents(0).getKv().getModRevision()).isEqualTo(newest);
+    awaitWatchers(2);
+    assertThat(store.damage()).isPresent();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aDamagedPreviousPairEndsOnlyTheStreamsThatAskForIt(boolean fromHistory) throws Exception {
+    write(put("a", "fragile"), put("b", "intact"));
+    damageFragileValues();
+    CoreRig.Op deleteBoth = txn -> txn.deleteRange(CoreRig.raw("a"), CoreRig.raw("c"));
+    hub.held(true);
+    long start = fromHistory ? write(deleteBoth) : 0;
+    Client before = watching(on("a", "c").setStartRevision(start));
+    Client affected = watching(on("a", "c").setStartRevision(start).setPrevKv(true));
+    Client after = watching(on("a", "c").setStartRevision(start));
+    Client otherKey = watching(on("b").setStartRevision(start).setPrevKv(true));
+    hub.held(false);
+    write(fromHistory ? put("z", "new") : deleteBoth);
+
+    assertEndsAsDamaged(affected);
+    assertThat(otherKey.next().getEventsList()).extracting(event -> event.getPrevKv().getValue().toStringUtf8()).containsExactly("intact");
+    assertThat(before.next().getEventsCount()).isEqualTo(2);
+    assertThat(after.next().getEventsCount()).isEqualTo(2);
+    long newest = write(put("a", "newest"));
+    assertThat(before.next().getEventsList()).extracting(event -> event.getKv().getModRevision()).containsExactly(newest);
+    assertThat(after.next().getEventsList()).extracting(event -> event.getKv().getModRevision()).containsExactly(newest);
+  }
+
+  @Test
+  void aDamagedPreviousPairInALargeRevisionEndsOnlyItsStream() throws Exception {
+    writeLargeRevision();
+    damageFragileValues();
+    long deleted = write(txn -> txn.deleteRange(CoreRig.raw("k"), CoreRig.raw("l")));
+    Client live = watching(on("z"));
+    assertEndsAsDamaged(watching(on("k", "l").setStartRevision(deleted).setPrevKv(true)));
+    write(put("z", "new"));
+    assertThat(live.next().getEventsCount()).isEqualTo(1);
   }
 
   @Test
