@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -37,9 +38,17 @@ type rig struct {
 	ctx     context.Context
 	cluster *local.Cluster
 	client  *clientv3.Client
+	// timeouts counts the writes that timed out and were sent again. If it is nil, a timeout is an error.
+	timeouts *atomic.Int64
 }
 
 func start(t *testing.T, members, volumeMiB int, flags ...string) *rig {
+	return startOn(t, slices.Repeat([]int{volumeMiB}, members), flags...)
+}
+
+// startOn starts one member for each volume size.
+func startOn(t *testing.T, volumesMiB []int, flags ...string) *rig {
+	members := len(volumesMiB)
 	if *server == "" {
 		t.Fatal("name the server's executable with -server")
 	}
@@ -54,8 +63,8 @@ func start(t *testing.T, members, volumeMiB int, flags ...string) *rig {
 	ctx, cancel := context.WithTimeout(context.Background(), testLimit)
 	t.Cleanup(cancel)
 	r := &rig{T: t, ctx: ctx, cluster: cluster}
-	for _, m := range cluster.Members {
-		m.Dir = filepath.Join(r.mount(m.Dir, volumeMiB), "data")
+	for i, m := range cluster.Members {
+		m.Dir = filepath.Join(r.mount(m.Dir, volumesMiB[i]), "data")
 	}
 	t.Cleanup(func() {
 		for _, m := range cluster.Members {
@@ -142,7 +151,9 @@ func (r *rig) write(l load, limit int64) (int64, error) {
 func (r *rig) commit(ops []clientv3.Op) error {
 	for {
 		_, err := r.client.Txn(r.ctx).Then(ops...).Commit()
-		if !errors.Is(err, rpctypes.ErrTooManyRequests) {
+		if r.timeouts != nil && errors.Is(err, rpctypes.ErrTimeout) {
+			r.timeouts.Add(1)
+		} else if !errors.Is(err, rpctypes.ErrTooManyRequests) {
 			return err
 		}
 		time.Sleep(20 * time.Millisecond)
@@ -219,16 +230,16 @@ func (r *rig) walFiles() int {
 	return len(files)
 }
 
-func (r *rig) logLine(text string) string {
+func (r *rig) logLine(m *local.Member, text string) string {
 	r.Helper()
-	log, err := os.ReadFile(r.cluster.Members[0].LogTo)
+	log, err := os.ReadFile(m.LogTo)
 	r.must(err, "read the log")
 	for line := range strings.Lines(string(log)) {
 		if strings.Contains(line, text) {
 			return line
 		}
 	}
-	r.Fatalf("no log line contains %q", text)
+	r.Fatalf("no log line of %s contains %q", m.Name, text)
 	return ""
 }
 

@@ -52,6 +52,11 @@ public interface MvccStore extends AutoCloseable {
   /** Completes when the records that the floor made dead are out of the segments in use; their files go with the next {@link #checkpoint}. Fails if that pass failed. */
   CompletableFuture<Void> physicalCompaction();
 
+  /** Whether a {@link #physicalCompaction} is running or waiting. Any thread may poll this. */
+  default boolean isCompacting() {
+    return !physicalCompaction().isDone();
+  }
+
   /** The hash of the history that a recent compaction at this revision found, if it is kept. */
   default Optional<ReadView.HashResult> compactionHash(long revision) {
     return Optional.empty();

@@ -32,6 +32,10 @@ public record Message(
     long context,
     List<Entry> entries,
     SnapshotMeta snapshot) {
+  public Message withCommit(long newCommit) {
+    return new Message(type, from, to, term, logTerm, index, newCommit, reject, rejectHint, context, entries, snapshot);
+  }
+
   /** The ordinals are part of the peer format. */
   public enum Type {
     APPEND,

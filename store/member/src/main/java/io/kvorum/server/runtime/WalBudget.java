@@ -52,6 +52,7 @@ final class WalBudget {
             volume.fileBytes(),
             () -> freeBytes.getAsLong() < headroom,
             store::checkpointIndex,
-            heldBytesMax));
+            heldBytesMax,
+            store::isCompacting));
   }
 }

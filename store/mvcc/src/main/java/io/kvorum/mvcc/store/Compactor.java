@@ -87,6 +87,11 @@ final class Compactor implements AutoCloseable {
     return lastRequested.copy();
   }
 
+  /** Unlike {@link #physical}, this adds nothing to a pending future, so it can be polled. */
+  synchronized boolean isBusy() {
+    return !lastRequested.isDone();
+  }
+
   /** A rewrite of everything, behind the passes that were requested. The caller may be an event loop, so it takes no lock of the store. */
   CompletableFuture<Void> defragment() {
     return physical()

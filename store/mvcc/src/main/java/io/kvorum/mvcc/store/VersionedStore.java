@@ -420,6 +420,11 @@ public final class VersionedStore implements MvccStore {
   }
 
   @Override
+  public boolean isCompacting() {
+    return compactor.isBusy();
+  }
+
+  @Override
   public Optional<ReadView.HashResult> compactionHash(long at) {
     return hashes.at(at);
   }

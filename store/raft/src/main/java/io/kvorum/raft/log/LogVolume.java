@@ -12,12 +12,24 @@ import java.util.function.LongSupplier;
  *     a hold would keep them; must be cheap
  * @param checkpointIndex the index of the newest checkpoint that is durable
  * @param heldBytesMax how many bytes of files behind a checkpoint the {@link LogHolds} may keep now
+ * @param compacting whether the state machine is freeing disk space in the background; any thread
+ *     may ask
  */
 public record LogVolume(
     long checkpointBytes,
     BooleanSupplier nearlyFull,
     LongSupplier checkpointIndex,
-    LongSupplier heldBytesMax) {
+    LongSupplier heldBytesMax,
+    BooleanSupplier compacting) {
   public static final LogVolume UNLIMITED =
       new LogVolume(Long.MAX_VALUE, () -> false, () -> 0, () -> Long.MAX_VALUE);
+
+  /** Creates the limits for a state machine that frees no space in the background. */
+  public LogVolume(
+      long checkpointBytes,
+      BooleanSupplier nearlyFull,
+      LongSupplier checkpointIndex,
+      LongSupplier heldBytesMax) {
+    this(checkpointBytes, nearlyFull, checkpointIndex, heldBytesMax, () -> false);
+  }
 }

@@ -248,6 +248,10 @@ public final class SegmentedLog implements LogView, AutoCloseable {
     return spares.spaceLow();
   }
 
+  public LogVolume volume() {
+    return volume;
+  }
+
   /** After this many bytes of entries a checkpoint is due, so that the log stays small on a small volume. */
   public long checkpointBytes() {
     return volume.checkpointBytes();

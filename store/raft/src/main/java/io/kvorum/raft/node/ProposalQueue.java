@@ -79,8 +79,12 @@ final class ProposalQueue {
     return !queued.isEmpty() || !queuedChanges.isEmpty();
   }
 
-  /** Hands what waits to the core, as far as it takes it. */
-  void feed(RaftCore core) {
+  /**
+   * Hands what waits to the core, as far as it takes it.
+   *
+   * @param hold whether to keep everything back for now
+   */
+  void feed(RaftCore core, boolean hold) {
     for (Proposal next = queued.poll(); next != null; next = queued.poll()) {
       kept.add(next);
     }
@@ -92,7 +96,7 @@ final class ProposalQueue {
     }
     expire();
     RaftStatus status = core.status();
-    if (status.leader() == 0 || status.transferee() != 0) {
+    if (hold || status.leader() == 0 || status.transferee() != 0) {
       return;
     }
     while (!kept.isEmpty() && feedSome(core)) {}

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  * What the raft thread does.
  *
  * <ol>
- *   <li>Take in what the log made durable, received messages, requests of other threads.
+ *   <li>Take in what the log made durable, received messages as far as the {@link AppendThrottle} admits them, requests of other threads.
  *   <li>Tick, at most once: after a pause of the process the missed ticks are dropped, and messages that arrived meanwhile are seen first, so
  *       that nobody campaigns only because it slept.
  *   <li>Hand over proposals, all that are queued; ask for reads.
@@ -57,10 +57,12 @@ final class RaftLoop {
   private final long tickNanos;
   private final CoreLock lock;
   private final StallDetector stalls;
+  private final AppendThrottle throttle;
   private volatile long nextTick;
   private volatile boolean ticking;
   private boolean alone;
   private boolean leaving;
+  private boolean holdsProposals;
   private long leavesAt;
   private RaftStatus told;
   private Incoming incoming;
@@ -99,6 +101,7 @@ final class RaftLoop {
     this.time = time;
     this.inbox = inbox;
     this.transfers = transfers;
+    this.throttle = new AppendThrottle(log.volume(), core::status, applier::applied);
     this.tickNanos = options.tickMillis() * 1_000_000L;
   }
 
@@ -126,7 +129,7 @@ final class RaftLoop {
         stage.rest();
         applier.rest();
       }
-      inbox.proposals().feed(core);
+      feedProposals();
       inbox.reads().advance(core);
       // A backlog of entries must not keep ticks and messages waiting.
       long until = nextTick;
@@ -152,7 +155,7 @@ final class RaftLoop {
   void roundWithoutApply() throws IOException {
     takeIn();
     tick();
-    inbox.proposals().feed(core);
+    feedProposals();
     inbox.reads().advance(core);
     while (carryOut(false)) {}
     inbox.reads().applied(applier.applied());
@@ -160,6 +163,12 @@ final class RaftLoop {
     if (!hasInput() && !hasReady()) {
       inbox.bell().await(untilTick(), () -> hasInput() || lock.isWanted());
     }
+  }
+
+  /** A leader keeps proposals back for the same reason for which a follower lets entries wait. */
+  private void feedProposals() {
+    holdsProposals = throttle.hasBacklog() && core.status().isLeader();
+    inbox.proposals().feed(core, holdsProposals);
   }
 
   /** A leader that was removed stays until somebody else leads, so that those who stay learn that the removal is committed. */
@@ -175,7 +184,8 @@ final class RaftLoop {
   }
 
   private boolean hasInput() {
-    return !inbox.messages().isEmpty() || !inbox.controls().isEmpty() || inbox.proposals().hasNew() || inbox.reads().hasNew() || stage.hasDurable();
+    return !inbox.messages().isEmpty() || !inbox.controls().isEmpty() || inbox.proposals().hasNew() || inbox.reads().hasNew() || stage.hasDurable()
+        || throttle.hasReady() || (holdsProposals && !throttle.hasBacklog());
   }
 
   private void takeIn() throws IOException {
@@ -183,12 +193,15 @@ final class RaftLoop {
     int left = MESSAGES_PER_ROUND;
     for (Message message = inbox.messages().poll(); message != null; message = --left > 0 ? inbox.messages().poll() : null) {
       inbox.messageBytes().addAndGet(-RaftDriver.sizeOf(message));
-      if (message.type() == Message.Type.PROPOSE && !core.takesProposals()) {
-        // Leadership is on its way, or was ours when it was sent: it waits as our own proposals do, rather than leave its proposer to a time-out.
+      if (message.type() == Message.Type.PROPOSE && (!core.takesProposals() || throttle.hasBacklog())) {
+        // Leadership is on its way, or was ours when it was sent, or disk space is short: it waits as our own proposals do, rather than leave its proposer to a time-out.
         inbox.proposals().keep(message);
-      } else {
+      } else if (throttle.admits(message)) {
         core.step(message);
       }
+    }
+    for (Message message = throttle.poll(); message != null; message = throttle.poll()) {
+      core.step(message);
     }
     for (Control control = inbox.controls().poll(); control != null; control = inbox.controls().poll()) {
       control.action.run();
@@ -274,6 +287,7 @@ final class RaftLoop {
     if (ready.install() != null) {
       install(ready.install());
     }
+    throttle.appended(ready.append());
     LogStage.Durable durable = stage.write(ready.hardState(), ready.append(), ready.sendAfterPersist(), inline);
     if (durable != null) {
       core.persisted(durable.index(), durable.term());
