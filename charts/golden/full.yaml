@@ -654,6 +654,10 @@ spec:
           value: "kvorum-operator"
         - name: KVORUM_WEBHOOK_PORT
           value: "10250"
+        - name: KVORUM_DNS_NAMESERVERS
+          value: "169.254.20.10,fd00::a"
+        - name: KVORUM_DNS_SEARCHES
+          value: "corp.example"
         - name: KVORUM_CONSOLE_PORT
           value: "9443"
         - name: KVORUM_CONSOLE_ACTIONS

@@ -77,6 +77,11 @@ priorityClassName: ""
 injection:
   enabled: true
   port: 8443         # Use 10250 or 443 if the API server cannot reach other ports, as on private GKE clusters.
+  # The DNS settings that the kubelet gives to pods. Pods with the annotation kvorum.io/dns keep them.
+  # Default: those in the resolv.conf of the operator's pod.
+  dns:
+    nameservers: []  # The kubelet's clusterDNS, such as [169.254.20.10].
+    searches: []     # The nodes' search domains, which follow those of the cluster.
 
 # The ValidatingAdmissionPolicy that rejects the deletion of clusters with spec.deletion.protect.
 # It does not affect other clusters.

@@ -80,6 +80,14 @@ spec:
           value: {{ include "kvorum.name" . | quote }}
         - name: KVORUM_WEBHOOK_PORT
           value: {{ .Values.injection.port | quote }}
+        {{- with (.Values.injection.dns).nameservers }}
+        - name: KVORUM_DNS_NAMESERVERS
+          value: {{ join "," . | quote }}
+        {{- end }}
+        {{- with (.Values.injection.dns).searches }}
+        - name: KVORUM_DNS_SEARCHES
+          value: {{ join "," . | quote }}
+        {{- end }}
         {{- end }}
         {{- if .Values.console.enabled }}
         - name: KVORUM_CONSOLE_PORT

@@ -4,6 +4,8 @@ kind: "Pod"
 metadata:
   annotations:
     cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: "kvorum-agent-data"
+    kvorum.io/injection-warnings: "a pod in its host's network can resolve the cluster's\
+      \ name only with dnsPolicy ClusterFirstWithHostNet"
     kvorum.io/prefixes: "shop/,cache/"
   generateName: "web-7d4f9c-"
   labels:

@@ -82,8 +82,13 @@ spec:
     - "--register-metadata=note=a$$(b)"
     - "--register-metadata=zone=$(POD_ZONE)"
     - "--register-metadata=version=$(POD_VERSION)"
-    - "--readiness=http://127.0.0.1:8080/healthz?full=1"
+    - "--register-named-port=http=8080"
+    - "--readiness=http://:8080/healthz?full=1"
+    - "--readiness-initial-delay=0s"
     - "--readiness-period=3s"
+    - "--readiness-timeout=1s"
+    - "--readiness-success-threshold=1"
+    - "--readiness-failure-threshold=3"
     env:
     - name: "POD_NAME"
       valueFrom:
@@ -93,6 +98,8 @@ spec:
       valueFrom:
         fieldRef:
           fieldPath: "status.podIP"
+    - name: "ETCDCTL_ENDPOINTS"
+      value: "http://127.0.0.1:12379"
     - name: "POD_ZONE"
       valueFrom:
         fieldRef:

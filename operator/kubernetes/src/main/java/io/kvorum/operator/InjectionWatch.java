@@ -24,7 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
 
-/** Tells, once each, of pods that ask for an agent and have none: the webhook lets every pod pass, also when it cannot help. */
+/** Tells, once each, of pods that ask for an agent and have none, or got it with warnings: the webhook lets every pod pass, also when it cannot help. */
 @ControllerConfiguration(name = "injection", informer = @Informer(labelSelector = Declaration.INJECT))
 public final class InjectionWatch implements Reconciler<Pod> {
   /** The cluster may be applied in the same breath as the pods that ask it; then its absence is not the reason any more. */
@@ -63,7 +63,11 @@ public final class InjectionWatch implements Reconciler<Pod> {
 
   /** @return after which time to look again, zero for not */
   Duration look(Pod pod) {
-    if (Injection.present(pod) || pod.getMetadata().getDeletionTimestamp() != null || ended(pod) || told.contains(pod.getMetadata().getUid())) {
+    if (pod.getMetadata().getDeletionTimestamp() != null || ended(pod) || told.contains(pod.getMetadata().getUid())) {
+      return Duration.ZERO;
+    }
+    if (Injection.present(pod)) {
+      reportWarnings(pod);
       return Duration.ZERO;
     }
     Duration age = Duration.between(Instant.parse(pod.getMetadata().getCreationTimestamp()), clock.instant());
@@ -73,6 +77,14 @@ public final class InjectionWatch implements Reconciler<Pod> {
     events.accept(new PlannedEvent(EventReason.INJECTION_MISSING, "", why(Injection.decide(pod, pod.getMetadata().getNamespace(), facts, defaults))), pod);
     told.add(pod.getMetadata().getUid());
     return Duration.ZERO;
+  }
+
+  private void reportWarnings(Pod pod) {
+    List<String> warnings = Injection.warnings(pod);
+    if (!warnings.isEmpty()) {
+      events.accept(new PlannedEvent(EventReason.INJECTION_INCOMPLETE, "", String.join(" | ", warnings)), pod);
+      told.add(pod.getMetadata().getUid());
+    }
   }
 
   private static String why(Outcome outcome) {

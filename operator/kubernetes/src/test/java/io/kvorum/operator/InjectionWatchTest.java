@@ -13,6 +13,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -51,6 +52,17 @@ class InjectionWatchTest {
     watch(Duration.ofSeconds(10)).look(pod("kv", ""));
 
     assertThat(events).singleElement().satisfies(event -> assertThat(event.message()).contains("the webhook was not called or did not respond"));
+  }
+
+  @Test
+  void theWarningsOfAnInjectedPodBecomeOneEvent() {
+    Pod pod = pod("kv", "initContainers: [{name: kvorum-agent}], ");
+    pod.getMetadata().setAnnotations(Map.of("kvorum.io/injection-warnings", "one\ntwo"));
+    InjectionWatch watch = watch(Duration.ZERO);
+    watch.look(pod);
+    watch.look(pod);
+
+    assertThat(events).containsExactly(new PlannedEvent(EventReason.INJECTION_INCOMPLETE, "", "one | two"));
   }
 
   @Test

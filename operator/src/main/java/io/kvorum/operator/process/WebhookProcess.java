@@ -4,12 +4,16 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.operator.InjectionWatch;
 import io.kvorum.operator.certificates.Issuer;
 import io.kvorum.operator.certificates.Leaf;
+import io.kvorum.operator.dns.ClusterDns;
 import io.kvorum.operator.runtime.kubernetes.EventPublisher;
 import io.kvorum.operator.runtime.kubernetes.KubernetesWebhook;
 import io.kvorum.operator.webhook.Admission;
 import io.kvorum.operator.webhook.ServingKeeper;
 import io.kvorum.operator.webhook.WebhookServer;
 import io.vertx.core.Vertx;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.util.List;
@@ -24,6 +28,7 @@ import java.util.logging.Logger;
 final class WebhookProcess implements AutoCloseable {
   private static final Logger LOG = Logger.getLogger(WebhookProcess.class.getName());
   private static final String COMMON_NAME = "kvorum-webhook";
+  private static final Path RESOLV_CONF = Path.of("/etc/resolv.conf");
 
   /** How soon another replica's certificate is shown here, and how soon what went wrong is tried again. */
   private static final int PASS_SECONDS = 5;
@@ -38,13 +43,27 @@ final class WebhookProcess implements AutoCloseable {
     String namespace = settings.leaseNamespace();
     String service = settings.webhookService();
     KubernetesWebhook objects =
-        new KubernetesWebhook(client, new KubernetesWebhook.Place(namespace, service + "-webhook", service + "-" + namespace), settings.namespaces());
+        new KubernetesWebhook(client, new KubernetesWebhook.Place(namespace, service + "-webhook", service + "-" + namespace), settings.namespaces(), clusterDns(settings));
     Leaf leaf = new Leaf(COMMON_NAME, names(service, namespace, settings.defaults().clusterDomain()), List.of());
     server = new WebhookServer(vertx, settings.webhookPort(), new Admission(objects, settings.defaults())::answer);
     keeper =
         new ServingKeeper(
             objects, new ServingKeeper.Place(namespace, service + "-webhook", leaf), new Issuer(new SecureRandom()), clock, leads, server::show);
     watch = new InjectionWatch(clock, objects, settings.defaults(), new EventPublisher(client, clock, settings.instance())::publishOnce);
+  }
+
+  private static ClusterDns clusterDns(Settings settings) {
+    String resolvConf = "";
+    try {
+      resolvConf = Files.readString(RESOLV_CONF);
+    } catch (IOException e) {
+      LOG.log(Level.WARNING, "cannot read {0}, so kvorum.io/dns needs the chart value injection.dns.nameservers: {1}", new Object[] {RESOLV_CONF, e});
+    }
+    ClusterDns dns = settings.clusterDns(resolvConf);
+    LOG.log(
+        Level.INFO, "pods with kvorum.io/dns get the nameservers {0}, the cluster domain {1} and the further search domains {2}",
+        new Object[] {dns.nameservers(), dns.domain(), dns.nodeSearches()});
+    return dns;
   }
 
   private static List<String> names(String service, String namespace, String domain) {

@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Defaults;
+import io.kvorum.operator.dns.ClusterDns;
 import io.kvorum.operator.inject.Injection;
 import io.kvorum.operator.inject.Pods;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -18,6 +21,28 @@ class SettingsTest {
   void autoLeavesUserIdsToThePlatformOnOpenShift(String value, boolean openShift, boolean left) {
     Settings settings = Settings.of(Map.of("KVORUM_ASSIGNED_USERS", value), () -> openShift);
     assertThat(settings.defaults().assignedUsers()).isEqualTo(left);
+  }
+
+  @Test
+  void theChartOverridesTheDnsSettingsOfTheOperatorsPod() {
+    String file = "nameserver 10.96.0.10\nsearch ops.svc.k8s svc.k8s k8s node.example\n";
+    Settings plain = Settings.of(Map.of("POD_NAMESPACE", "ops"), () -> false);
+    Settings overridden =
+        Settings.of(
+            Map.of(
+                "POD_NAMESPACE",
+                "ops",
+                "KVORUM_DNS_NAMESERVERS",
+                "169.254.20.10,fd00::a",
+                "KVORUM_DNS_SEARCHES",
+                "corp.example"),
+            () -> false);
+
+    assertThat(plain.clusterDns(file))
+        .isEqualTo(new ClusterDns(List.of("10.96.0.10"), "k8s", List.of("node.example")));
+    assertThat(overridden.clusterDns(file))
+        .isEqualTo(
+            new ClusterDns(List.of("169.254.20.10", "fd00::a"), "k8s", List.of("corp.example")));
   }
 
   @ParameterizedTest

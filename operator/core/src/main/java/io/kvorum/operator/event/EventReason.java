@@ -98,6 +98,7 @@ public enum EventReason {
   USER_REPAIRED(true),
   USER_REMOVED(false),
   INJECTION_MISSING(true),
+  INJECTION_INCOMPLETE(true),
   OPERATION_STARTED(false),
   OPERATION_FINISHED(false),
   OPERATION_FAILED(true),

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -25,6 +26,8 @@ import java.util.stream.Stream;
  * what the agent needs to start in a few seconds and to what it can use.
  */
 final class AgentResources {
+  static final String STORAGE = "ephemeral-storage";
+
   /**
    * With less memory the agent is OOMKilled by large reads. With less storage for its local copy
    * the pod is evicted, and with less CPU the agent starts too slowly.
@@ -32,9 +35,12 @@ final class AgentResources {
   private static final Map<String, Range> RANGES =
       new TreeMap<>(
           Map.of(
-              "cpu", new Range("50m", "100m", "250m", "1"),
-              "memory", new Range("192Mi", "192Mi", "256Mi", "512Mi"),
-              "ephemeral-storage", new Range("64Mi", "256Mi", "256Mi", "1Gi")));
+              "cpu",
+              new Range("50m", "100m", "250m", "1"),
+              "memory",
+              new Range("192Mi", "192Mi", "256Mi", "512Mi"),
+              STORAGE,
+              new Range("64Mi", "256Mi", "256Mi", "1Gi")));
 
   private static final Comparator<Quantity> BY_AMOUNT =
       Comparator.comparing(Quantity::getNumericalAmount);
@@ -65,6 +71,12 @@ final class AgentResources {
           new Quantity(request), new Quantity(floor), new Quantity(minimum), new Quantity(maximum));
     }
 
+    Range atLeast(Quantity needed) {
+      BinaryOperator<Quantity> larger = BinaryOperator.maxBy(BY_AMOUNT);
+      return new Range(
+          request, floor, larger.apply(minimum, needed), larger.apply(maximum, needed));
+    }
+
     Quantity limit(Quantity others) {
       return BY_AMOUNT.compare(others, maximum) > 0
           ? maximum
@@ -85,12 +97,23 @@ final class AgentResources {
    * Adds the limits that all other containers have to the requested resources, and fits the result
    * into the LimitRanges.
    *
+   * @param storageBytes the ephemeral storage that the agent can fill
    * @param ranges the namespace's LimitRanges
    */
-  static Result of(PodSpec spec, ResourceRequirements requestedResources, List<LimitRange> ranges) {
+  static Result of(
+      PodSpec spec,
+      ResourceRequirements requestedResources,
+      long storageBytes,
+      List<LimitRange> ranges) {
     AgentResources sizing = new AgentResources(requestedResources);
     RANGES.forEach(
-        (resource, range) -> {
+        (resource, usual) -> {
+          Range range =
+              resource.equals(STORAGE)
+                  ? usual.atLeast(
+                      new Quantity(
+                          LimitRangeBounds.text(resource, BigDecimal.valueOf(storageBytes))))
+                  : usual;
           sizing.matchOtherContainers(spec, resource, range);
           LimitRangeBounds.of(resource, spec, ranges)
               .ifPresent(bounds -> sizing.fitInto(bounds, resource, range));

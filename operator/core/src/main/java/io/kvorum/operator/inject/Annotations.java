@@ -22,6 +22,15 @@ public final class Annotations {
   /** Port on loopback where registered services answer to DNS, UDP and TCP; nowhere when absent. */
   public static final String DNS_PORT = Api.GROUP + "/dns-port";
 
+  /** {@code true}: the agent is the pod's resolver, and forwards all other names to the pod's previous nameservers. */
+  public static final String DNS = Api.GROUP + "/dns";
+
+  /** {@code true}: the previous nameservers follow the agent in the pod's resolv.conf. */
+  public static final String DNS_FALLBACK = Api.GROUP + "/dns-fallback";
+
+  /** How long DNS keeps the instances of a service when most of them expire at once, such as {@code 5m}. */
+  public static final String DNS_KEEP_EXPIRED = Api.GROUP + "/dns-keep-expired";
+
   /** Number or name of a container port that is registered; the only one that the containers declare when absent. */
   public static final String REGISTER_PORT = Api.GROUP + "/register-port";
 
@@ -33,6 +42,9 @@ public final class Annotations {
 
   /** Seconds between the entry's end and the application's SIGTERM; 5 when absent. */
   public static final String DRAIN_SECONDS = Api.GROUP + "/drain-seconds";
+
+  /** The webhook writes its warnings here, one per line, because a controller that creates a pod shows them to nobody. */
+  public static final String WARNINGS = Api.GROUP + "/injection-warnings";
 
   private Annotations() {}
 }

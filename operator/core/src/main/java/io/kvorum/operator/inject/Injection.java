@@ -20,6 +20,7 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.Images;
 import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.event.Text;
 import io.kvorum.operator.inject.Outcome.Operation;
 import io.kvorum.operator.workload.Declaration;
 import io.kvorum.operator.workload.Verdict;
@@ -28,9 +29,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -43,6 +46,8 @@ public final class Injection {
   private static final int FIRST_PROBE_PORT = 2381;
   private static final long DEFAULT_GRACE = 30;
   private static final int DEFAULT_DRAIN = 5;
+  private static final int RECORDED_WARNINGS_MAX = 16;
+  private static final int WARNING_BYTES_MAX = 512;
 
   private final Pod pod;
   private final String namespace;
@@ -71,7 +76,7 @@ public final class Injection {
    */
   public static Outcome decide(Pod pod, String namespace, InjectionContext facts, Defaults defaults) {
     if (present(pod)) {
-      return new Outcome.Present();
+      return reinvoked(pod);
     }
     Optional<Wishes.Reading> reading = Wishes.read(pod, namespace);
     if (reading.isEmpty()) {
@@ -79,7 +84,7 @@ public final class Injection {
     }
     Optional<KvorumCluster> cluster = facts.cluster(reading.get().wish().declaration().cluster());
     Injection injection = new Injection(pod, namespace, reading.get());
-    Optional<Service> service = injection.check(cluster, defaults);
+    Optional<RegisteredPort> port = injection.check(cluster, defaults);
     if (!injection.problems.isEmpty()) {
       return new Outcome.Refused(List.copyOf(injection.problems));
     }
@@ -87,17 +92,46 @@ public final class Injection {
     if (facts.secretTaken(workload)) {
       return new Outcome.Refused(List.of("the Secret " + workload.secret() + " exists already and was not created by the operator; rename it or the workload"));
     }
-    AgentResources.Result share = AgentResources.of(pod.getSpec(), injection.wish.resources(), facts.limitRanges(namespace));
+    return injection.inject(cluster.orElseThrow(), port, facts, defaults);
+  }
+
+  /** The API server calls the webhook again if a later one has changed the pod. */
+  private static Outcome reinvoked(Pod pod) {
+    List<String> added = new ArrayList<>();
+    Optional<Operation> repair = PodResolver.repair(pod.getSpec(), added::add);
+    if (repair.isEmpty()) {
+      return new Outcome.Present();
+    }
+    List<Operation> patch = new ArrayList<>(List.of(repair.get()));
+    annotate(patch, pod, Map.of(Annotations.WARNINGS, lines(Stream.concat(warnings(pod).stream(), added.stream()).toList())));
+    return new Outcome.Patched(List.copyOf(patch), List.copyOf(added));
+  }
+
+  /** Returns the warnings that the pod got with its agent. */
+  public static List<String> warnings(Pod pod) {
+    return annotations(pod).getOrDefault(Annotations.WARNINGS, "").lines().toList();
+  }
+
+  private Outcome inject(KvorumCluster cluster, Optional<RegisteredPort> port, InjectionContext facts, Defaults defaults) {
+    AgentVersion version = new AgentVersion(cluster.acceptedVersion());
+    List<String> registration = port.map(one -> RegistrationArguments.of(pod, wish, one, version, warnings::add)).orElse(List.of());
+    AgentDns dns = AgentDns.of(spec(), wish, version, facts.clusterDns(), warnings::add);
+    AgentStorage storage = new AgentStorage(!wish.mirror().isEmpty(), wish.staleReads() && !version.isBefore04(), dns.isServed() && !version.isBefore04());
+    AgentResources.Result share = AgentResources.of(spec(), wish.resources(), storage.bytes(wish.resources()), facts.limitRanges(namespace));
     if (!share.problems().isEmpty()) {
       return new Outcome.Refused(share.problems());
     }
-    if (pod.getMetadata().getAnnotations() != null && pod.getMetadata().getAnnotations().containsKey(Annotations.RESOURCES)) {
-      share.reductions().forEach(reduction -> injection.warnings.add(Annotations.RESOURCES + ": " + reduction));
+    if (annotations(pod).containsKey(Annotations.RESOURCES)) {
+      share.reductions().forEach(reduction -> warnings.add(Annotations.RESOURCES + ": " + reduction));
     }
-    return injection.patch(cluster.orElseThrow(), facts.images(cluster.orElseThrow(), defaults), service, share.resources());
+    return patch(
+        new Sidecar(
+            cluster, facts.images(cluster, defaults), Workload.of(pod, namespace), wish, probePort(), share.resources(), spec().getSecurityContext(), callers(),
+            storage.arguments(Sidecar.DATA_DIR, share.resources(), warnings::add), dns, registration,
+            pod.getMetadata().getLabels().containsKey(Sidecar.VERSION_LABEL)));
   }
 
-  private Optional<Service> check(Optional<KvorumCluster> cluster, Defaults defaults) {
+  private Optional<RegisteredPort> check(Optional<KvorumCluster> cluster, Defaults defaults) {
     Declaration declaration = wish.declaration();
     if (cluster.isEmpty()) {
       problems.add(Verdict.none(declaration));
@@ -106,7 +140,7 @@ public final class Injection {
     } else if (unissued(cluster.get())) {
       problems.add("the cluster requires client certificates, which the operator issues only with tls.client.mode Managed");
     }
-    if (pod.getMetadata().getAnnotations() != null && pod.getMetadata().getAnnotations().containsKey(MIRROR_POD)) {
+    if (annotations(pod).containsKey(MIRROR_POD)) {
       problems.add("a static pod cannot get an agent");
     }
     if (spec().getOs() != null && "windows".equals(spec().getOs().getName())) {
@@ -119,17 +153,18 @@ public final class Injection {
       problems.add("the pod uses its host's network; set runAsUser for each container, so that the agent can refuse other processes of the node");
     }
     free(wish.port(), Annotations.PORT);
-    wish.dnsPort().ifPresent(port -> free(port, Annotations.DNS_PORT));
+    wish.dns().port().ifPresent(port -> free(port, Annotations.DNS_PORT));
     wish.metricsPort().ifPresent(port -> free(port, Annotations.METRICS_PORT));
-    if (wish.metricsPort().equals(OptionalInt.of(wish.port())) || (wish.metricsPort().isPresent() && wish.metricsPort().equals(wish.dnsPort()))) {
+    if (wish.metricsPort().equals(OptionalInt.of(wish.port())) || (wish.metricsPort().isPresent() && wish.metricsPort().equals(wish.dns().port()))) {
       problems.add(Annotations.METRICS_PORT + " must differ from the agent's other ports");
     }
-    if (wish.dnsPort().equals(OptionalInt.of(wish.port()))) {
+    if (wish.dns().port().equals(OptionalInt.of(wish.port()))) {
       problems.add(Annotations.DNS_PORT + " must differ from the agent's client port");
     }
-    if (hostNetwork() && wish.dnsPort().isPresent()) {
+    if (hostNetwork() && wish.dns().port().isPresent()) {
       problems.add(Annotations.DNS_PORT + " cannot be used in the host's network, where every process of the node could query it");
     }
+    wish.dns().port().ifPresent(port -> UnprivilegedPorts.obstacle(spec(), port).ifPresent(why -> problems.add(Annotations.DNS_PORT + ": " + why)));
     for (Volume volume : spec().getVolumes()) {
       if (volume.getName().equals(Sidecar.CREDENTIALS) || volume.getName().equals(Sidecar.DATA)) {
         problems.add("the volume name " + volume.getName() + " is reserved for the agent");
@@ -138,13 +173,7 @@ public final class Injection {
     if (spec().getContainers().stream().anyMatch(one -> one.getName().equals(CONTAINER))) {
       problems.add("the container name " + CONTAINER + " is reserved for the agent");
     }
-    if (wish.registration().isEmpty()) {
-      return Optional.empty();
-    }
-    Service.Found found = Service.of(pod, wish.registration().get());
-    problems.addAll(found.problems());
-    warnings.addAll(found.warnings());
-    return found.service();
+    return wish.registration().flatMap(registration -> RegisteredPort.of(spec(), registration.port(), problems::add));
   }
 
   /** The pod asks for nodes of other architectures than this one; an empty one is any. */
@@ -185,21 +214,20 @@ public final class Injection {
         .anyMatch(container -> container.getName().equals(Sidecar.CONTAINER) && container.getArgs().stream().noneMatch(argument -> argument.startsWith("--cert=")));
   }
 
-  private Outcome patch(KvorumCluster cluster, Defaults defaults, Optional<Service> service, ResourceRequirements resources) {
+  private Outcome patch(Sidecar sidecar) {
     PodSpec spec = spec();
-    boolean versioned = pod.getMetadata().getLabels().containsKey(Sidecar.VERSION_LABEL);
-    Sidecar sidecar =
-        new Sidecar(
-            cluster, defaults, Workload.of(pod, namespace), wish, probePort(), resources, spec.getSecurityContext(), callers(), service, versioned);
+    ResourceRequirements resources = sidecar.resources();
     if (hostNetwork() && !"ClusterFirstWithHostNet".equals(spec.getDnsPolicy())) {
       warnings.add("a pod in its host's network can resolve the cluster's name only with dnsPolicy ClusterFirstWithHostNet");
+    } else if ("Default".equals(spec.getDnsPolicy())) {
+      warnings.add("with dnsPolicy Default, the agent reaches the cluster only if the node resolves the names of Services; use ClusterFirst");
     }
     List<Operation> patch = new ArrayList<>();
     append(patch, "/spec/volumes", spec.getVolumes(), sidecar.volumes());
     prepend(patch, "/spec/initContainers", spec.getInitContainers(), List.of(sidecar.container()));
     for (int i = 0; i < spec.getContainers().size(); i++) {
       application(patch, "/spec/containers/" + i, spec.getContainers().get(i), sidecar);
-      drain(patch, "/spec/containers/" + i, spec.getContainers().get(i), service);
+      drain(patch, "/spec/containers/" + i, spec.getContainers().get(i), sidecar);
     }
     // The agent stands before them, so that they can use it too.
     int shift = 1;
@@ -213,15 +241,16 @@ public final class Injection {
       grow(patch, "/spec/resources/requests/", spec.getResources().getRequests(), resources.getRequests());
       grow(patch, "/spec/resources/limits/", spec.getResources().getLimits(), resources.getLimits());
     }
-    pullSecrets(patch, cluster, defaults);
-    Images.nodes(spec.getNodeSelector(), defaults).forEach((label, value) -> {
+    patch.addAll(sidecar.dns().patch(spec));
+    pullSecrets(patch, sidecar.cluster(), sidecar.defaults());
+    Images.nodes(spec.getNodeSelector(), sidecar.defaults()).forEach((label, value) -> {
       if (spec.getNodeSelector().isEmpty()) {
         patch.add(Operation.add("/spec/nodeSelector", Map.of(label, value)));
       } else if (!spec.getNodeSelector().containsKey(label)) {
         patch.add(Operation.add("/spec/nodeSelector/" + label.replace("/", "~1"), value));
       }
     });
-    evictable(patch);
+    annotate(patch);
     return new Outcome.Patched(List.copyOf(patch), List.copyOf(warnings));
   }
 
@@ -241,8 +270,8 @@ public final class Injection {
   }
 
   /** Between the end of the entry, at which clients turn away, and the application's SIGTERM. At most half of the grace period is taken from the application. */
-  private void drain(List<Operation> patch, String path, Container container, Optional<Service> service) {
-    if (service.isEmpty() || (container.getLifecycle() != null && container.getLifecycle().getPreStop() != null)) {
+  private void drain(List<Operation> patch, String path, Container container, Sidecar sidecar) {
+    if (sidecar.registration().isEmpty() || (container.getLifecycle() != null && container.getLifecycle().getPreStop() != null)) {
       return;
     }
     long grace = spec().getTerminationGracePeriodSeconds() == null ? DEFAULT_GRACE : spec().getTerminationGracePeriodSeconds();
@@ -268,15 +297,31 @@ public final class Injection {
     append(patch, "/spec/imagePullSecrets", present, missing);
   }
 
-  /** The agent's copy can be made anew: it does not keep the cluster autoscaler from taking the node away. */
-  private void evictable(List<Operation> patch) {
-    Map<String, String> annotations = pod.getMetadata().getAnnotations();
-    if (annotations == null || annotations.isEmpty()) {
-      patch.add(Operation.add("/metadata/annotations", Map.of(Names.SAFE_TO_EVICT, Sidecar.DATA)));
-      return;
+  private void annotate(List<Operation> patch) {
+    Map<String, String> added = new TreeMap<>();
+    // The agent's copy can be made anew: it does not keep the cluster autoscaler from taking the node away.
+    String others = annotations(pod).getOrDefault(Names.SAFE_TO_EVICT, "");
+    added.put(Names.SAFE_TO_EVICT, others.isBlank() ? Sidecar.DATA : others + "," + Sidecar.DATA);
+    if (!warnings.isEmpty()) {
+      added.put(Annotations.WARNINGS, lines(warnings));
     }
-    String others = annotations.getOrDefault(Names.SAFE_TO_EVICT, "");
-    patch.add(Operation.add("/metadata/annotations/" + Names.SAFE_TO_EVICT.replace("/", "~1"), others.isBlank() ? Sidecar.DATA : others + "," + Sidecar.DATA));
+    annotate(patch, pod, added);
+  }
+
+  private static void annotate(List<Operation> patch, Pod pod, Map<String, String> added) {
+    if (annotations(pod).isEmpty()) {
+      patch.add(Operation.add("/metadata/annotations", added));
+    } else {
+      added.forEach((name, value) -> patch.add(Operation.add("/metadata/annotations/" + name.replace("/", "~1"), value)));
+    }
+  }
+
+  private static String lines(List<String> warnings) {
+    return warnings.stream().limit(RECORDED_WARNINGS_MAX).map(text -> Text.bytes(Text.shown(text), WARNING_BYTES_MAX)).collect(Collectors.joining("\n"));
+  }
+
+  private static Map<String, String> annotations(Pod pod) {
+    return Objects.requireNonNullElse(pod.getMetadata().getAnnotations(), Map.of());
   }
 
   private static <T> void append(List<Operation> patch, String path, List<T> present, List<T> more) {
@@ -327,7 +372,7 @@ public final class Injection {
     }
     Map<Integer, String> taken = ports();
     int port = FIRST_PROBE_PORT;
-    while (taken.containsKey(port) || port == wish.port() || wish.dnsPort().equals(OptionalInt.of(port))) {
+    while (taken.containsKey(port) || port == wish.port() || wish.dns().port().equals(OptionalInt.of(port))) {
       port++;
     }
     return port;

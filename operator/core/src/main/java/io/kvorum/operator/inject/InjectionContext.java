@@ -3,6 +3,7 @@ package io.kvorum.operator.inject;
 import io.fabric8.kubernetes.api.model.LimitRange;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Defaults;
+import io.kvorum.operator.dns.ClusterDns;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.kvorum.operator.workload.Workload;
 import java.util.List;
@@ -26,6 +27,11 @@ public interface InjectionContext {
    */
   default Defaults images(KvorumCluster cluster, Defaults installation) {
     return installation;
+  }
+
+  /** Returns the DNS settings that the kubelet gives to pods. */
+  default ClusterDns clusterDns() {
+    return ClusterDns.UNKNOWN;
   }
 
   /**

@@ -11,7 +11,6 @@ import io.fabric8.kubernetes.api.model.LifecycleBuilder;
 import io.fabric8.kubernetes.api.model.PodSecurityContext;
 import io.fabric8.kubernetes.api.model.Probe;
 import io.fabric8.kubernetes.api.model.ProbeBuilder;
-import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.api.model.ResourceRequirements;
 import io.fabric8.kubernetes.api.model.Volume;
 import io.fabric8.kubernetes.api.model.VolumeBuilder;
@@ -32,8 +31,6 @@ import io.kvorum.operator.workload.AgentSecret;
 import io.kvorum.operator.workload.Workload;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -44,12 +41,13 @@ import java.util.stream.Collectors;
  * @param resources of the container
  * @param security what the pod says of all its containers, null for nothing
  * @param callers users whose processes may call, of a pod whose loopback is the node's; empty where loopback is the pod's own
- * @param service present when the pod is registered
+ * @param storage the arguments for the agent's files
+ * @param registration the arguments that register the pod, or none
  * @param versioned the pod carries {@link #VERSION_LABEL}
  */
 record Sidecar(
     KvorumCluster cluster, Defaults defaults, Workload workload, Wish wish, int probePort, ResourceRequirements resources, PodSecurityContext security,
-    Set<Long> callers, Optional<Service> service, boolean versioned) {
+    Set<Long> callers, List<String> storage, AgentDns dns, List<String> registration, boolean versioned) {
   /** Name of the container. */
   static final String CONTAINER = "kvorum-agent";
 
@@ -60,14 +58,11 @@ record Sidecar(
   private static final String CREDENTIALS_MOUNT = "/etc/kvorum";
   private static final String TMP = "/tmp";
 
+  /** It lies in an emptyDir, which outlives the container, so a restarted agent finds what it has saved. */
+  static final String DATA_DIR = TMP + "/copy";
+
   /** Readable by the agent's user, whichever group the pod's volumes are given; only the agent's container mounts them. */
   private static final int CREDENTIALS_MODE = 0444;
-
-  /**
-   * A copy may have this part of the container's memory. Half of that is heap, where a copy that is being read stands whole, with what Java adds to each small pair;
-   * what is larger is not copied but read from the cluster.
-   */
-  private static final int MEMORY_PER_COPY = 8;
 
   /** A process of its own beside the agent's: small, and soon over. It finds the agent in the folder for temporary files. */
   private static final List<String> DEREGISTER =
@@ -88,13 +83,19 @@ record Sidecar(
         .withPorts(port(CONTAINER, wish.port()), port("kvorum-metrics", probePort))
         .withResources(resources)
         .withSecurityContext(PodSecurity.sidecar(security, defaults))
+        // The application waits for this probe, so it must not depend on the cluster.
         .withStartupProbe(probe("/livez", 1, 5, 120))
         .withLivenessProbe(probe("/livez", 10, 5, 6))
         // A pod that can go on with old data is not taken from its callers because the cluster is away.
-        .withReadinessProbe(probe(wish.staleReads() ? "/livez" : "/readyz", 2, 3, 2))
-        .withLifecycle(service.map(one -> deregister()).orElse(null))
+        .withReadinessProbe(probe(survivesOutages() ? "/livez" : "/readyz", 2, 3, 2))
+        .withLifecycle(registration.isEmpty() ? null : deregister())
         .withVolumeMounts(mount(CREDENTIALS, CREDENTIALS_MOUNT, true), mount(DATA, TMP, null))
         .build();
+  }
+
+  /** A pod that has the agent as its resolver and no keys of its own needs only the last known records. */
+  private boolean survivesOutages() {
+    return wish.staleReads() || (dns.resolver().isPresent() && wish.declaration().prefixes().isEmpty());
   }
 
   private List<String> arguments() {
@@ -118,20 +119,13 @@ record Sidecar(
     if (!callers.isEmpty()) {
       arguments.add("--allowed-uids=" + callers.stream().sorted().map(String::valueOf).collect(Collectors.joining(",")));
     }
-    if (!wish.mirror().isEmpty()) {
-      // Begun anew by each start: what a killed agent left does not pile up.
-      arguments.add("--data-dir=" + TMP + "/copy");
-      Quantity memory = resources.getLimits().get("memory");
-      if (memory != null) {
-        arguments.add("--mirror-max-bytes=" + memory.getNumericalAmount().longValue() / MEMORY_PER_COPY);
-      }
-    }
+    arguments.addAll(storage);
     wish.mirror().forEach(prefix -> arguments.add("--mirror=" + ContainerArguments.literal(prefix)));
     if (wish.staleReads()) {
       arguments.add("--stale-reads");
     }
-    wish.dnsPort().ifPresent(port -> arguments.add("--dns-listen=127.0.0.1:" + port));
-    service.ifPresent(one -> registration(one, arguments));
+    arguments.addAll(dns.arguments());
+    arguments.addAll(registration);
     return arguments;
   }
 
@@ -146,28 +140,15 @@ record Sidecar(
     return endpoints;
   }
 
-  private void registration(Service found, List<String> arguments) {
-    arguments.add("--register=" + wish.declaration().service());
-    arguments.add("--register-port=" + found.port());
-    Map<String, String> metadata = wish.registration().orElseThrow().metadata();
-    metadata.forEach((key, value) -> arguments.add("--register-metadata=" + key + "=" + ContainerArguments.literal(value)));
-    if (!metadata.containsKey("zone")) {
-      arguments.add("--register-metadata=zone=$(POD_ZONE)");
-    }
-    if (!metadata.containsKey("version") && versioned) {
-      arguments.add("--register-metadata=version=$(POD_VERSION)");
-    }
-    if (!found.readiness().isEmpty()) {
-      arguments.add("--readiness=" + ContainerArguments.literal(found.readiness()));
-    }
-    arguments.add("--readiness-period=" + found.periodSeconds() + "s");
-  }
-
   private List<EnvVar> environment() {
     List<EnvVar> environment = new ArrayList<>();
     environment.add(downward("POD_NAME", "metadata.name"));
     environment.add(downward("POD_IP", "status.podIP"));
-    if (service.isPresent()) {
+    if (wish.port() != Wishes.DEFAULT_PORT && !new AgentVersion(cluster.acceptedVersion()).isBefore04()) {
+      // This is for `kvorum services` in the container. The agent itself has --endpoints.
+      environment.add(variable("ETCDCTL_ENDPOINTS", "http://127.0.0.1:" + wish.port()));
+    }
+    if (!registration.isEmpty()) {
       // Kubernetes gives a pod its node's topology labels when it is bound to it.
       environment.add(downward("POD_ZONE", "metadata.labels['" + ZONE_LABEL + "']"));
       if (versioned) {

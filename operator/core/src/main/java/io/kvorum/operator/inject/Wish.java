@@ -2,6 +2,7 @@ package io.kvorum.operator.inject;
 
 import io.fabric8.kubernetes.api.model.ResourceRequirements;
 import io.kvorum.operator.workload.Declaration;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -15,12 +16,22 @@ import java.util.OptionalInt;
  * @param port of the agent on loopback
  * @param metricsPort of the agent's health and metrics; absent for the first free one
  * @param resources of the agent's container
- * @param dnsPort where registered services answer to DNS on loopback; absent for nowhere
+ * @param dns how the pod resolves registered services
  * @param registration present when the pod is to be found by others
  */
 public record Wish(
-    Declaration declaration, List<String> mirror, int port, OptionalInt metricsPort, ResourceRequirements resources, boolean staleReads, OptionalInt dnsPort,
+    Declaration declaration, List<String> mirror, int port, OptionalInt metricsPort, ResourceRequirements resources, boolean staleReads, Dns dns,
     Optional<Registration> registration) {
+
+  /**
+   * The DNS annotations.
+   *
+   * @param port the loopback port on which the agent serves DNS, if the pod names one
+   * @param resolver whether the agent is to be the pod's resolver
+   * @param fallback whether the previous nameservers are to follow the agent
+   * @param keepExpired how long instances stay after a mass expiry, or zero
+   */
+  public record Dns(OptionalInt port, boolean resolver, boolean fallback, Duration keepExpired) {}
 
   /**
    * How the pod is registered.

@@ -8,12 +8,14 @@ import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.workload.Declaration;
 import io.kvorum.operator.workload.Verdict;
 import java.math.BigDecimal;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Reads what one pod asks for. */
@@ -27,7 +29,10 @@ public final class Wishes {
   private static final int MAX_ENTRIES = 64;
   private static final Pattern PORT_NAME = Pattern.compile("[0-9]{1,5}|[a-z0-9]([-a-z0-9]{0,13}[a-z0-9])?");
   private static final Pattern METADATA_KEY = Pattern.compile("[A-Za-z0-9]([-A-Za-z0-9_.]{0,62})");
-  private static final Pattern READINESS = Pattern.compile("none|(http|tcp|grpc)://(127\\.0\\.0\\.1|localhost|\\[::1]):[0-9]{1,5}(/[!-~]{0,1024})?");
+  private static final Pattern READINESS = Pattern.compile("none|(https?|h2c|tcp|grpcs?)://(?:127\\.0\\.0\\.1|localhost|\\[::1])?:([0-9]{1,5})(/[!-~]{0,1024})?");
+  private static final Pattern BAD_ESCAPE = Pattern.compile("%(?![0-9A-Fa-f]{2})");
+  private static final Pattern DURATION = Pattern.compile("0|(?=.)([0-9]{1,5}h)?([0-9]{1,5}m)?([0-9]{1,5}s)?");
+  private static final Duration MAX_KEEP_EXPIRED = Duration.ofHours(24);
   private static final Pattern QUANTITY = Pattern.compile("[0-9]{1,15}(\\.[0-9]{1,9})?(m|[kMGTPE]|[KMGTPE]i)?");
   private static final List<String> RESOURCES = List.of("cpu", "memory", "ephemeral-storage");
   private static final Quantity DEFAULT_CPU = new Quantity("50m");
@@ -72,8 +77,47 @@ public final class Wishes {
       problems.add(Annotations.STALE_READS + " needs at least one mirrored prefix");
     }
     return new Wish(
-        declaration, mirror, port, number(Annotations.METRICS_PORT, MIN_PORT, MAX_PORT), resources(), staleReads, number(Annotations.DNS_PORT, 1, MAX_PORT),
-        registration(declaration));
+        declaration, mirror, port, number(Annotations.METRICS_PORT, MIN_PORT, MAX_PORT), resources(), staleReads, dns(), registration(declaration));
+  }
+
+  private Wish.Dns dns() {
+    Wish.Dns dns = new Wish.Dns(number(Annotations.DNS_PORT, 1, MAX_PORT), flag(Annotations.DNS), flag(Annotations.DNS_FALLBACK), keepExpired());
+    // An explicit "false" switches DNS off without making its options a mistake.
+    if (dns.fallback() && !annotations.containsKey(Annotations.DNS)) {
+      problems.add(Annotations.DNS_FALLBACK + " needs " + Annotations.DNS);
+    }
+    if (dns.keepExpired().isPositive() && !annotations.containsKey(Annotations.DNS) && !annotations.containsKey(Annotations.DNS_PORT)) {
+      problems.add(Annotations.DNS_KEEP_EXPIRED + " needs " + Annotations.DNS + " or " + Annotations.DNS_PORT);
+    }
+    return dns;
+  }
+
+  private Duration keepExpired() {
+    String value = annotations.getOrDefault(Annotations.DNS_KEEP_EXPIRED, "0").strip();
+    if (DURATION.matcher(value).matches()) {
+      Duration duration = value.equals("0") ? Duration.ZERO : Duration.parse("PT" + value);
+      if (duration.compareTo(MAX_KEEP_EXPIRED) <= 0) {
+        return duration;
+      }
+    }
+    problems.add(Annotations.DNS_KEEP_EXPIRED + " must be a duration of at most 24h, such as 90s or 5m, not \"" + value + "\"");
+    return Duration.ZERO;
+  }
+
+  /** The agent would not start with a URL that it cannot parse, and neither would the application. */
+  private String readiness() {
+    String value = text(Annotations.REGISTER_READINESS, READINESS);
+    Matcher url = READINESS.matcher(value);
+    if (!url.matches() || url.group(1) == null) {
+      return value;
+    }
+    int port = Integer.parseInt(url.group(2));
+    String path = url.group(3) == null ? "/" : url.group(3);
+    if (port < 1 || port > MAX_PORT || (url.group(1).equals("tcp") && !path.equals("/")) || (url.group(1).startsWith("grpc") && BAD_ESCAPE.matcher(path).find())) {
+      problems.add(Annotations.REGISTER_READINESS + " has an invalid value: \"" + value + "\"");
+      return "";
+    }
+    return value;
   }
 
   private Optional<Wish.Registration> registration(Declaration declaration) {
@@ -86,7 +130,7 @@ public final class Wishes {
     }
     return Optional.of(
         new Wish.Registration(
-            text(Annotations.REGISTER_PORT, PORT_NAME), metadata(), text(Annotations.REGISTER_READINESS, READINESS), number(Annotations.DRAIN_SECONDS, 0, MAX_DRAIN)));
+            text(Annotations.REGISTER_PORT, PORT_NAME), metadata(), readiness(), number(Annotations.DRAIN_SECONDS, 0, MAX_DRAIN)));
   }
 
   /** What its user can read: an agent whose copy is refused serves nothing of it. */

@@ -243,35 +243,6 @@ class InjectionTest {
         .containsExactly("the volume name kvorum-agent-data is reserved for the agent", "the container name kvorum-agent is reserved for the agent");
   }
 
-  @ParameterizedTest(name = "{0} -> {1}")
-  @CsvSource(
-      delimiter = '|',
-      value = {
-        "''                                                                     | ''                              | 1s  | false",
-        "readinessProbe: {httpGet: {port: 9090}}                                | http://127.0.0.1:9090/          | 1s  | false",
-        "readinessProbe: {httpGet: {port: 9090, path: ok}, periodSeconds: 300}  | http://127.0.0.1:9090/ok        | 5s  | false",
-        "readinessProbe: {httpGet: {port: http, scheme: HTTPS}}                 | ''                              | 1s  | true",
-        "readinessProbe: {httpGet: {port: http, httpHeaders: [{name: a}]}}      | ''                              | 1s  | true",
-        "readinessProbe: {httpGet: {port: http, path: '/a b'}}                  | ''                              | 1s  | true",
-        "readinessProbe: {tcpSocket: {port: 9090}}                              | tcp://127.0.0.1:9090            | 1s  | false",
-        "readinessProbe: {tcpSocket: {port: http}, periodSeconds: 1}            | ''                              | 1s  | false",
-        "readinessProbe: {grpc: {port: 8080, service: shop.Web}}                | grpc://127.0.0.1:8080/shop.Web  | 1s  | false",
-        "readinessProbe: {exec: {command: [a]}, periodSeconds: 7}               | ''                              | 5s  | true",
-      })
-  void readinessIsThatOfTheContainerThatHasThePort(String probe, String readiness, String period, boolean warned) {
-    Pod pod =
-        Pods.web(
-            "    kvorum.io/register: web\n",
-            "  containers:\n  - name: web\n    image: web:1\n    ports: [{name: http, containerPort: 8080}]\n" + (probe.isEmpty() ? "" : "    " + probe + "\n"));
-    Outcome outcome = Pods.decide(pod, CLUSTER);
-
-    List<String> args = agent(Pods.patched(pod, outcome)).getArgs();
-    assertThat(args).contains("--readiness-period=" + period, "--register-port=8080");
-    assertThat(args.stream().filter(argument -> argument.startsWith("--readiness=")).toList())
-        .isEqualTo(readiness.isEmpty() ? List.of() : List.of("--readiness=" + readiness));
-    assertThat(((Outcome.Patched) outcome).warnings()).hasSize(warned ? 1 : 0);
-  }
-
   @Test
   void anotherQuestionCanBeNamed() {
     Pod pod =

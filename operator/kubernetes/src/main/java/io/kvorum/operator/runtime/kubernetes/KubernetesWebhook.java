@@ -15,6 +15,7 @@ import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.dns.ClusterDns;
 import io.kvorum.operator.inject.InjectionContext;
 import io.kvorum.operator.webhook.WebhookObjects;
 import io.kvorum.operator.workload.AgentSecret;
@@ -48,6 +49,7 @@ public final class KubernetesWebhook implements WebhookObjects, InjectionContext
   private final KubernetesClient client;
   private final Place place;
   private final Set<String> watched;
+  private final ClusterDns clusterDns;
 
   /**
    * Where the objects are.
@@ -59,10 +61,11 @@ public final class KubernetesWebhook implements WebhookObjects, InjectionContext
   public record Place(String namespace, String secret, String configuration) {}
 
   /** @param watched namespaces that are looked after, empty for all */
-  public KubernetesWebhook(KubernetesClient client, Place place, Set<String> watched) {
+  public KubernetesWebhook(KubernetesClient client, Place place, Set<String> watched, ClusterDns clusterDns) {
     this.client = client;
     this.place = place;
     this.watched = Set.copyOf(watched);
+    this.clusterDns = clusterDns;
   }
 
   private static RequestConfig quick(int millis) {
@@ -116,6 +119,11 @@ public final class KubernetesWebhook implements WebhookObjects, InjectionContext
         .flatMap(members -> StagedImageRollout.previousImage(installation, cluster, members, List.of()))
         .map(image -> StagedImageRollout.defaultsFor(installation, image))
         .orElse(installation);
+  }
+
+  @Override
+  public ClusterDns clusterDns() {
+    return clusterDns;
   }
 
   @Override

@@ -26,6 +26,7 @@ import io.kvorum.operator.certificates.Issuer;
 import io.kvorum.operator.certificates.Leaf;
 import io.kvorum.operator.certificates.Pem;
 import io.kvorum.operator.desired.Defaults;
+import io.kvorum.operator.dns.ClusterDns;
 import io.kvorum.operator.inject.Injection;
 import io.kvorum.operator.webhook.Admission;
 import io.kvorum.operator.webhook.ServingKeeper;
@@ -75,7 +76,7 @@ class InjectionIT extends ApiServerFixture {
     vertx = Vertx.vertx();
     Config config = new ConfigBuilder(client.getConfiguration()).withImpersonateUsername("system:serviceaccount:" + HOME + ":kvorum-operator").build();
     operator = new KubernetesClientBuilder().withConfig(config).build();
-    objects = new KubernetesWebhook(operator, new KubernetesWebhook.Place(HOME, "kvorum-operator-webhook", NAME), Set.of());
+    objects = new KubernetesWebhook(operator, new KubernetesWebhook.Place(HOME, "kvorum-operator-webhook", NAME), Set.of(), ClusterDns.UNKNOWN);
     Admission admission = new Admission(objects, DEFAULTS);
     server =
         new WebhookServer(vertx, 0, review -> {
@@ -166,7 +167,7 @@ class InjectionIT extends ApiServerFixture {
   void aNameThatIsNoneLeadsNowhere() {
     ClusterRef there = new ClusterRef(namespace, "kv");
     assertThat(objects.cluster(there)).isPresent();
-    assertThat(new KubernetesWebhook(operator, new KubernetesWebhook.Place(HOME, "s", NAME), Set.of("elsewhere")).cluster(there)).isEmpty();
+    assertThat(new KubernetesWebhook(operator, new KubernetesWebhook.Place(HOME, "s", NAME), Set.of("elsewhere"), ClusterDns.UNKNOWN).cluster(there)).isEmpty();
     assertThat(objects.cluster(new ClusterRef("../" + namespace, "kv"))).isEmpty();
     assertThat(objects.cluster(new ClusterRef(namespace + "/kvorumclusters/kv/status?x=", "kv"))).isEmpty();
     assertThat(objects.cluster(new ClusterRef(namespace, ".."))).isEmpty();

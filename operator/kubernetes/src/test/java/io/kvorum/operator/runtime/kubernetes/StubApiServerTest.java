@@ -24,6 +24,7 @@ import io.kvorum.operator.desired.BackupJob;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.Examples;
 import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.dns.ClusterDns;
 import io.kvorum.operator.inject.Injection;
 import io.kvorum.operator.inject.Outcome;
 import io.kvorum.operator.runtime.Owners;
@@ -106,7 +107,9 @@ class StubApiServerTest {
   }
 
   private Outcome inject(String repository) {
-    var facts = new KubernetesWebhook(client, new KubernetesWebhook.Place("", "", ""), Set.of());
+    var facts =
+        new KubernetesWebhook(
+            client, new KubernetesWebhook.Place("", "", ""), Set.of(), ClusterDns.UNKNOWN);
     return Injection.decide(pod, "shop", facts, new Defaults(repository, "cluster.local"));
   }
 
