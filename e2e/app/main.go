@@ -3,6 +3,8 @@
 //	app serve PORT                 answers grpc.health.v1.Health with the pod's name, until SIGTERM and what is under way then
 //	app call etcd:///services/NAME calls it all the time, balanced by clientv3's own resolver, and writes a line of JSON each second
 //	app get|put [-at URL] KEY …    one request to the agent of this pod, or to another address
+//	app stale KEY                  a serializable read
+//	app probed PORT PROBE-PORT     answers HTTPS probes as slowly as it is told to, and records them
 //	app wait                       does nothing
 package main
 
@@ -47,14 +49,16 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	if len(args) == 0 {
-		return errors.New("serve, call, get, put or wait")
+		return errors.New("serve, call, get, put, stale, probed or wait")
 	}
 	switch {
 	case args[0] == "serve" && len(args) == 2:
 		return serve(ctx, args[1])
 	case args[0] == "call" && len(args) == 2:
 		return call(ctx, args[1])
-	case args[0] == "get" || args[0] == "put":
+	case args[0] == "probed" && len(args) == 3:
+		return probed(ctx, args[1], args[2])
+	case args[0] == "get" || args[0] == "put" || args[0] == "stale":
 		return request(ctx, args)
 	case args[0] == "wait":
 		<-ctx.Done()
@@ -114,8 +118,12 @@ func request(ctx context.Context, args []string) error {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	switch {
-	case args[0] == "get" && len(args) == 2:
-		answer, err := c.Get(ctx, args[1])
+	case args[0] != "put" && len(args) == 2:
+		var options []clientv3.OpOption
+		if args[0] == "stale" {
+			options = append(options, clientv3.WithSerializable())
+		}
+		answer, err := c.Get(ctx, args[1], options...)
 		if err != nil {
 			return err
 		}
@@ -127,7 +135,7 @@ func request(ctx context.Context, args []string) error {
 		_, err = c.Put(ctx, args[1], args[2])
 		return err
 	}
-	return errors.New("get KEY or put KEY VALUE")
+	return errors.New("get KEY, stale KEY or put KEY VALUE")
 }
 
 // failure is a call that a caller saw fail.

@@ -17,4 +17,7 @@ for l in c dl m pthread resolv rt nss_dns nss_files; do
 	set -- /"$lib"/lib$l.so.*
 	cp -L "$@" "$r/$lib/"
 done
+# The images set LANG=C.UTF-8, and their usual base has that locale.
+mkdir -p "$r/usr/lib/locale"
+cp -rL /usr/lib/locale/C.[uU][tT][fF]*8 "$r/usr/lib/locale/"
 "$HERE/image.sh" localhost/base:1 "$r" "$out" /none

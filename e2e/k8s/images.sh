@@ -1,18 +1,19 @@
 #!/usr/bin/env bash
-# images.sh [quick] [native]
+# images.sh [quick] [native] [resolvers]
 # Packs what `./mvnw -DskipTests package` has built as images/pom.xml describes, on this machine's C library. Except with native, it
 # compiles no Java and writes only to images/target and $BIN/images. It keeps archives that are newer than the distributions.
 #   store.tar, operator.tar   each with two tags: the version of pom.xml, and the next minor version (see next_version.py)
 #   etcdctl.tar, app.tar      a client and an application for pods
 # quick    saves CPU time: every JVM uses only the C1 compiler, and the operator has no AOT cache. It writes to $BIN/images/quick.
 # native   adds native.tar. It first compiles the native executable if that is missing or outdated, which needs GraalVM.
+# resolvers   adds resolvers.tar, with busybox and programs that resolve a name with glibc, musl and Go. It needs busybox-static and musl-tools.
 set -euo pipefail
 # shellcheck source=/dev/null
 . "$(dirname "$0")/env.sh"
 root=$(cd "$HERE/../.." && pwd)
 out=$BIN/images target=$root/images/target
 inputs=("$root/store/server/target/kvorum/lib" "$root/operator/target/kvorum-operator/lib")
-image_env='' java_options='' native='' options=()
+image_env='' java_options='' native='' resolvers='' options=()
 for argument in "$@"; do
 	case $argument in
 	quick)
@@ -24,7 +25,8 @@ for argument in "$@"; do
 		native=native
 		options+=(-Pnative)
 		;;
-	*) echo "images.sh: the argument $argument is unknown; usage: images.sh [quick] [native]" >&2 && exit 2 ;;
+	resolvers) resolvers=resolvers ;;
+	*) echo "images.sh: the argument $argument is unknown; usage: images.sh [quick] [native] [resolvers]" >&2 && exit 2 ;;
 	esac
 done
 for input in "${inputs[@]}"; do
@@ -65,6 +67,22 @@ pack_program() { # NAME FILE
 	"$HERE/image.sh" "localhost/$1:1" "$temporary/$1" "$out/$1.tar" "/bin/$1"
 }
 
+pack_resolvers() {
+	local programs=$temporary/resolvers/bin sources=$HERE/../apps busybox
+	if ! busybox=$(command -v busybox) || ! command -v musl-gcc >/dev/null; then
+		echo "images.sh: busybox or musl-gcc is missing; apt-get install busybox-static musl-tools" >&2
+		exit 1
+	fi
+	install -D "$busybox" "$programs/busybox"
+	# Since glibc 2.34, a static program has the DNS resolver built in, although the linker still warns.
+	gcc -static -o "$programs/resolve-glibc" "$sources/resolve.c" 2>"$out/gcc.log" || { cat "$out/gcc.log" >&2 && exit 1; }
+	musl-gcc -static -o "$programs/resolve-musl" "$sources/resolve.c"
+	CGO_ENABLED=0 go build -C "$sources" -o "$programs/resolve-go" resolve.go
+	mkdir "$programs/../etc"
+	echo 'hosts: files dns' >"$programs/../etc/nsswitch.conf"
+	"$HERE/image.sh" localhost/resolvers:1 "$temporary/resolvers" "$out/resolvers.tar" /bin/busybox
+}
+
 if [ -n "$native" ]; then
 	executable=$root/store/server/target/kvorum-native/bin/kvorum
 	if outdated "$executable" "${inputs[0]}"; then
@@ -83,4 +101,7 @@ fi
 if outdated "$out/app.tar" "$HERE/../app"; then
 	CGO_ENABLED=0 go build -C "$HERE/.." -trimpath -o "$temporary/program" ./app
 	pack_program app "$temporary/program"
+fi
+if [ -n "$resolvers" ] && outdated "$out/resolvers.tar" "$HERE"/../apps/resolve.{c,go} "$HERE/images.sh"; then
+	pack_resolvers
 fi

@@ -88,6 +88,9 @@ func (w *world) buildImages(ctx context.Context, chosen []scenario) error {
 	if slices.ContainsFunc(chosen, isNative) {
 		args = append(args, "native")
 	}
+	if slices.ContainsFunc(chosen, needsResolvers) {
+		args = append(args, "resolvers")
+	}
 	return w.scriptUntil(ctx, "images.sh", args...)
 }
 
@@ -106,6 +109,9 @@ func (w *world) up(ctx context.Context, chosen []scenario) error {
 		if name != "native" || slices.ContainsFunc(chosen, isNative) {
 			load = append(load, filepath.Join(w.images, name+".tar"))
 		}
+	}
+	if slices.ContainsFunc(chosen, needsResolvers) {
+		load = append(load, filepath.Join(w.images, "resolvers.tar"))
 	}
 	if err := w.scriptUntil(ctx, "image.sh", load...); err != nil {
 		return err

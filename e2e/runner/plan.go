@@ -247,6 +247,9 @@ func scenarioGroups(s settings) []step {
 			if g.Name == "backups" {
 				group.needs = append([]string{"s3-server"}, group.needs...)
 			}
+			if g.Name == "sidecar" {
+				group.requires = append([]requirement{musl}, group.requires...)
+			}
 			if g.Name == "azure" {
 				group.requires = append([]requirement{npm}, group.requires...)
 			}

@@ -79,7 +79,11 @@ func rotation() []turn {
 	}
 	for _, g := range groups.All() {
 		if takesTurns(g) {
-			turns = append(turns, turn{step: "operator-" + g.Name, cost: g.Time, paths: operatorFiles + `|^(e2e/operator|images|charts/kvorum-store)/`})
+			paths := operatorFiles + `|^(e2e/operator|images|charts/kvorum-store)/`
+			if g.Name == "sidecar" {
+				paths += `|^store/agent/src/main/|^e2e/app/`
+			}
+			turns = append(turns, turn{step: "operator-" + g.Name, cost: g.Time, paths: paths})
 		}
 	}
 	return turns

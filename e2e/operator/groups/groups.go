@@ -52,6 +52,9 @@ func All() []Group {
 			},
 			{{"inject-fail-open", "discovery"}},
 		}},
+		{"sidecar", 1, 300 * time.Second, [][][]string{
+			{{"install-operator", "inject-probes", "inject-dns", "inject-drain", "inject-outage"}},
+		}},
 		{"backups", 1, 360 * time.Second, [][][]string{
 			{{"install-operator", "backup"}},
 			{{"schedule"}, {"backup-damaged", "backup-s3", "connect-during-bootstrap"}},
