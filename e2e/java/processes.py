@@ -24,8 +24,9 @@ def until(what: str, condition: Callable[[], bool]) -> None:
 
 def fetch(url: str, body: bytes | None = None) -> str | None:
     """Returns the response, or None if the request fails."""
+    request = urllib.request.Request(url, body, {} if body is None else {"Content-Type": "application/json"})
     try:
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url, body, timeout=60) as response:
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60) as response:
             return str(response.read().decode())
     except (OSError, http.client.HTTPException):
         return None

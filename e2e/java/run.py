@@ -5,6 +5,7 @@ Each example must find the instances of a service, and notice when one is killed
 """
 
 import argparse
+import json
 import os
 import re
 import shutil
@@ -17,13 +18,18 @@ from functools import partial
 from pathlib import Path
 
 from member import Logins, start_member
-from processes import Child, Processes, fetch, until
+from processes import WAIT_SECONDS, Child, Processes, fetch, until
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 BUILD_SECONDS = 1200
 QUICK_JVM = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
 WEBFLUX = "<dependency><groupId>org.springframework</groupId><artifactId>spring-webflux</artifactId></dependency>"
+ACTUATOR = "<dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId></dependency>"
+SPRING_PROPERTIES = """
+management.endpoints.web.exposure.include=serviceregistry
+kvorum.registration.ports.admin-grpc=9090
+"""
 
 
 @dataclass(frozen=True)
@@ -45,6 +51,12 @@ class Setup:
         variables = {"JAVA_HOME": str(self.jdk), "MAVEN_OPTS": options, "KVORUM_EXECUTABLE": str(self.server)}
         command = ["mvn", "-B", "-q", *(f"-D{name}={value}" for name, value in properties.items()), goal]
         subprocess.run(command, cwd=project, env=os.environ | variables, check=True, timeout=BUILD_SECONDS)
+
+    def services(self, *arguments: str) -> str:
+        """Runs `kvorum services` as the user orders, and returns its output."""
+        login = self.logins.password
+        flags = [f"--endpoints={login['KVORUM_ENDPOINTS']}", f"--user={login['KVORUM_USER']}:{login['KVORUM_PASSWORD']}", "--command-timeout=60s"]
+        return subprocess.check_output([self.server, "services", *arguments, *flags], text=True, timeout=WAIT_SECONDS)
 
     def java(self, *arguments: str | Path) -> list[str | Path]:
         return [self.jdk / "bin/java", *QUICK_JVM, *arguments]
@@ -87,6 +99,7 @@ class WebPair:
         def start(port: int, variables: dict[str, str]) -> Child:
             return processes.start(str(port), setup.java(f"-D{port_property}={port}", "-jar", jar), variables)
 
+        self.start = start
         self.observer = start(self.first, setup.logins.certificate)
         self.victim = start(self.second, setup.logins.password)
         self.await_instances(self.first, self.second)
@@ -117,7 +130,9 @@ def spring(boot: str, cloud: str, setup: Setup, processes: Processes) -> None:
     project = copy_example("spring", processes)
     shutil.copy(HERE / "SpringProbe.java", project / "src/main/java/example")
     pom = project / "pom.xml"
-    pom.write_text(pom.read_text().replace("\n  </dependencies>", WEBFLUX + "\n  </dependencies>"))
+    pom.write_text(pom.read_text().replace("\n  </dependencies>", WEBFLUX + ACTUATOR + "\n  </dependencies>"))
+    with (project / "src/main/resources/application.properties").open("a") as properties:
+        properties.write(SPRING_PROPERTIES)
     setup.build(project, "package", {"spring-boot": boot, "spring-cloud": cloud})
     pair = WebPair(setup, processes, "server.port", project / "target/spring-example-1.jar")
 
@@ -129,7 +144,69 @@ def spring(boot: str, cloud: str, setup: Setup, processes: Processes) -> None:
     until("a change publishes a heartbeat", lambda: pair.get("heartbeats") not in (None, heartbeats))
     pair.get("readiness/ACCEPTING_TRAFFIC")
     pair.await_instances(pair.first, pair.second)
+    drain_by_actuator(pair, setup)
     pair.kill_second()
+    drain_the_entry_of_an_agent(pair, setup, processes)
+
+
+def actuator_status(port: int, status: str | None = None) -> str | None:
+    """Sets the status if one is given, and returns the status that the application then reports."""
+    url = f"http://127.0.0.1:{port}/actuator/serviceregistry"
+    if status is not None:
+        assert fetch(url, json.dumps({"status": status}).encode()) is not None, f"the Actuator refused the status {status}"
+    return fetch(url)
+
+
+def drain_by_actuator(pair: WebPair, setup: Setup) -> None:
+    name = f"127.0.0.1-{pair.second}"
+
+    def stored() -> tuple[str, str | None, str | None]:
+        (instance,) = (one for one in json.loads(setup.services("orders", "-w", "json"))["instances"] if one["instance"] == name)
+        return instance["status"], instance["drain_reason"], instance["metadata"].get("port.admin-grpc")
+
+    assert actuator_status(pair.second) == "UP"
+    assert actuator_status(pair.second, "OUT_OF_SERVICE") == "OUT_OF_SERVICE"
+    assert stored() == ("drained", "Spring status OUT_OF_SERVICE", "9090")
+    pair.await_instances(pair.first)
+
+    pair.victim.process.terminate()
+    pair.victim.process.wait(WAIT_SECONDS)
+    assert stored() == ("drained", "Spring status OUT_OF_SERVICE", None)
+    pair.victim = pair.start(pair.second, setup.logins.password)
+    until("the restarted application is still drained", lambda: stored() == ("drained", "Spring status OUT_OF_SERVICE", "9090"))
+    assert actuator_status(pair.second) == "OUT_OF_SERVICE"
+
+    fetch(f"http://127.0.0.1:{pair.second}/readiness/REFUSING_TRAFFIC")
+    assert actuator_status(pair.second, "UP") == "OUT_OF_SERVICE", "UP has registered an application that is not ready"
+    fetch(f"http://127.0.0.1:{pair.second}/readiness/ACCEPTING_TRAFFIC")
+    pair.await_instances(pair.first, pair.second)
+
+    setup.services("drain", "orders", name)
+    until("the Actuator reports the command's drain", lambda: actuator_status(pair.second) == "OUT_OF_SERVICE")
+    assert actuator_status(pair.second, "UP") == "UP"
+    assert stored() == ("serving", None, "9090")
+
+
+def drain_the_entry_of_an_agent(pair: WebPair, setup: Setup, processes: Processes) -> None:
+    """The application has no credentials and does not register itself, as in an injected pod."""
+    port, local, login = processes.port(), f"http://127.0.0.1:{processes.port()}", setup.logins.password
+    flags = {
+        "endpoints": login["KVORUM_ENDPOINTS"],
+        "user": f"{login['KVORUM_USER']}:{login['KVORUM_PASSWORD']}",
+        "listen-client-urls": local,
+        "register": "orders",
+        "register-name": "pod-0",
+        "register-address": f"127.0.0.1:{port}",
+        "control-socket": processes.directory / "agent.sock",
+    }
+    processes.start("agent", [setup.server, "agent", *(f"--{name}={value}" for name, value in flags.items())], {})
+    pair.start(port, {"KVORUM_ENDPOINTS": local, "KVORUM_REGISTRATION_ENABLED": "false", "KVORUM_REGISTRATION_INSTANCEID": "pod-0"})
+    pair.await_instances(pair.first, port)
+    until("the Actuator reports the agent's entry", lambda: actuator_status(port) == "UP")
+    assert actuator_status(port, "DOWN") == "OUT_OF_SERVICE"
+    pair.await_instances(pair.first)
+    assert actuator_status(port, "UP") == "UP"
+    pair.await_instances(pair.first, port)
 
 
 def quarkus(setup: Setup, processes: Processes) -> None:

@@ -1,16 +1,19 @@
 package io.kvorum.spring;
 
 import io.kvorum.discovery.StoreOptions;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.cloud.client.ConditionalOnDiscoveryEnabled;
 import org.springframework.cloud.client.ConditionalOnReactiveDiscoveryEnabled;
+import org.springframework.cloud.client.serviceregistry.Registration;
 import org.springframework.cloud.commons.util.InetUtils;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.Environment;
 
 /**
  * Sets up discovery and registration from the {@link KvorumProperties}. A bean of the type {@link
@@ -19,7 +22,8 @@ import org.springframework.context.annotation.Configuration;
 @AutoConfiguration(
     beforeName = {
       "org.springframework.cloud.client.CommonsClientAutoConfiguration",
-      "org.springframework.cloud.client.ReactiveCommonsClientAutoConfiguration"
+      "org.springframework.cloud.client.ReactiveCommonsClientAutoConfiguration",
+      "org.springframework.cloud.client.serviceregistry.ServiceRegistryAutoConfiguration"
     })
 @ConditionalOnDiscoveryEnabled
 @ConditionalOnProperty(name = "kvorum.enabled", matchIfMissing = true)
@@ -50,6 +54,14 @@ public class KvorumAutoConfiguration {
     return new KvorumServiceRegistry(options, properties.prefix(), properties.registration().ttl());
   }
 
+  /** The Actuator's endpoint needs exactly one, so an application's own replaces it. */
+  @Bean
+  @ConditionalOnMissingBean(Registration.class)
+  KvorumRegistration kvorumRegistration(
+      KvorumProperties properties, Environment environment, InetUtils network) {
+    return new KvorumRegistration(properties.registration(), environment, network);
+  }
+
   @Bean
   @ConditionalOnProperty(
       name = {
@@ -61,8 +73,14 @@ public class KvorumAutoConfiguration {
       ApplicationContext context,
       KvorumServiceRegistry registry,
       KvorumProperties properties,
+      ObjectProvider<KvorumRegistration> bean,
       InetUtils network) {
-    return new KvorumAutoRegistration(context, registry, properties, network);
+    KvorumRegistration registration =
+        bean.getIfAvailable(
+            () ->
+                new KvorumRegistration(
+                    properties.registration(), context.getEnvironment(), network));
+    return new KvorumAutoRegistration(context, registry, properties, registration);
   }
 
   /** Loaded only in applications that have WebFlux. */

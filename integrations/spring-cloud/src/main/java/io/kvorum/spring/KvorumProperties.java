@@ -41,7 +41,8 @@ public record KvorumProperties(
     @DefaultValue Instance registration) {
 
   /**
-   * The properties under {@code kvorum.registration}.
+   * The properties under {@code kvorum.registration}. {@link KvorumRegistration} also reads the
+   * named ports {@code kvorum.registration.ports.NAME}.
    *
    * @param service the name of the service; default: {@code spring.application.name}
    * @param instanceId the name of the instance; default: {@code HOST-PORT}
