@@ -132,6 +132,58 @@ test('kvorum up with mTLS and authentication', { timeout: 400_000 }, async (t) =
     assert.ok(await get(Buffer.from('shop/\xff', 'latin1')));
   });
 
+  await t.test('an instance is drained, reweighted and restored with the rights of the store user', async () => {
+    const entry = '{"Op":0,"Addr":"10.0.0.2:80","Metadata":{"weight":"2"}}';
+    const row = page.getByRole('row', { name: /^web-1 / });
+    await call('auth/role/grant', { name: 'shop', perm: { permType: 'READ', key: base64('services/'), range_end: base64('services0') } });
+    await call('lease/grant', { ID: 254, TTL: 900 });
+    await put('shop/apps/web/web-1', entry, 254);
+    await go('/services');
+    await press('Drain orders-1');
+    await says(dialog, 'Its registrant does not know of drains');
+    await press('Drain anyway');
+    await says(dialog, 'permission denied');
+    assert.ok(await get('services/orders/orders-1'));
+    await press('Cancel');
+
+    await go('/services?prefix=shop/apps/');
+    await press('Drain web-1');
+    await dialog.getByLabel('Reason').fill('<b>disk</b>');
+    await press('Drain anyway');
+    await row.filter({ hasText: /10\.0\.0\.2:80.*Drained\s*<b>disk<\/b>/s }).waitFor();
+    await says(page, '1 service with 1 instance, 1 drained');
+    assert.equal(await get('shop/apps/web/web-1'), undefined);
+    await press('Weight web-1');
+    await dialog.getByLabel('Weight').fill('7');
+    await press('Save');
+    await row.filter({ hasText: 'weight=7' }).waitFor();
+    await press('Restore web-1');
+    await press('Restore');
+    await row.filter({ hasText: 'Serving' }).waitFor();
+    const restored = await get('shop/apps/web/web-1');
+    assert.deepEqual([restored.value, restored.lease], [base64(entry.replace('"2"', '"7"')), '254']);
+    await press('Weight web-1');
+    await dialog.getByLabel('Weight').fill('');
+    await press('Save');
+    await row.filter({ hasText: 'weight=2' }).waitFor();
+    assert.equal(await get('shop/apps/web/web-1#kvorum-override'), undefined);
+    await call('lease/revoke', { ID: 254 });
+    await call('auth/role/revoke', { role: 'shop', key: base64('services/'), range_end: base64('services0') });
+  });
+
+  await t.test('the next page of services begins after a whole instance', async () => {
+    const puts = Array.from({ length: 499 }, (_, index) => ({ request_put: { key: base64(`shop/many/a/${1000 + index}`), value: base64('{"Addr":"10.0.0.3:80"}') } }));
+    for (let first = 0; first < puts.length; first += 100) {
+      await call('kv/txn', { success: puts.slice(first, first + 100) });
+    }
+    await put('shop/many/b/last#kvorum-drained', 'kvorum-drained {"Addr":"10.0.0.4:80"}');
+    await put('shop/many/b/last#kvorum-override', 'kvorum-override {"drained":true,"reason":"split"}');
+    await go('/services?prefix=shop/many/');
+    await says(page, '1 service with 499 instances on this page');
+    await page.getByRole('link', { name: 'Next services' }).click();
+    await page.getByRole('row', { name: /^last 10\.0\.0\.4:80.*Drained split/ }).waitFor();
+  });
+
   await t.test('a store user sees only its own sizes and load', async () => {
     await go('/usage');
     await says(page, 'The sizes cover only the keys that your store user may read.');

@@ -55,6 +55,10 @@ export function reports() {
     quotas: () => ({ items: [{ prefix: text('/registry/events/'), maxBytes: 8 * MIB, maxKeys: 0, size: size(9000, 8 * MIB) }] }),
     diff: () => ({ equal: false, lines: ['@@ -1,1 +1,1 @@', '-EUR', '+CHF'] }),
     leases: () => ({ total: 1, next: null, items: [{ id: '694d9a3c51f2e07b', ttl: 7, grantedTtl: 10, keyCount: 5, keys: [text(HTML)] }] }),
-    services: () => ({ more: false, items: [{ key: text('services/a/b'), service: HTML, name: HTML, address: HTML, metadata: { [HTML]: HTML }, lease: null }] }),
+    services: () => ({
+      more: false,
+      last: null,
+      items: [{ key: text('services/a/b'), service: HTML, name: HTML, address: HTML, metadata: { [HTML]: HTML }, lease: null, status: 'drained', drainReason: HTML, weightOverride: 5, obeysOverrides: false }],
+    }),
   };
 }

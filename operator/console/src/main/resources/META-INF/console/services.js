@@ -1,6 +1,7 @@
 import { html, nothing } from './lit-html/lit-html.js';
 import { foreign, head, notice, search, sign, table } from './parts.js';
 import { base64url, bytesOf, typed } from './bytes.js';
+import { actions, status } from './instance.js';
 import { Query } from './query.js';
 import { address, resource } from './route.js';
 import { plural } from './words.js';
@@ -10,11 +11,13 @@ const EVERY = 3000;
 
 /** The services that are registered below a prefix, each with its instances. */
 export class ServicesPage {
+  #app;
   #route;
   #prefix;
   #query;
 
   constructor(app, route) {
+    this.#app = app;
     this.#route = route;
     this.#prefix = (route.prefix || PREFIX).replace(/\/?$/, '/');
     this.#query = new Query(app, `${resource(route)}/services`, { prefix: base64url(typed(this.#prefix)), after: route.after }, { every: EVERY });
@@ -39,17 +42,18 @@ export class ServicesPage {
 
   view() {
     const { items, more } = this.#query.data ?? {};
-    const valid = items?.filter((instance) => instance.address !== null);
+    const valid = items?.filter((instance) => ['serving', 'drained'].includes(instance.status));
+    const drained = valid?.filter((instance) => instance.status === 'drained').length;
     const part = more || this.#route.after ? ' on this page' : '';
     return html`${head(this.#route)}
       <div class="controls">
-        <p class="sum">${valid ? html`<strong>${plural(new Set(valid.map(({ service }) => service)).size, 'service')}</strong> with ${plural(valid.length, 'instance')}${part}` : nothing}</p>
+        <p class="sum">${valid ? html`<strong>${plural(new Set(valid.map(({ service }) => service)).size, 'service')}</strong> with ${plural(valid.length, 'instance')}${part}${drained ? `, ${drained} drained` : ''}` : nothing}</p>
         ${search('Prefix', this.#prefix, PREFIX, (prefix) => (location.hash = this.#at('services', { prefix })))}
       </div>
       ${this.#query.view((found) => this.#services(found))}`;
   }
 
-  #services({ items, more }) {
+  #services({ items, more, last }) {
     const { prefix, after } = this.#route;
     if (!items.length && !after) {
       return notice('rest', 'No service is registered', html`No key begins with ${foreign(this.#prefix)}. Register an instance with <code>kvorum agent --register</code>.`);
@@ -57,7 +61,7 @@ export class ServicesPage {
     return html`${[...Map.groupBy(items, ({ service }) => service)].map(([service, instances]) => this.#service(service || this.#prefix, instances))}
       <nav class="turn" aria-label="More services">
         ${after ? html`<a href=${this.#at('services', { prefix })}>First services</a>` : nothing}
-        ${more ? html`<a href=${this.#at('services', { prefix, after: base64url(bytesOf(items.at(-1).key)) })}>Next services</a>` : nothing}
+        ${more ? html`<a href=${this.#at('services', { prefix, after: base64url(bytesOf(last)) })}>Next services</a>` : nothing}
       </nav>`;
   }
 
@@ -65,13 +69,21 @@ export class ServicesPage {
     const link = ({ key, name }) => html`<a href=${this.#at('keys', { prefix: this.#prefix, key: base64url(bytesOf(key)) })}>${foreign(name || '(no name)')}</a>`;
     const invalid = html`<span class="warn">${sign('warn')}Not a registration, so clients ignore it</span>`;
     const endless = html`<span class="warn">${sign('warn')}None, so it never expires</span>`;
+    const where = ({ status: state, address: at }) => (state === 'invalid' ? invalid : html`<span class="key">${foreign(at ?? '')}</span>`);
+    const chips = ({ metadata, weightOverride }) =>
+      html`${Object.entries(metadata).map(([name, value]) => html`<span class="chip">${foreign(name)}=${foreign(value)}</span> `)}${weightOverride === null ? nothing : html`<span class="muted">(weight set to ${weightOverride})</span>`}`;
+    const lease = ({ lease: id, status: state, address: at }) =>
+      id ? html`<a class="key" href=${this.#at('leases', { id })}>${id}</a>` : at !== null || state === 'invalid' ? endless : nothing;
+    const change = (instance) => actions(this.#app, resource(this.#route), instance, () => this.#query.refresh());
     return html`<section class="service"><h2>${foreign(service)}</h2>${table(
       `Instances of ${service}`,
       [
         { title: 'Instance', cell: link },
-        { title: 'Address', cell: (instance) => (instance.address === null ? invalid : html`<span class="key">${foreign(instance.address)}</span>`) },
-        { title: 'Metadata', cell: ({ metadata }) => Object.entries(metadata).map(([name, value]) => html`<span class="chip">${foreign(name)}=${foreign(value)}</span> `) },
-        { title: 'Lease', cell: ({ lease }) => (lease ? html`<a class="key" href=${this.#at('leases', { id: lease })}>${lease}</a>` : endless) },
+        { title: 'Address', cell: where },
+        { title: 'Metadata', cell: chips },
+        { title: 'Lease', cell: lease },
+        { title: 'Status', cell: status },
+        ...(this.#app.account?.may.edit ? [{ title: 'Actions', cell: change }] : []),
       ],
       instances,
     )}</section>`;

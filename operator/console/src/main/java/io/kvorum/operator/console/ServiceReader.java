@@ -2,9 +2,11 @@ package io.kvorum.operator.console;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.client.ServiceEntry;
-import io.kvorum.protocol.etcdserverpb.RangeResponse;
+import io.kvorum.client.registration.InstancePage;
+import io.kvorum.client.registration.InstanceState;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
@@ -12,42 +14,64 @@ import java.util.Optional;
 final class ServiceReader {
   private static final int PAGE = 500;
 
-  /** A page of instances, in the order of their keys. */
-  record Instances(boolean more, List<Instance> items) {}
+  /**
+   * A page of instances, in the order of their keys.
+   *
+   * @param last the key after which the next page begins, or null on the last page
+   */
+  record Instances(boolean more, List<Instance> items, Responses.Bytes last) {}
 
-  /** The address is null if the value is not a registration, so that clients ignore the key. */
+  /**
+   * One instance.
+   *
+   * @param address null if the instance has no entry, or if its value is not a registration
+   * @param status serving, drained, absent or invalid
+   * @param drainReason null unless a drain is stored
+   * @param weightOverride null unless the weight was changed
+   */
   record Instance(
       Responses.Bytes key,
       String service,
       String name,
       String address,
       Map<String, String> metadata,
-      String lease) {}
+      String lease,
+      String status,
+      String drainReason,
+      Integer weightOverride,
+      boolean obeysOverrides) {}
 
   private ServiceReader() {}
 
   static Instances page(StoreSession store, ByteString prefix, ByteString after) {
-    RangeResponse found =
-        new KeyReader(store)
-            .range(KeyReader.pageRequest(prefix, after, PAGE), StoreSession.RESPONSE_BYTES);
+    InstancePage page =
+        InstancePage.of(
+            new KeyReader(store)
+                .range(KeyReader.pageRequest(prefix, after, PAGE), StoreSession.RESPONSE_BYTES));
     return new Instances(
-        found.getMore(), found.getKvsList().stream().map(pair -> instance(prefix, pair)).toList());
+        page.last().isPresent(),
+        page.instances().stream().map(state -> instance(prefix, state)).toList(),
+        page.last().map(KeyValues::bytes).orElse(null));
   }
 
-  private static Instance instance(ByteString prefix, KeyValue pair) {
-    String path = pair.getKey().substring(prefix.size()).toStringUtf8();
+  private static Instance instance(ByteString prefix, InstanceState state) {
+    ByteString key = state.key();
+    String path = key.substring(Math.min(prefix.size(), key.size())).toStringUtf8();
     int slash = path.lastIndexOf('/');
+    Optional<KeyValue> pair = state.pair();
     // A Secret's metadata can repeat its data in an annotation.
-    Optional<ServiceEntry> entry =
-        KubernetesValues.isSecret(pair)
-            ? Optional.empty()
-            : ServiceEntry.parse(pair.getValue().toStringUtf8());
+    boolean secret = pair.filter(KubernetesValues::isSecret).isPresent();
+    Optional<ServiceEntry> entry = state.entry().filter(valid -> !secret);
     return new Instance(
-        KeyValues.bytes(pair.getKey()),
+        KeyValues.bytes(key),
         path.substring(0, Math.max(0, slash)),
         path.substring(slash + 1),
         entry.map(ServiceEntry::address).orElse(null),
         entry.isPresent() ? entry.get().metadata() : Map.of(),
-        KeyValues.lease(pair));
+        pair.map(KeyValues::lease).orElse(null),
+        (secret ? InstanceState.Status.INVALID : state.status()).name().toLowerCase(Locale.ROOT),
+        state.isDrainRequested() ? state.drainReason() : null,
+        state.weightOverride().isPresent() ? (Integer) state.weightOverride().getAsInt() : null,
+        state.obeysOverrides());
   }
 }

@@ -7,6 +7,8 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Calls;
+import io.kvorum.client.registration.BlockingCalls;
+import io.kvorum.client.registration.InstanceAdmin;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.kvorum.protocol.etcdserverpb.AlarmRequest;
 import io.kvorum.protocol.etcdserverpb.AlarmResponse;
@@ -20,11 +22,12 @@ import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.protocol.etcdserverpb.TxnResponse;
 import java.net.HttpURLConnection;
+import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/** Changes keys and disarms alarms for a caller who is already authorized. */
+/** Changes keys and instances, and disarms alarms for a caller who is already authorized. */
 final class StoreChanges {
   private static final Logger LOG = Logger.getLogger(StoreChanges.class.getName());
   private static final int LOGGED_KEY_BYTES = 256;
@@ -75,6 +78,63 @@ final class StoreChanges {
         revision,
         RequestOp.newBuilder().setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key)),
         "deleted");
+  }
+
+  /**
+   * Drains, restores or reweights a service instance.
+   *
+   * @param body has {@code key} in base64url and {@code action}: {@code drain} with {@code reason}
+   *     and {@code force}, {@code restore}, {@code weight} with {@code weight}, or {@code
+   *     reset-weight}
+   */
+  Changed override(JsonNode body) {
+    ByteString key = key(body);
+    String action = body.path("action").asText();
+    InstanceAdmin admin =
+        new InstanceAdmin(new SessionCalls(), InstanceAdmin.RETENTION, new SecureRandom());
+    int weight = body.path("weight").isInt() ? body.path("weight").intValue() : 0;
+    InstanceAdmin.Result result;
+    try {
+      result =
+          switch (action) {
+            case "drain" ->
+                admin.drain(key, body.path("reason").asText(""), body.path("force").booleanValue());
+            case "restore" -> admin.restore(key);
+            case "weight" -> admin.setWeight(key, weight);
+            case "reset-weight" -> admin.resetWeight(key);
+            default ->
+                throw ConsoleException.badRequest(
+                    "\"action\" must be drain, restore, weight or reset-weight");
+          };
+    } catch (IllegalArgumentException wrong) {
+      throw ConsoleException.badRequest(wrong.getMessage());
+    }
+    if (result.refusal().isPresent()) {
+      throw new ConsoleException(
+          HttpURLConnection.HTTP_CONFLICT,
+          "the instance was not changed, because " + result.refusal().get().text());
+    }
+    String name = TextFormat.escapeBytes(KeyValues.truncate(key, LOGGED_KEY_BYTES));
+    log(
+        "changed the instance \""
+            + name
+            + "\" ("
+            + action
+            + (action.equals("weight") ? " " + weight : "")
+            + ")");
+    return new Changed(Long.toString(result.state().revision()));
+  }
+
+  private final class SessionCalls implements BlockingCalls {
+    @Override
+    public <Q, A> A read(MethodDescriptor<Q, A> method, Q request) {
+      return store.read(method, request);
+    }
+
+    @Override
+    public <Q, A> A write(MethodDescriptor<Q, A> method, Q request) {
+      return send(method, request);
+    }
   }
 
   /** Disarms one alarm. The body has {@code alarm}, and the {@code member}'s hexadecimal id. */

@@ -44,6 +44,7 @@ final class StoreRoutes {
         "login", (caller, request) -> Json.text(gate.logIn(caller, request)),
         "put", this::put,
         "delete", this::delete,
+        "instance", this::override,
         "disarm", this::disarm);
   }
 
@@ -80,6 +81,14 @@ final class StoreRoutes {
             caller,
             request,
             store -> new StoreChanges(store, caller, request.cluster()).delete(request.json())));
+  }
+
+  private String override(Caller caller, ApiRequest request) {
+    return Json.text(
+        gate.edit(
+            caller,
+            request,
+            store -> new StoreChanges(store, caller, request.cluster()).override(request.json())));
   }
 
   private String disarm(Caller caller, ApiRequest request) {
