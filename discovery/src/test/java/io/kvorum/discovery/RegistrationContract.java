@@ -388,6 +388,21 @@ abstract class RegistrationContract {
   }
 
   @Test
+  void aConsumerThatKeepsExpiredInstancesDropsOneThatLeavesLater() throws Exception {
+    Subject subject = registered(SHORT_TTL);
+    try (ServiceDirectory consumer =
+        ServiceDirectory.open(
+            "services/" + service, options(List.of(member.url), service), Duration.ofHours(1))) {
+      consumer.await(Duration.ofMinutes(1));
+      proxy.cut();
+      Await.until("the expired instance is kept", () -> consumer.keptInstances() == 1);
+      subject.leave(false);
+      proxy.heal();
+      Await.until("the instance is dropped", () -> consumer.instances().isEmpty());
+    }
+  }
+
+  @Test
   void becomingUnreadyAfterTheLeaseWasLostStillCausesAnEventOnTheKey() throws Exception {
     Subject subject = registered(LONG_TTL);
     proxy.cut();
