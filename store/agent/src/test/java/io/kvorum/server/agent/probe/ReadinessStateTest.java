@@ -22,11 +22,11 @@ class ReadinessStateTest {
             Duration.ofSeconds(1)));
   }
 
-  private static ProbeResult result(char symbol) {
+  private static ProbeResult result(String symbol) {
     return switch (symbol) {
-      case '+' -> new ProbeResult.Success();
-      case '?' -> new ProbeResult.Inconclusive("truncated");
-      default -> new ProbeResult.Failure("no", symbol == 'x');
+      case "+" -> new ProbeResult.Success();
+      case "?" -> new ProbeResult.Inconclusive("truncated");
+      default -> new ProbeResult.Failure("no", symbol.equals("x"));
     };
   }
 
@@ -34,7 +34,7 @@ class ReadinessStateTest {
   private static String schedule(ReadinessSettings settings, String results) {
     ReadinessState state = new ReadinessState(settings);
     List<String> runs = new ArrayList<>();
-    for (char symbol : results.toCharArray()) {
+    for (String symbol : results.split("")) {
       String run =
           (state.hasStarted() ? "r" : "s") + Duration.ofNanos(state.dueNanos()).toSeconds();
       state.record(result(symbol), state.dueNanos());
@@ -55,7 +55,7 @@ class ReadinessStateTest {
     ReadinessState state =
         new ReadinessState(new ReadinessSettings(Optional.empty(), probe(0, 1), up, down));
     StringBuilder readiness = new StringBuilder();
-    for (char symbol : results.toCharArray()) {
+    for (String symbol : results.split("")) {
       state.record(result(symbol), state.dueNanos());
       readiness.append(state.isReady() ? 1 : 0);
     }
@@ -82,7 +82,7 @@ class ReadinessStateTest {
     ReadinessState state =
         new ReadinessState(new ReadinessSettings(probe(0, 1), Optional.empty(), 1, 1));
     assertThat(state.isReady()).isFalse();
-    state.record(result('+'), 0);
+    state.record(result("+"), 0);
     assertThat(state.isReady()).isTrue();
     assertThat(state.next()).isEmpty();
   }
