@@ -162,6 +162,8 @@ class ConnectionFlagsTest {
             case "put" -> List.of("k", "v");
             case "get", "del", "watch", "quota delete" -> List.of("k");
             case "quota set" -> List.of("k", "--max-keys=1");
+            case "services drain", "services restore" -> List.of("web", "a");
+            case "services weight" -> List.of("web", "a", "2");
             case "backup" -> List.of("--destination=" + temp);
             case "mirror" -> List.of("--destination=" + destination.endpoint());
             default -> List.<String>of();
