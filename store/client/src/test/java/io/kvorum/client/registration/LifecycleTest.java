@@ -285,8 +285,8 @@ class LifecycleTest {
                 .ifPresent(pair -> world.cluster.revoke(pair.getLease(), false));
         case 3 -> delete(world.random.nextBoolean() ? KEYS.entry() : KEYS.drained());
         case 4 -> {
-          long foreign = 1 + world.random.nextInt(1_000);
-          world.cluster.grant(foreign, 3 + 10 * world.random.nextInt(2));
+          long foreign = 1L + world.random.nextInt(1_000);
+          world.cluster.grant(foreign, 3 + 10L * world.random.nextInt(2));
           put(ByteString.copyFromUtf8("foreign"), foreign);
         }
         case 5 -> world.breakWatches();
