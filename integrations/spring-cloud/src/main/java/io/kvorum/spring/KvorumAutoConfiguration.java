@@ -27,7 +27,7 @@ import org.springframework.core.env.Environment;
     })
 @ConditionalOnDiscoveryEnabled
 @ConditionalOnProperty(name = "kvorum.enabled", matchIfMissing = true)
-@EnableConfigurationProperties(KvorumProperties.class)
+@EnableConfigurationProperties({KvorumProperties.class, KvorumDiscoveryProperties.class})
 public class KvorumAutoConfiguration {
   KvorumAutoConfiguration() {}
 
@@ -44,9 +44,16 @@ public class KvorumAutoConfiguration {
 
   @Bean
   KvorumDiscoveryClient kvorumDiscoveryClient(
-      StoreOptions options, KvorumProperties properties, HeartbeatPublisher heartbeats) {
+      StoreOptions options,
+      KvorumProperties properties,
+      KvorumDiscoveryProperties discovery,
+      HeartbeatPublisher heartbeats) {
     return new KvorumDiscoveryClient(
-        options, properties.prefix(), properties.timeout(), heartbeats::publish);
+        options,
+        properties.prefix(),
+        properties.timeout(),
+        discovery.keepExpired(),
+        heartbeats::publish);
   }
 
   @Bean

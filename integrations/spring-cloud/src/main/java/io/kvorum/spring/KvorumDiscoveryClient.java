@@ -21,6 +21,7 @@ public final class KvorumDiscoveryClient implements DiscoveryClient, AutoCloseab
   private final StoreOptions options;
   private final String prefix;
   private final Duration timeout;
+  private final Duration keepExpired;
   private final Runnable onChange;
   private final Map<String, ServiceDirectory> watches = new LinkedHashMap<>(16, 0.75f, true);
   private boolean closed;
@@ -28,10 +29,16 @@ public final class KvorumDiscoveryClient implements DiscoveryClient, AutoCloseab
   /**
    * Calls {@code onChange}, which must not block, when the list of all services may have changed.
    */
-  KvorumDiscoveryClient(StoreOptions options, String prefix, Duration timeout, Runnable onChange) {
+  KvorumDiscoveryClient(
+      StoreOptions options,
+      String prefix,
+      Duration timeout,
+      Duration keepExpired,
+      Runnable onChange) {
     this.options = options;
     this.prefix = prefix;
     this.timeout = timeout;
+    this.keepExpired = keepExpired;
     this.onChange = onChange;
   }
 
@@ -88,7 +95,7 @@ public final class KvorumDiscoveryClient implements DiscoveryClient, AutoCloseab
       if (watches.size() == WATCHES_MAX) {
         watches.remove(watches.keySet().iterator().next()).close();
       }
-      directory = ServiceDirectory.open(path, options);
+      directory = ServiceDirectory.open(path, options, keepExpired);
       if (path.equals(prefix)) {
         directory.listen(instances -> onChange.run());
       }
