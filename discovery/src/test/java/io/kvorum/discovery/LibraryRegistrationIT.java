@@ -3,7 +3,6 @@ package io.kvorum.discovery;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.protocol.mvccpb.KeyValue;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
@@ -102,21 +101,6 @@ class LibraryRegistrationIT extends RegistrationContract {
       assertThat(put.trouble()).isEmpty();
       assertThatThrownBy(() -> put.drain(""))
           .hasMessage(key + " is not the entry of a service instance");
-    }
-  }
-
-  @Test
-  void theEntrySurvivesAMemberThatFallsSilent() throws Exception {
-    try (FaultyProxy second = new FaultyProxy(memberUrl())) {
-      second.cut();
-      Subject subject = registered(12, proxy.url(), second.url());
-      KeyValue entry = pair(key).orElseThrow();
-      awaitRenewals(1);
-      second.heal();
-      proxy.freeze();
-      awaitRenewals(3);
-      assertThat(pair(key)).contains(entry);
-      subject.leave(true);
     }
   }
 }

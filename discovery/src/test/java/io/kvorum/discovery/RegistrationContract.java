@@ -606,4 +606,19 @@ abstract class RegistrationContract {
     subject.leave(true);
     assertThat(keysOfService()).isEmpty();
   }
+
+  @Test
+  void theEntrySurvivesAMemberThatFallsSilent() throws Exception {
+    try (FaultyProxy second = new FaultyProxy(memberUrl())) {
+      second.cut();
+      Subject subject = registered(12, proxy.url(), second.url());
+      KeyValue entry = pair(key).orElseThrow();
+      awaitRenewals(1);
+      second.heal();
+      proxy.freeze();
+      awaitRenewals(3);
+      assertThat(pair(key)).contains(entry);
+      subject.leave(true);
+    }
+  }
 }

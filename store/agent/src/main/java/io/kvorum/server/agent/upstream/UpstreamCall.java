@@ -284,6 +284,10 @@ final class UpstreamCall<Q, R> extends ClientCall<Q, R> {
         () -> {
           cancelled = true;
           if (attempt != null) {
+            // The registration gives this cause when a keep-alive gets no response. Pings would find the silent member only after the lease has expired.
+            if (cause != null && Status.fromThrowable(cause).getCode() == Status.Code.DEADLINE_EXCEEDED) {
+              members.failed(attempt.member, Status.fromThrowable(cause));
+            }
             attempt.call.cancel(message, cause);
           } else {
             end(Status.CANCELLED.withDescription(message).withCause(cause), new Metadata());
