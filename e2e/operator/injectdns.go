@@ -89,13 +89,13 @@ func injectDNS(w *world) error {
 	}
 	return inTurn(
 		func() error {
-			return w.apply(resolverPod("client", withDNS+"}", firstLookup(service)) + "---" + resolverPod("plain", "", ""))
+			return w.apply(resolverPod("client", withDNS+"}", firstLookup(slowName)) + "---" + resolverPod("plain", "", ""))
 		},
 		func() error { _, err := w.readyPod(registry, "client"); return err },
 		func() error { _, err := w.readyPod(registry, "plain"); return err },
-		func() error { return w.firstLookupFound("client", serviceAddress) },
+		func() error { return w.firstLookupFound("client", s.address) },
 		func() error { return w.keepsResolverSettings("client", "plain") },
-		func() error { return w.resolvesSoon("client", slowName, s.address) },
+		func() error { return w.resolves("client", slowName, s.address) },
 		func() error { return w.resolves("client", service, serviceAddress) },
 		func() error { return w.resolves("client", "missing.services.kvorum.local", "unknown") },
 		func() error { return w.resolves("client", "missing.registry.svc.cluster.local.", "unknown") },

@@ -158,10 +158,10 @@ final class Agent implements AutoCloseable {
     own.start(services, List.of(), null);
     discovery = Discovery.open(settings.discovery(), upstream.channel(), loops, timer, random);
     metrics.add(discovery);
-    ports = AgentPorts.open(local, loops, name, new AgentPorts.Content(services, access, check, outbound, inbound, health, metrics));
     if (dns != null) {
       dns.watch(own.channel());
     }
+    ports = AgentPorts.open(local, loops, name, new AgentPorts.Content(services, access, check, outbound, inbound, health, metrics));
     discovery.start();
   }
 

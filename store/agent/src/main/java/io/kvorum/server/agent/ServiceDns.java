@@ -10,6 +10,7 @@ import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
@@ -21,7 +22,9 @@ import java.util.random.RandomGenerator;
  */
 final class ServiceDns implements MetricSource, AutoCloseable {
   private static final Log LOG = Log.of(ServiceDns.class);
+  private static final Duration FIRST_READ_WAIT = Duration.ofSeconds(10);
 
+  private final boolean forwards;
   private final WatchedServices services;
   private final DnsServer server;
 
@@ -36,6 +39,7 @@ final class ServiceDns implements MetricSource, AutoCloseable {
       ScheduledExecutorService timer,
       RandomGenerator random)
       throws IOException {
+    forwards = !settings.dns().forward().isEmpty();
     services = new WatchedServices(settings.services(), saved, timer, random);
     try {
       server = DnsServer.open(settings.dns(), services);
@@ -55,9 +59,21 @@ final class ServiceDns implements MetricSource, AutoCloseable {
         settings.dns().forward().stream().map(DnsSettings::text).toList());
   }
 
-  /** Starts to watch the services through the agent's own API, which uses the local copy. */
+  /**
+   * Starts to watch the services through the agent's own API, which uses the local copy.
+   *
+   * <p>A program starts when the agent's health check passes, and many programs resolve a name only
+   * once. So an agent that is the system's resolver waits for the services, but not for an outage.
+   */
   void watch(Channel local) {
     services.start(local);
+    if (forwards) {
+      try {
+        services.awaitKnown(FIRST_READ_WAIT);
+      } catch (InterruptedException stopped) {
+        Thread.currentThread().interrupt();
+      }
+    }
   }
 
   /** Stops watching. The server keeps serving the last records. */

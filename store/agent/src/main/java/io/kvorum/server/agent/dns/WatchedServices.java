@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -75,6 +76,7 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
   private final LongAdder passedOver = new LongAdder();
   private final LongAdder resyncs = new LongAdder();
   private final AtomicBoolean closed = new AtomicBoolean();
+  private final CountDownLatch listed = new CountDownLatch(1);
   private Optional<Changes> changes = Optional.empty();
   private volatile boolean watching;
   private volatile int keptInstances;
@@ -122,6 +124,17 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
           changes.get().followed.start(services.serial());
           changes.get().saveLater();
         });
+  }
+
+  /** Waits until the table has been restored or read for the first time, or the time is over. */
+  public void awaitKnown(Duration limit) throws InterruptedException {
+    if (!services.isKnown() && !listed.await(limit.toNanos(), TimeUnit.NANOSECONDS)) {
+      LOG.warn(
+          "starting without the registered services; DNS answers SERVFAIL for them until the"
+              + " cluster responds",
+          "waited-seconds",
+          limit.toSeconds());
+    }
   }
 
   /** Applies what the watch reports to the table. */
@@ -216,6 +229,7 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
         services.replace(listing.get());
         listing = Optional.empty();
         resyncs.increment();
+        listed.countDown();
       }
       services.reached(revision);
       endGrace();
