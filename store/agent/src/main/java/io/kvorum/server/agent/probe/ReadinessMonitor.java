@@ -2,6 +2,7 @@ package io.kvorum.server.agent.probe;
 
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.logging.Log;
+import java.io.IOException;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -13,6 +14,8 @@ public final class ReadinessMonitor implements AutoCloseable {
 
   /** Between two successes, each reason for a failure is logged once, up to this many reasons. */
   private static final int LOGGED_REASONS_MAX = 8;
+
+  private static final long PORT_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** Is called on the monitor's thread, and must not block. */
   public interface Listener {
@@ -64,11 +67,35 @@ public final class ReadinessMonitor implements AutoCloseable {
     long origin = nanoTime.getAsLong();
     try {
       while (state.next().isPresent()) {
+        watchPortUntil(origin + state.dueNanos());
         TimeUnit.NANOSECONDS.sleep(state.dueNanos() - (nanoTime.getAsLong() - origin));
         probe(state.next().orElseThrow(), nanoTime.getAsLong() - origin);
       }
     } catch (InterruptedException closed) {
       Thread.currentThread().interrupt();
+    }
+  }
+
+  /**
+   * The kubelet sees a container exit, and does not wait for its probes to fail. The agent sees the
+   * probed port close instead, if that port is in its own network namespace.
+   */
+  private void watchPortUntil(long deadlineNanos) throws InterruptedException {
+    if (!state.isReady()) {
+      return;
+    }
+    int port = state.next().orElseThrow().target().port();
+    try {
+      while (state.isReady() && deadlineNanos - nanoTime.getAsLong() > PORT_CHECK_NANOS) {
+        state.recordPort(ListeningPorts.isOpen(port));
+        if (state.isReady()) {
+          TimeUnit.NANOSECONDS.sleep(PORT_CHECK_NANOS);
+        } else {
+          listener.notReady("port " + port + " has closed, so the application has exited");
+        }
+      }
+    } catch (IOException unreadable) {
+      LOG.debug("cannot list the open ports", "error", unreadable.toString());
     }
   }
 

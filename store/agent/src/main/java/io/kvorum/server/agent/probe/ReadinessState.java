@@ -11,6 +11,8 @@ import java.util.Optional;
  *   <li>The startup probe runs until it has succeeded once. Only then does the readiness probe run.
  *   <li>Readiness changes after as many equal results in a row as the threshold says. An
  *       inconclusive probe neither counts nor interrupts such a run.
+ *   <li>An application has exited if its open port is closed at two checks in a row. It is then not
+ *       ready, regardless of the threshold.
  *   <li>The kubelet runs the startup probe again after a container has restarted, which the agent
  *       cannot see. It assumes a restart if the application is not ready and has closed its port.
  * </ol>
@@ -23,6 +25,8 @@ final class ReadinessState {
   /** Whether a readiness probe has connected since the startup probe passed. */
   private boolean reached;
 
+  private boolean portWasOpen;
+  private int closedChecks;
   private long successes;
   private long failures;
   private long dueNanos;
@@ -52,6 +56,17 @@ final class ReadinessState {
     return Math.max(dueNanos, next().orElseThrow().initialDelay().toNanos());
   }
 
+  /** Records whether the probed port of a ready application is open. */
+  void recordPort(boolean open) {
+    portWasOpen |= open;
+    closedChecks = open || !portWasOpen ? 0 : closedChecks + 1;
+    if (closedChecks == 2) {
+      ready = false;
+      successes = 0;
+      portWasOpen = false;
+    }
+  }
+
   /** Records the result of the {@link #next} probe, which began at the given time. */
   void record(ProbeResult result, long beganNanos) {
     dueNanos = beganNanos + next().orElseThrow().period().toNanos();
@@ -64,6 +79,7 @@ final class ReadinessState {
       case ProbeResult.Success() -> {
         reached = true;
         failures = 0;
+        closedChecks = 0;
         ready |= ++successes >= settings.successThreshold();
       }
       case ProbeResult.Failure failure when started -> {

@@ -6,11 +6,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.logging.LogCapture;
 import io.kvorum.server.runtime.Await;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 class ReadinessMonitorTest {
   private final List<String> heard = new CopyOnWriteArrayList<>();
@@ -31,6 +38,39 @@ class ReadinessMonitorTest {
           heard.add("-");
         }
       };
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  @Tag("integration")
+  void anApplicationThatExitsIsNotReadyLongBeforeItsNextProbe() throws Exception {
+    AtomicInteger clockReads = new AtomicInteger();
+    LongSupplier clock =
+        () -> {
+          clockReads.addAndGet(heard.size());
+          return System.nanoTime();
+        };
+    ServerSocket application = new ServerSocket(0, 10, InetAddress.getLoopbackAddress());
+    int port = application.getLocalPort();
+    ProbeSettings probe =
+        new ProbeSettings(
+            new ProbeTarget(ProbeTarget.Protocol.TCP, "127.0.0.1", port, ""),
+            ProbeHeaders.parse("--readiness-header", List.of()),
+            Duration.ZERO,
+            Duration.ofHours(1),
+            Duration.ofSeconds(20));
+    ReadinessSettings settings = new ReadinessSettings(Optional.empty(), Optional.of(probe), 1, 3);
+    try (EventLoops loops = EventLoops.single("monitor-test");
+        ReadinessMonitor monitor =
+            new ReadinessMonitor(settings, "127.0.0.1", loops, clock, listener)) {
+      try (application) {
+        monitor.start();
+        Await.until("the monitor has seen the open port", () -> clockReads.get() >= 2);
+      }
+      Await.until("the exit is noticed", () -> heard.size() == 2);
+    }
+    assertThat(heard)
+        .containsExactly("ready", "port " + port + " has closed, so the application has exited");
+  }
 
   @Test
   void theFirstFailureOfEachReasonIsLoggedWithoutTheHeaders() throws Exception {

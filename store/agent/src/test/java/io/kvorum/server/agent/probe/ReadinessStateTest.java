@@ -12,6 +12,21 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** A result is + for a success, - for a failure, x for a closed port, and ? for no result. */
 class ReadinessStateTest {
+  @Test
+  void onlyAPortThatWasOpenAndStaysClosedMeansAnExit() {
+    ReadinessState state =
+        new ReadinessState(new ReadinessSettings(Optional.empty(), probe(0, 10), 1, 3));
+    state.record(new ProbeResult.Success(), 0);
+    for (boolean open : new boolean[] {false, false, false, true, false, true, false}) {
+      state.recordPort(open);
+      assertThat(state.isReady()).isTrue();
+    }
+    state.recordPort(false);
+    assertThat(state.isReady()).isFalse();
+    state.record(new ProbeResult.Success(), 1);
+    assertThat(state.isReady()).isTrue();
+  }
+
   private static Optional<ProbeSettings> probe(int initialDelaySeconds, int periodSeconds) {
     return Optional.of(
         new ProbeSettings(
