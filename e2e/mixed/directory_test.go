@@ -120,13 +120,28 @@ func TestThePreviousReleaseOpensAGuardedDirectory(t *testing.T) {
 	if *previous == "" {
 		t.Skip("needs -previous")
 	}
-	c := newCluster(t, 1)
-	c.Extra = []string{"--wal-dir", filepath.Join(c.Dir, "wal")}
-	m := storeKey(t, c, *previous)
-	for _, program := range []string{*server, *previous} {
+	// The manual asks for a newer leader while the first member is rolled back, so the other two keep running.
+	c := newCluster(t, 3)
+	m := c.Members[0]
+	separateWAL := []string{"--wal-dir", filepath.Join(c.Dir, "wal")}
+	for _, program := range []string{*previous, *server} {
+		c.StopAll()
+		c.Extra = nil
+		start(t, c, program, c.Members[1:]...)
+		c.Extra = separateWAL
 		serve(t, c, program, m)
+		must(t, c.AwaitAllHealthy(t.Context(), local.StartLimit))
+		if program == *previous {
+			etcdctl(t, m, "put", "key", "value")
+		}
+	}
+	guarded := func() {
 		hasKey(t, m)
 		must(t, m.Stop(limit))
 		refused(t, c, etcd(), m, stoppedByGuard)
 	}
+	guarded()
+	must(t, c.Members[1].AwaitHealthy(limit))
+	serve(t, c, *previous, m)
+	guarded()
 }
