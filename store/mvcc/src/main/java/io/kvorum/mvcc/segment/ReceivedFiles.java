@@ -16,6 +16,9 @@ import java.util.function.Predicate;
  * The parts of a snapshot that have arrived and are not installed yet. They outlive an attempt and
  * the process. They are deleted when an offer does not name them, after an install, and when the
  * member's own checkpoint reaches the snapshot's index. Thread-safe.
+ *
+ * <p>A member may still be applying entries of its own log while a snapshot arrives. A received
+ * segment that its checkpoint has overtaken is reduced to its rows, so that it is not stored twice.
  */
 final class ReceivedFiles {
   private final SegmentFiles files;
@@ -30,6 +33,15 @@ final class ReceivedFiles {
   private List<Segment> prepared = List.of();
   private long snapshotIndex;
   private boolean spliceRefused;
+
+  /** Whether the last attempt could use a stream of which records were skipped. */
+  private boolean splices;
+
+  /** The revision of the store's checkpoint, as far as this class has heard of it. */
+  private long ownRevision;
+
+  /** A running attempt continues the checkpoint that it began with, and needs all segments. */
+  private int attempts;
 
   ReceivedFiles(SegmentFiles files) {
     this.files = files;
@@ -63,17 +75,62 @@ final class ReceivedFiles {
     return names;
   }
 
+  /** Announces an attempt. This must come before it pins the store's checkpoint. */
+  synchronized void enter() {
+    attempts++;
+  }
+
+  /** Ends an attempt. */
+  synchronized void leave() {
+    attempts--;
+    if (attempts == 0) {
+      reduceOvertaken();
+    }
+  }
+
   /**
    * Begins an attempt, and deletes what it cannot use.
    *
    * @param offered the contents of the offered streams
    * @param splices whether the attempt can use a stream of which records were skipped
+   * @param pinnedRevision the revision of the checkpoint that the attempt has pinned
    * @return the contents that need not be sent again
    */
-  synchronized Set<String> begin(Set<String> offered, boolean splices) {
+  synchronized Set<String> begin(Set<String> offered, boolean splices, long pinnedRevision) {
+    this.splices = splices;
+    ownRevision = pinnedRevision;
     prepare(List.of());
     deleteIf(one -> !offered.contains(one.content()) || (!splices && !one.isWhole()));
+    if (attempts == 1) {
+      reduceOvertaken();
+    }
     return Set.copyOf(receipts.keySet());
+  }
+
+  private void reduceOvertaken() {
+    if (!splices || spliceRefused) {
+      return;
+    }
+    for (Receipt receipt : List.copyOf(receipts.values())) {
+      Segment segment = segments.get(receipt.content());
+      if (segment != null && segment.table().main(segment.table().count() - 1) <= ownRevision) {
+        reduceToRows(receipt, segment);
+      }
+    }
+  }
+
+  private void reduceToRows(Receipt receipt, Segment segment) {
+    Receipt reduced = new Receipt(receipt.content(), receipt.snapshotIndex(), Optional.empty());
+    try {
+      StreamRows rows =
+          receipt.isWhole() ? StreamRows.of(segment) : receipt.readRows(files.directory());
+      reduced.write(files.directory(), rows.bytes());
+      receipts.put(receipt.content(), reduced);
+      segments.remove(receipt.content()).release();
+    } catch (IOException e) {
+      // The next attempt asks for the stream again, and keeps only its rows.
+      deleteIf(receipt::equals);
+    }
   }
 
   /** Notes the index of the snapshot that the current attempt receives. */
@@ -134,10 +191,13 @@ final class ReceivedFiles {
     return prepared;
   }
 
-  /** Deletes everything if the store's checkpoint at this index makes the snapshot useless. */
-  synchronized void checkpointed(long index) {
+  /** Deletes what a new checkpoint of the store makes useless. */
+  synchronized void checkpointed(long index, long revision) {
+    ownRevision = revision;
     if (index >= snapshotIndex) {
       clear();
+    } else if (attempts == 0) {
+      reduceOvertaken();
     }
   }
 

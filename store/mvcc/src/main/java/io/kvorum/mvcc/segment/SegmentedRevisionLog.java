@@ -328,7 +328,7 @@ public final class SegmentedRevisionLog implements RevisionLog {
     }
     await(durable);
     manifest = facts;
-    received.checkpointed(facts.index());
+    received.checkpointed(facts.index(), facts.revision());
     rewriter.merge();
   }
 
@@ -374,6 +374,7 @@ public final class SegmentedRevisionLog implements RevisionLog {
 
   @Override
   public IncomingSnapshot receive(List<SnapshotFiles.Entry> offered) {
+    received.enter();
     IncomingSnapshot incoming = new SnapshotReception(new SnapshotReception.Store(files, received, space, durableThread, work), checkpointer.pin(), offered);
     // What earlier attempts left in vain must be deleted before this one measures the free space.
     CompletableFuture.runAsync(() -> {}, fileThread).join();

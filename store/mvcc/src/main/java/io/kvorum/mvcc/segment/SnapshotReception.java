@@ -76,7 +76,7 @@ final class SnapshotReception implements IncomingSnapshot {
     }
     Set<String> contents = new HashSet<>();
     offered.forEach(entry -> contents.add(contentOf(entry)));
-    Set<String> present = new HashSet<>(received.begin(contents, splices));
+    Set<String> present = new HashSet<>(received.begin(contents, splices, ownRevision()));
     present.addAll(ownByContent.keySet());
     this.wanted = offered.stream().filter(entry -> !present.contains(contentOf(entry))).toList();
   }
@@ -251,6 +251,7 @@ final class SnapshotReception implements IncomingSnapshot {
       // The next attempt asks for that stream again.
     } finally {
       own.release();
+      received.leave();
     }
   }
 }

@@ -25,12 +25,14 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -195,6 +197,49 @@ class IncomingSnapshotTest {
     restart();
     apply(follower, 250, 420, 420);
 
+    assertThat(catchUp()).containsExactly(snapshot.entries().getFirst().name());
+  }
+
+  enum Moment {
+    DURING_THE_ATTEMPT,
+    AFTER_THE_ATTEMPT,
+    AFTER_A_RESTART
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void receivedSegmentsThatTheMemberHasAppliedItselfAreDeletedAndNotSentAgain(Moment applies)
+      throws Exception {
+    List<Path> own = files(".side");
+    try (IncomingSnapshot incoming = receive()) {
+      Transfers.send(snapshot, incoming, Long.MAX_VALUE);
+      incoming.finish(Files.createTempDirectory(directory, "abandoned"));
+    }
+    List<Path> received = new ArrayList<>(files(".side"));
+    received.removeAll(own);
+    assertThat(received).hasSize(4);
+
+    if (applies == Moment.AFTER_A_RESTART) {
+      restart();
+      apply(follower, 250, 420, 420);
+    }
+    try (IncomingSnapshot incoming = receive()) {
+      if (applies == Moment.DURING_THE_ATTEMPT) {
+        apply(follower, 250, 420, 420);
+        // This attempt still continues the checkpoint at 250, so it needs all of them.
+        assertThat(received).allMatch(Files::exists);
+      }
+      assertThat(incoming.wanted()).hasSize(1);
+    }
+    if (applies == Moment.AFTER_THE_ATTEMPT) {
+      apply(follower, 250, 420, 420);
+    }
+
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
+    while (received.stream().filter(Files::exists).count() > 2) {
+      assertThat(System.nanoTime()).as("two segments are deleted in time").isLessThan(deadline);
+      Thread.sleep(5);
+    }
     assertThat(catchUp()).containsExactly(snapshot.entries().getFirst().name());
   }
 
