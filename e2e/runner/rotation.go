@@ -48,7 +48,7 @@ func rotation() []turn {
 		of("space", 190, `^e2e/space/`, storageFiles, `/propose/`),
 		of("migration", 40, `^e2e/migration/`, convertFiles),
 		of("console", 125, `^(e2e|operator)/console/`),
-		of("java-operator-processes", 150, `^operator/(core|engine|local)/`, libraryFiles),
+		of("java-operator-processes", 420, `^operator/(core|engine|local)/`, libraryFiles),
 		of("differential-1", 25, `^e2e/differential/`, coreFiles, storageFiles),
 		of("commands", 25, `^e2e/clients/|^store/tools/src/main/`),
 		of("standby", 70, `^e2e/mixed/`, standbyFiles),
