@@ -187,6 +187,20 @@ class RestartDuringOutageTest {
   }
 
   @Test
+  void aSavedCopyThatCannotBeUnpackedIsKeptAndTriedAgain() throws Exception {
+    saveOneInstance();
+    try (LogCapture log = new LogCapture(LocalCopy.class);
+        TestAgent agent = agent("--dial-timeout=8s")) {
+      // The agent cannot create its first directory, as on a full volume.
+      Files.createFile(temp.resolve("agent/copy-1"));
+      log.awaitOne("copy-1");
+      assertThat(temp.resolve("agent/saved-copy")).exists();
+      AgentCopyTest.awaitState(agent, "cut_off");
+      assertThat(read(agent).getCount()).isEqualTo(1);
+    }
+  }
+
+  @Test
   void aReachableClusterIsAskedAndNotTheSavedCopy() throws Exception {
     saveOneInstance();
     try (var member = cluster.start(temp.resolve("m"))) {

@@ -197,6 +197,19 @@ class ServicesCommandTest {
   }
 
   @Test
+  void anAddressThatConsumersSkipIsPointedOut() throws Exception {
+    put("services/web/bare", ENTRY.replace("10.0.0.1:80", "10.0.0.1"), 0);
+    put("services/web/url", ENTRY.replace("10.0.0.1:80", "http://10.0.0.1:80"), 0);
+    put("services/web/v6", ENTRY.replace("10.0.0.1:80", "[fd00::1]:80"), 0);
+    String skipped = " - - some consumers skip an address that is not HOST:PORT; no lease";
+    assertThat(rows("services web"))
+        .containsExactly(
+            "web bare serving 10.0.0.1" + skipped,
+            "web url serving http://10.0.0.1:80" + skipped,
+            "web v6 serving [fd00::1]:80 - - no lease");
+  }
+
+  @Test
   void aHundredThousandInstancesAreListedOnceEachAlthoughPagesEndBetweenTheirKeys()
       throws Exception {
     TxnRequest.Builder batch = TxnRequest.newBuilder();

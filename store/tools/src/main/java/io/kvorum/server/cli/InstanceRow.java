@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Presents an instance whose key is PREFIX, SERVICE, a slash and its name. */
@@ -18,6 +19,7 @@ record InstanceRow(ByteString service, ByteString name, InstanceState state) {
       List.of("SERVICE", "INSTANCE", "STATUS", "ADDRESS", "WEIGHT", "METADATA", "NOTE");
 
   private static final String NONE = "-";
+  private static final Pattern HOST_AND_PORT = Pattern.compile("([^:/]+|\\[.+]):[0-9]{1,5}");
 
   static InstanceRow of(ByteString prefix, InstanceState state) {
     ByteString path = state.key().substring(Math.min(prefix.size(), state.key().size()));
@@ -66,6 +68,9 @@ record InstanceRow(ByteString service, ByteString name, InstanceState state) {
       notes.add("its registrant ignores the drain");
     }
     state.weightOverride().ifPresent(weight -> notes.add("weight set to " + weight));
+    if (state.entry().isPresent() && !HOST_AND_PORT.matcher(address()).matches()) {
+      notes.add("some consumers skip an address that is not HOST:PORT");
+    }
     if (state.entry().isPresent() && lease() == 0) {
       notes.add("no lease");
     }

@@ -65,9 +65,10 @@ final class CopyContent implements AutoCloseable {
    */
   static CopyContent of(Path directory, Base base, LocalCopy.Settings settings) throws IOException {
     Files.createDirectory(directory, OWNER_ALONE);
-    MvccStore store = VersionedStore.open(directory, new MvccOptions(0, false, FailPoint.NONE));
+    MvccStore store = null;
     boolean filled = false;
     try {
+      store = VersionedStore.open(directory, new MvccOptions(0, false, FailPoint.NONE));
       WriteTxn txn = store.begin();
       try {
         base.pairs().forEach(txn::copy);
@@ -81,7 +82,9 @@ final class CopyContent implements AutoCloseable {
       return new CopyContent(directory, store, settings, HeapCost.indexed(base));
     } finally {
       if (!filled) {
-        store.close();
+        if (store != null) {
+          store.close();
+        }
         delete(directory);
       }
     }

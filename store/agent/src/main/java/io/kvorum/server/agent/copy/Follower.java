@@ -39,6 +39,7 @@ final class Follower implements Following.Listener {
   static final long TOO_LARGE_SECONDS = 300;
   private static final Log LOG = Log.of(LocalCopy.class);
   private static final int HEARTBEATS_MAX = 5;
+  private static final long RESUME_RETRY_SECONDS = 5;
   private static final Status REPLACED = Status.UNAVAILABLE.withDescription("kvorum agent: the cluster was restored or replaced; read the keys again");
 
   /** Those who hear of the copy; called on the follower's thread. */
@@ -82,6 +83,7 @@ final class Follower implements Following.Listener {
   private final Attempts attempts;
   private boolean needsBase = true;
   private boolean mayResume = true;
+  private long resumeAt;
   private BaseReader reading;
   private Following following;
   private Status refused;
@@ -115,6 +117,7 @@ final class Follower implements Following.Listener {
     this.counters = counters;
     this.heartbeat = new Heartbeat(channel, spans);
     this.fresh = new Freshness(nanoClock.getAsLong());
+    this.resumeAt = nanoClock.getAsLong();
   }
 
   void start() {
@@ -149,7 +152,7 @@ final class Follower implements Following.Listener {
   }
 
   private void resume() {
-    if (mayResume) {
+    if (mayResume && nanoClock.getAsLong() - resumeAt >= 0) {
       mayResume = false;
       saved.flatMap(SavedCopy::load).ifPresent(this::resume);
     }
@@ -164,16 +167,19 @@ final class Follower implements Following.Listener {
     }
     try {
       contents.become(loaded.base());
-      contentHistory = position.historyId();
-      // Without a history id, nothing would show that the cluster was restored in the meantime.
-      needsBase = position.historyId().isEmpty();
-      fresh.resumed(nanoClock.getAsLong() - position.age().toNanos());
-      counters.heard = loaded.base().header();
-      audience.replaced(position.revision());
-      LOG.warn("cannot reach the cluster, serving stale reads from the saved copy", "revision", position.revision(), "keys", loaded.base().pairs().size(), "age-seconds", position.age().toSeconds());
     } catch (IOException | RuntimeException e) {
-      contentFailed(e);
+      LOG.warn("cannot unpack the saved copy, retrying; check the free space of --data-dir", "reason", e.toString(), "retry-seconds", RESUME_RETRY_SECONDS);
+      mayResume = true;
+      resumeAt = nanoClock.getAsLong() + Duration.ofSeconds(RESUME_RETRY_SECONDS).toNanos();
+      return;
     }
+    contentHistory = position.historyId();
+    // Without a history id, nothing would show that the cluster was restored in the meantime.
+    needsBase = position.historyId().isEmpty();
+    fresh.resumed(nanoClock.getAsLong() - position.age().toNanos());
+    counters.heard = loaded.base().header();
+    audience.replaced(position.revision());
+    LOG.warn("cannot reach the cluster, serving stale reads from the saved copy", "revision", position.revision(), "keys", loaded.base().pairs().size(), "age-seconds", position.age().toSeconds());
   }
 
   private void ask() {
