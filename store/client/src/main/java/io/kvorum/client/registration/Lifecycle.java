@@ -39,7 +39,9 @@ import java.util.random.RandomGenerator;
  *   <li>A full store could not take the entry back. So an instance that is only not ready checks
  *       for that first, and then keeps the entry for one more TTL.
  *   <li>It revokes the lease, which never removes another registrant's entry.
- *   <li>It deletes an entry that has lost its lease by an edit, but still names this instance.
+ *   <li>It deletes an entry that has lost its lease by an edit, but still names this instance. If
+ *       it withdraws before it has registered, it deletes such an entry under any lease, because a
+ *       killed process has left that.
  *   <li>If the lease had expired and the key is free, it puts a tombstone under a new lease and
  *       revokes that. Consumers that keep expired instances then drop this one.
  * </ol>
@@ -166,7 +168,7 @@ final class Lifecycle {
     }
     withdrawn = true;
     note(reason, 1, "");
-    if (reason == Reason.DEREGISTERED && !hasRegistered) {
+    if (mayHavePredecessor() && (reason == Reason.DEREGISTERED || !leftovers().isEmpty())) {
       // The entry of an earlier process may have expired, and consumers may still keep it.
       mayHaveLeftovers = true;
       owesTombstone = true;
@@ -174,6 +176,15 @@ final class Lifecycle {
     tracker.unwatch();
     tracker.requestRead();
     changeGoal();
+  }
+
+  /** Whether an entry under another lease is probably that of an earlier process. */
+  private boolean mayHavePredecessor() {
+    return withdrawn && service && !hasRegistered;
+  }
+
+  private List<RequestOp> leftovers() {
+    return mayHavePredecessor() ? placement().leftoversOfAnyProcess() : placement().leftovers();
   }
 
   private void changeGoal() {
@@ -402,8 +413,8 @@ final class Lifecycle {
 
   private void cleanUp() {
     boolean readable = access != Access.WRITE_ONLY;
-    if (readable && !placement().leftovers().isEmpty()) {
-      commit(Reason.REMOVAL_FAILED, placement().leftovers(), () -> {});
+    if (readable && !leftovers().isEmpty()) {
+      commit(Reason.REMOVAL_FAILED, leftovers(), () -> {});
     } else if (!readable
         || !service
         || !owesTombstone
@@ -543,6 +554,7 @@ final class Lifecycle {
     }
     Optional<Lease> carrying = lease.filter(it -> it.used);
     if (carrying.isPresent() && placement.isStored(carrying.get().id)) {
+      hasRegistered = true;
       carrying.get().confirmed = true;
       carrying.get().stored = Optional.of(placement.wantedValue());
     }
@@ -552,7 +564,6 @@ final class Lifecycle {
         InstanceState.isOccupied(entry)
             && carrying.filter(it -> it.id == entry.getLease()).isPresent();
     if (visible) {
-      hasRegistered = true;
       owesTombstone = false;
       if (!wasVisible) {
         note(Reason.REGISTERED, 1, "");

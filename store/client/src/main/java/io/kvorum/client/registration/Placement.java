@@ -7,6 +7,7 @@ import io.kvorum.protocol.mvccpb.KeyValue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Compares an instance's keys with what its registrant wants to store.
@@ -53,8 +54,17 @@ record Placement(InstanceKeys keys, InstanceState state, ByteString value, Lease
 
   /** Returns the deletions of what is left of the instance after its lease has been revoked. */
   List<RequestOp> leftovers() {
+    return deletions(this::isOurs);
+  }
+
+  /** Returns the deletions of all entries that name this instance, whatever their lease. */
+  List<RequestOp> leftoversOfAnyProcess() {
+    return deletions(pair -> InstanceState.isOccupied(pair) && namesInstance(pair));
+  }
+
+  private List<RequestOp> deletions(Predicate<KeyValue> wanted) {
     return List.of(state.entryPair(), state.drainedPair()).stream()
-        .filter(this::isOurs)
+        .filter(wanted)
         .map(pair -> InstanceKeys.delete(pair.getKey()))
         .toList();
   }
@@ -81,9 +91,10 @@ record Placement(InstanceKeys keys, InstanceState state, ByteString value, Lease
     if (!InstanceState.isOccupied(pair)) {
       return false;
     }
-    if (pair.getLease() != 0) {
-      return ids.isOwn(pair.getLease());
-    }
+    return pair.getLease() == 0 ? namesInstance(pair) : ids.isOwn(pair.getLease());
+  }
+
+  private boolean namesInstance(KeyValue pair) {
     ByteString theirs = EntryValues.reveal(pair.getValue());
     return theirs.equals(value)
         || (address(value).isPresent() && address(value).equals(address(theirs)));

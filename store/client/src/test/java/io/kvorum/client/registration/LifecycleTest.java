@@ -73,6 +73,27 @@ class LifecycleTest {
   }
 
   @Test
+  void aProcessThatNeverRegisteredRemovesTheEntryThatAKilledOneHasLeftAtItsAddress() {
+    for (Reason reason : List.of(Reason.DEREGISTERED, Reason.STOPPED)) {
+      for (String address : List.of("10.0.0.1:80", "10.0.0.2:80")) {
+        world = new Simulation(1);
+        world.cluster.grant(77, 600);
+        put(ByteString.copyFromUtf8(new ServiceEntry(address, Map.of()).toJson()), 77);
+        Simulation.Node node = world.new Node(VALUE);
+        node.lifecycle.refresh();
+        world.runFor(SECOND);
+        assertThat(stored()).isPresent();
+        node.lifecycle.withdraw(reason);
+        world.runFor(SECOND);
+        assertThat(node.lifecycle.snapshot().finished()).isTrue();
+        assertThat(stored().isEmpty())
+            .as("%s with an entry for %s", reason, address)
+            .isEqualTo(address.equals("10.0.0.1:80"));
+      }
+    }
+  }
+
+  @Test
   void theSteadyStateIsThreeRenewalsPerTtlAndNothingElse() {
     Simulation.Node node = registered(VALUE);
     world.calls = 0;
