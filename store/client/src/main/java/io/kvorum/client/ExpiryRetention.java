@@ -314,6 +314,14 @@ final class ExpiryRetention<V> {
     return service != null && service.missing.containsKey(key);
   }
 
+  /** Returns for how much longer the key's instance is kept at most, or nothing if it is not. */
+  Optional<Duration> keptFor(String key, long nowNanos) {
+    return Optional.ofNullable(services.get(serviceOf(key)))
+        .map(service -> service.missing.get(key))
+        .filter(one -> one.state == State.KEPT)
+        .map(one -> Duration.ofNanos(keepNanos - (nowNanos - one.sinceNanos)));
+  }
+
   /** Returns the number of kept instances. */
   int kept() {
     return kept;

@@ -292,4 +292,9 @@ public final class FollowedInstances<V> implements Followed.Listener {
   public boolean isDeleted(String key) {
     return retention.isPresent() && retention.get().isMissing(key);
   }
+
+  /** Returns for how much longer a deleted key's instance is kept at most, if it is kept. */
+  public Optional<Duration> keptFor(String key) {
+    return retention.flatMap(present -> present.keptFor(key, System.nanoTime()));
+  }
 }

@@ -11,6 +11,9 @@ import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
 import io.kvorum.client.ServiceEntry;
+import io.kvorum.protocol.etcdserverpb.LeaseGrantRequest;
+import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
+import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.server.agent.copy.CopyRig;
@@ -147,6 +150,50 @@ class RestartDuringOutageTest {
         assertThat(read(agent).getCount()).isEqualTo(1);
         assertThat(headers.get().get(STALE)).isNull();
       }
+    }
+  }
+
+  /** Runs an agent until it keeps the only instance of a service, whose lease has expired. */
+  private void saveKeptInstance(String period) throws Exception {
+    try (var member = cluster.start(temp.resolve("m"));
+        LogCapture log = new LogCapture(WatchedServices.class);
+        TestAgent agent = agent("--dns-keep-expired=" + period)) {
+      register(member.channel(), 2);
+      awaitSeen(agent, "10.0.0.2");
+      CopyRig.delete(member.channel(), "services/web/2");
+      PutRequest.Builder put =
+          PutRequest.newBuilder()
+              .setKey(copyFromUtf8("services/web/1"))
+              .setValue(copyFromUtf8(new ServiceEntry("10.0.0.1:80", Map.of()).toJson()));
+      LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setTTL(3).build();
+      put.setLease(LeaseGrpc.newBlockingStub(member.channel()).leaseGrant(grant).getID());
+      CopyRig.kv(member.channel()).put(put.build());
+      log.awaitOne("DNS keeps serving them");
+    }
+  }
+
+  @Test
+  void keptInstancesAreServedUntilTheClusterResponds() throws Exception {
+    saveKeptInstance("1h");
+    for (int restart = 0; restart < 2; restart++) {
+      try (TestAgent agent = agent("--dns-keep-expired=1h")) {
+        assertThat(addresses(agent.dns(), "web")).containsExactly("10.0.0.1");
+      }
+    }
+    try (TestAgent agent = agent("--dns-keep-expired=0s")) {
+      assertThat(addresses(agent.dns(), "web")).isEmpty();
+    }
+    try (TestAgent agent = agent("--dns-keep-expired=1h");
+        var _ = cluster.start(temp.resolve("m"))) {
+      awaitSeen(agent);
+    }
+  }
+
+  @Test
+  void aRestartDoesNotProlongTheRetentionOfKeptInstances() throws Exception {
+    saveKeptInstance("4s");
+    try (TestAgent agent = agent("--dns-keep-expired=1h")) {
+      await(() -> addresses(agent.dns(), "web").isEmpty());
     }
   }
 

@@ -124,7 +124,7 @@ final class Responder {
     int bytesMax =
         tcp ? TCP_BYTES_MAX : Math.clamp(accepted, DATAGRAM_BYTES_MIN, DATAGRAM_BYTES_MAX);
     ResponseWriter.Response response =
-        ResponseWriter.write(query, answer, bytesMax, forwarder.isPresent(), random);
+        ResponseWriter.write(query, answer, bytesMax, tcp, forwarder.isPresent(), random);
     meter.answered(
         query.question().map(Question::type).orElse(0), answer.code(), response.truncated());
     return response.bytes();

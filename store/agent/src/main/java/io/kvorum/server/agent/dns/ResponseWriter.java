@@ -55,15 +55,22 @@ final class ResponseWriter {
    * Encodes the first records that fit, so that a client always gets the same ones. It then
    * shuffles them, so that clients which take the first record spread their load.
    *
+   * @param tcp whether the response goes over TCP, where it is never marked as truncated: the
+   *     client has no better transport to try, and nginx rejects such a response
    * @param recursive whether the agent forwards queries
    */
   static Response write(
-      Message query, Answer answer, int bytesMax, boolean recursive, RandomGenerator random) {
+      Message query,
+      Answer answer,
+      int bytesMax,
+      boolean tcp,
+      boolean recursive,
+      RandomGenerator random) {
     ResponseWriter ordered = new ResponseWriter(query, answer, bytesMax);
     boolean truncated =
         ordered.answers < answer.answers().size() || ordered.authority < answer.authority().size();
     ResponseWriter chosen = ordered.answers > 1 ? ordered.shuffled(bytesMax, random) : ordered;
-    return new Response(chosen.message(truncated, recursive), truncated);
+    return new Response(chosen.message(truncated && !tcp, recursive), truncated);
   }
 
   /** Keeps the order if another one does not fit: a pointer reaches only the first 16 KiB. */

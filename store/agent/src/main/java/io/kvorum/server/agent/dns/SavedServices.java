@@ -3,26 +3,29 @@ package io.kvorum.server.agent.dns;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.kvorum.client.Followed;
+import io.kvorum.client.FollowedInstances;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import io.kvorum.server.agent.saved.Position;
 import io.kvorum.server.agent.saved.SavedState;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
+import java.util.Optional;
 
 /**
  * Saves the entries that a watch reports, and passes them on. It runs in the watch's
  * synchronization context.
  *
- * <p>It saves only what the cluster has. An expired instance that DNS keeps is not saved, because a
- * restarted agent would serve it without a time limit.
+ * <p>An expired instance that DNS keeps is saved as a {@link KeptEntry}, so that a restarted agent
+ * serves it for no longer than this one would.
  */
 final class SavedServices implements Followed.Listener {
   private final SavedState state;
   private final ServiceMap services;
-  private final Predicate<String> isDeleted;
-  private final Followed.Listener next;
+  private final FollowedInstances<ServiceInstance> next;
   private boolean listing;
 
   /** Whether the table has come from the cluster, and not from the file. */
@@ -31,11 +34,9 @@ final class SavedServices implements Followed.Listener {
   private boolean watching;
   private long confirmedNanos;
 
-  SavedServices(
-      SavedState state, ServiceMap services, Predicate<String> isDeleted, Followed.Listener next) {
+  SavedServices(SavedState state, ServiceMap services, FollowedInstances<ServiceInstance> next) {
     this.state = state;
     this.services = services;
-    this.isDeleted = isDeleted;
     this.next = next;
   }
 
@@ -61,12 +62,23 @@ final class SavedServices implements Followed.Listener {
   }
 
   private SavedState.Snapshot snapshot() {
-    List<Map.Entry<String, ServiceInstance>> entries = services.entries(isDeleted.negate());
+    Instant now = Instant.now();
+    Map<String, Instant> keptUntil = new HashMap<>();
+    List<Map.Entry<String, ServiceInstance>> entries = new ArrayList<>();
+    for (Map.Entry<String, ServiceInstance> entry : services.entries()) {
+      Optional<Duration> kept = next.keptFor(entry.getKey());
+      kept.ifPresent(left -> keptUntil.put(entry.getKey(), now.plus(left)));
+      if (kept.isPresent() || !next.isDeleted(entry.getKey())) {
+        entries.add(entry);
+      }
+    }
     return sink -> {
       for (Map.Entry<String, ServiceInstance> entry : entries) {
+        ByteString value = ByteString.copyFromUtf8(entry.getValue().toEntry().toJson());
+        Instant until = keptUntil.get(entry.getKey());
         sink.accept(
             ByteString.copyFromUtf8(entry.getKey()),
-            ByteString.copyFromUtf8(entry.getValue().toEntry().toJson()));
+            until == null ? value : new KeptEntry(until, value).toBytes());
       }
     };
   }
@@ -80,7 +92,9 @@ final class SavedServices implements Followed.Listener {
   @Override
   public void put(KeyValue pair) {
     if (!listing) {
-      state.changed(pair.getKey(), pair.getValue());
+      // A client's value must not pass for a kept instance.
+      boolean reserved = KeptEntry.parse(pair.getValue()).isPresent();
+      state.changed(pair.getKey(), reserved ? ByteString.EMPTY : pair.getValue());
     }
     next.put(pair);
   }

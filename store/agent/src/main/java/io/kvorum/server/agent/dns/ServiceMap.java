@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 
 /**
  * The services and instances of the entries under a prefix. Thread-safe.
@@ -178,11 +177,10 @@ final class ServiceMap implements ServiceTable {
     return serial;
   }
 
-  /** Returns the instances whose keys are wanted. */
-  synchronized List<Map.Entry<String, ServiceInstance>> entries(Predicate<String> wanted) {
+  /** Returns all instances with their keys. */
+  synchronized List<Map.Entry<String, ServiceInstance>> entries() {
     return services.values().stream()
         .flatMap(service -> service.instances.entrySet().stream())
-        .filter(entry -> wanted.test(entry.getKey().key()))
         .map(entry -> Map.entry(entry.getKey().key(), entry.getValue()))
         .toList();
   }

@@ -20,7 +20,10 @@ import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
 import io.kvorum.server.quota.PrefixText;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -101,9 +104,19 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
 
   private void restore(SavedState state) {
     ServiceMap restored = new ServiceMap(prefix, salt);
-    Optional<Position> position = state.load(ENTRY_BYTES_MAX, restored::put);
+    Map<String, Instant> keptUntil = new HashMap<>();
+    Optional<Position> position =
+        state.load(
+            ENTRY_BYTES_MAX,
+            (key, value) -> {
+              Optional<KeptEntry> kept = KeptEntry.parse(value);
+              restored.put(key, kept.map(KeptEntry::entry).orElse(value));
+              keptUntil.compute(
+                  key.toStringUtf8(), (_, _) -> kept.map(KeptEntry::until).orElse(null));
+            });
     if (position.isPresent()) {
       services.replace(restored);
+      keptUntil.forEach(this::endRetention);
       services.reached(position.get().revision());
       LOG.info(
           "serving the saved DNS records until the cluster responds",
@@ -113,6 +126,24 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
           position.get().revision(),
           "age-seconds",
           position.get().age().toSeconds());
+    }
+  }
+
+  /** Removes a restored instance in time, unless the cluster's entries have replaced it. */
+  private void endRetention(String key, Instant until) {
+    long millis =
+        Math.min(
+            until.toEpochMilli() - System.currentTimeMillis(), settings.keepExpired().toMillis());
+    Runnable remove =
+        () -> {
+          if (listed.getCount() > 0) {
+            services.delete(key);
+          }
+        };
+    if (millis > 0) {
+      queue.schedule(remove, millis, TimeUnit.MILLISECONDS, timer);
+    } else {
+      remove.run();
     }
   }
 
@@ -158,8 +189,7 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
       Route route = Route.of(channel);
       FollowedInstances<ServiceInstance> instances =
           new FollowedInstances<>(settings.keepExpired(), route, queue, timer, this);
-      this.saving =
-          saved.map(state -> new SavedServices(state, services, instances::isDeleted, instances));
+      this.saving = saved.map(state -> new SavedServices(state, services, instances));
       Followed.Listener first = saving.isPresent() ? saving.get() : instances;
       this.followed = new Followed(route, begin, end, queue, timer, new Backoff(random), first);
     }
@@ -219,6 +249,9 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
             settings.keepExpired().toSeconds());
       } else if (kept == 0 && keptInstances > 0) {
         LOG.info("DNS serves no expired instances any more");
+      }
+      if (kept != keptInstances) {
+        saved.ifPresent(SavedState::replaced);
       }
       keptInstances = kept;
     }

@@ -178,6 +178,17 @@ class ResponderTest {
   }
 
   @Test
+  void aResponseOverTcpThatLacksRecordsIsNotMarkedAsTruncated() {
+    putPods(5_000);
+    byte[] query = DnsMessage.query(1, 0, "web" + DOMAIN, Resource.A, IN, 0, 0);
+    DnsMessage response =
+        DnsMessage.parse(
+            responder.respond(ByteString.copyFrom(query), true).orElseThrow().join().toByteArray());
+    assertThat(response.answers()).hasSizeBetween(4_000, 4_100);
+    assertThat(response.truncated()).isFalse();
+  }
+
+  @Test
   void aChangeOfOneInstanceReplacesAtMostOneRecordOfATruncatedResponse() {
     putPods(200);
     for (int i = 0; i < 200; i++) {
