@@ -44,6 +44,7 @@ class SnapshotCatchUpTest {
   private final CountDownLatch paused = new CountDownLatch(1);
   private final CountDownLatch resume = new CountDownLatch(1);
   private long lagging;
+  private volatile boolean holdsMerges;
 
   @BeforeEach
   void found() throws Exception {
@@ -53,7 +54,7 @@ class SnapshotCatchUpTest {
       founders.add(new Member(id, "m" + id, List.of(url), List.of(), false, 0));
     }
     for (long id = 1; id <= 3; id++) {
-      start(id, FailPoint.NONE);
+      start(id, this::holdMerge);
     }
     lagging = leader().id % 3 + 1;
   }
@@ -62,6 +63,20 @@ class SnapshotCatchUpTest {
   void stop() {
     resume.countDown();
     running.values().forEach(RealMember::close);
+  }
+
+  private void holdMerge(String point) {
+    if (holdsMerges && point.equals("mvcc.rewrite.before-swap")) {
+      awaitResume();
+    }
+  }
+
+  private void awaitResume() {
+    try {
+      resume.await();
+    } catch (InterruptedException stopped) {
+      throw new IllegalStateException(stopped);
+    }
   }
 
   private void start(long id, FailPoint failPoint) throws IOException {
@@ -110,11 +125,7 @@ class SnapshotCatchUpTest {
           reached.add(point);
           if (point.equals(CHUNK) && chunks.incrementAndGet() == chunk) {
             paused.countDown();
-            try {
-              resume.await();
-            } catch (InterruptedException stopped) {
-              throw new IllegalStateException(stopped);
-            }
+            awaitResume();
           }
         });
     assertThat(paused.await(30, TimeUnit.SECONDS)).isTrue();
@@ -146,8 +157,10 @@ class SnapshotCatchUpTest {
 
   @Test
   void aRestartedFollowerDoesNotFetchItsSegmentsAgain() throws Exception {
+    // Only finished segments are kept, and a merged one could hold most of this small database.
+    holdsMerges = true;
     fallBehind();
-    startAndPauseAt(14);
+    startAndPauseAt(28);
     running.remove(lagging).close();
 
     start(lagging, FailPoint.NONE);
