@@ -3,6 +3,9 @@ package io.kvorum.server.agent.registration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Channel;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
 import io.kvorum.client.ServiceEntry;
 import io.kvorum.client.registration.Reason;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
@@ -23,6 +26,7 @@ import io.kvorum.server.runtime.LoneMember;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -86,13 +90,17 @@ class RegistrationTest {
   }
 
   private Registrar registrar(ScheduledExecutorService on) {
+    return registrar(member.channel, on);
+  }
+
+  private Registrar registrar(Channel channel, ScheduledExecutorService on) {
     ProbeTarget target = new ProbeTarget(ProbeTarget.Protocol.TCP, "127.0.0.1", application.getLocalPort(), "");
     ProbeSettings probe = new ProbeSettings(target, ProbeHeaders.NONE, Duration.ZERO, Duration.ofMillis(100), Duration.ofSeconds(1));
     RegistrationSettings settings =
         new RegistrationSettings(
             "services/", "web", "pod-0", new ServiceEntry("127.0.0.1:8080", Map.of("zone", "a", "weight", "5")), TTL_SECONDS,
             new ReadinessSettings(Optional.empty(), Optional.of(probe), 1, 1));
-    return Registrar.over(member.channel, settings, loops, on, System::nanoTime, new Random(7));
+    return Registrar.over(channel, settings, loops, on, System::nanoTime, new Random(7));
   }
 
   private Optional<KeyValue> entry() {
@@ -179,9 +187,12 @@ class RegistrationTest {
   @Test
   void an_agent_that_dies_is_gone_within_its_ttl() throws Exception {
     ScheduledExecutorService dying = Executors.newSingleThreadScheduledExecutor();
-    registrar(dying).start();
+    // With its connection, the registrar would hear of the expiry and register again.
+    ManagedChannel connection = ManagedChannelBuilder.forTarget(URI.create(member.url).getAuthority()).usePlaintext().build();
+    registrar(connection, dying).start();
     await("the entry", () -> entry().isPresent());
     long died = System.nanoTime();
+    connection.shutdownNow();
     dying.shutdownNow();
     await("no entry", () -> entry().isEmpty());
     // The leader looks for expired leases every half second; the rest is for a busy machine.
