@@ -38,6 +38,10 @@ public final class SrvRecords {
     try {
       // InitialContext cannot be used, because it is disabled in Quarkus.
       DirContext context = (DirContext) NamingManager.getURLContext("dns", new Hashtable<>());
+      if (context == null) {
+        throw new IOException(
+            "lookup " + name + ": this build lacks the JDK's DNS provider; name the hosts instead");
+      }
       Attribute records =
           context.getAttributes("dns://" + server + "/" + name, new String[] {"SRV"}).get("SRV");
       if (records == null) {
