@@ -98,17 +98,22 @@ func (d deployed) tells(limit time.Duration, texts ...string) error {
 	})
 }
 
-// evicted marks a pod as a kubelet does under memory pressure, and waits until the cluster is healthy with a new pod.
+// evicted makes the kubelet evict a pod for exceeding the size limit of its emptyDir, and waits until the cluster is healthy with a new pod.
+// Patching the pod's status would not do, because the kubelet writes its own status back.
 func (d deployed) evicted(pod string) error {
 	before, err := d.kube.get("-n", d.namespace, "pod", pod)
 	if err != nil {
 		return err
 	}
-	status := `{"status": {"phase": "Failed", "reason": "Evicted", "message": "The node was low on resource: memory."}}`
-	begin := time.Now()
-	if _, err := d.ctl("-n", d.namespace, "patch", "pod", pod, "--subresource=status", "--type=merge", "-p", status); err != nil {
+	node := strings.TrimPrefix(before.text("spec", "nodeName"), "node")
+	filler := "/var/lib/kubelet/pods/" + before.text("metadata", "uid") + "/volumes/kubernetes.io~empty-dir/tmp/filler"
+	if _, err := d.onNode(node, "dd", "if=/dev/zero", "of="+filler, "bs=1M", "count=80"); err != nil {
 		return err
 	}
+	if err := d.told(d.namespace, pod, "Evicted"); err != nil {
+		return err
+	}
+	begin := time.Now()
 	err = await("another pod is made", time.Minute, func() error {
 		now, err := d.kube.get("-n", d.namespace, "pod", pod)
 		if err == nil && now.text("metadata", "uid") == before.text("metadata", "uid") {
