@@ -109,7 +109,8 @@ final class RequiredMetadata {
     return type.getPackageName().equals("picocli");
   }
 
-  private static List<String> classNames() throws IOException {
+  /** Returns the classes of Kvorum and of gRPC's transport. */
+  static List<String> classNames() throws IOException {
     List<String> names = new ArrayList<>();
     for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
       if (entry.endsWith(".jar")) {

@@ -33,6 +33,7 @@ import io.kvorum.server.tls.TlsException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -111,7 +112,7 @@ final class Agent implements AutoCloseable {
     Agent agent = new Agent();
     boolean started = false;
     try {
-      agent.open(settings, RandomGenerator.getDefault());
+      agent.open(settings, new SecureRandom());
       started = true;
       return agent;
     } catch (TlsException refused) {

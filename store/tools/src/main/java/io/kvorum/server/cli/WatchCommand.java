@@ -25,7 +25,7 @@ import java.net.ConnectException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.random.RandomGenerator;
+import java.util.Random;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -76,8 +76,7 @@ public final class WatchCommand extends ClientCommand {
   @Override
   int run(Printer printer) throws IOException, InterruptedException {
     KeyRange range = readArguments();
-    Backoff backoff =
-        new Backoff(RandomGenerator.getDefault(), Backoff.FIRST_MILLIS, PAUSE_MILLIS_MAX);
+    Backoff backoff = new Backoff(new Random(), Backoff.FIRST_MILLIS, PAUSE_MILLIS_MAX);
     try (Session session = open()) {
       List<Address> untried = new ArrayList<>(session.endpoints());
       Session.Member member = session.connect(untried);

@@ -22,9 +22,9 @@ import io.kvorum.server.tls.ClientChannels;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Duration;
+import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.random.RandomGenerator;
 
 /** One of the two clusters: a connection to one of its members, and to the next one when that fails. Used by one thread. */
 final class Remote implements AutoCloseable {
@@ -37,7 +37,7 @@ final class Remote implements AutoCloseable {
   private final ConnectionLimits limits;
   private final Duration timeout;
   private final PrintStream err;
-  private final Backoff backoff = new Backoff(RandomGenerator.getDefault());
+  private final Backoff backoff = new Backoff(new Random());
   private final HistoryTracker history = new HistoryTracker();
   private int turn;
   private Connection connection;
