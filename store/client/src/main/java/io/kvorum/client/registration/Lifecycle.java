@@ -168,7 +168,7 @@ final class Lifecycle {
     }
     withdrawn = true;
     note(reason, 1, "");
-    if (mayHavePredecessor() && (reason == Reason.DEREGISTERED || !leftovers().isEmpty())) {
+    if (mayHavePredecessor()) {
       // The entry of an earlier process may have expired, and consumers may still keep it.
       mayHaveLeftovers = true;
       owesTombstone = true;

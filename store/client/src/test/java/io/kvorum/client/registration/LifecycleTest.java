@@ -51,24 +51,43 @@ class LifecycleTest {
   }
 
   @Test
-  void nothingIsWrittenBeforeTheInstanceIsReadyAndAStopNeedsNoStore() {
+  void nothingIsWrittenBeforeTheInstanceIsReady() {
     Simulation.Node node = world.new Node(VALUE);
     node.lifecycle.refresh();
     world.runFor(100 * SECOND);
     assertThat(world.cluster.leases).isEmpty();
-    world.loss = 1;
-    node.lifecycle.withdraw(Reason.STOPPED);
-    assertThat(node.lifecycle.snapshot().finished()).isTrue();
   }
 
   @Test
-  void aDeregistrationAlsoEndsWhatAnEarlierProcessHasLetExpire() {
+  void leavingAlsoEndsWhatAnEarlierProcessHasLetExpire() {
+    for (Reason reason : List.of(Reason.DEREGISTERED, Reason.STOPPED)) {
+      world = new Simulation(1);
+      Simulation.Node node = world.new Node(VALUE);
+      node.lifecycle.withdraw(reason);
+      world.runFor(SECOND);
+      assertThat(world.entryChanges)
+          .as("%s", reason)
+          .extracting(change -> change.pair().getValue())
+          .containsExactly(EntryValues.TOMBSTONE, ByteString.EMPTY);
+      assertThat(node.lifecycle.snapshot().finished()).isTrue();
+    }
+  }
+
+  @Test
+  void aStopDuringAnOutageRemovesTheEntryOfAnEarlierProcessAfterwards() {
+    world.cluster.grant(77, 600);
+    put(VALUE, 77);
+    world.loss = 1;
     Simulation.Node node = world.new Node(VALUE);
-    node.lifecycle.withdraw(Reason.DEREGISTERED);
+    node.lifecycle.setReady(true, "");
     world.runFor(SECOND);
-    assertThat(world.entryChanges)
-        .extracting(change -> change.pair().getValue())
-        .containsExactly(EntryValues.TOMBSTONE, ByteString.EMPTY);
+    node.lifecycle.withdraw(Reason.STOPPED);
+    world.runFor(4 * SECOND);
+    assertThat(node.lifecycle.snapshot().left()).isFalse();
+
+    world.loss = 0;
+    world.runFor(4 * SECOND);
+    assertThat(stored()).isEmpty();
     assertThat(node.lifecycle.snapshot().finished()).isTrue();
   }
 

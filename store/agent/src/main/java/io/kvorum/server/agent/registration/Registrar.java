@@ -30,6 +30,7 @@ public final class Registrar implements MetricSource, AutoCloseable {
   private final Registrant registrant;
   private final ReadinessMonitor monitor;
   private final LabelledCounter events = new LabelledCounter();
+  private volatile boolean started;
 
   /**
    * Creates a registrar that has not started yet.
@@ -74,6 +75,7 @@ public final class Registrar implements MetricSource, AutoCloseable {
 
   /** Starts to probe the application. Call it once. */
   public void start() {
+    started = true;
     registrant.refresh();
     monitor.start();
   }
@@ -108,10 +110,15 @@ public final class Registrar implements MetricSource, AutoCloseable {
     return new Withdrawal(false, detail);
   }
 
-  /** Withdraws, waits for that within its bound, and stops. */
+  /**
+   * Withdraws, waits for that within its bound, and stops. An agent that has failed to start
+   * removes nothing, because another one may be running for the same instance.
+   */
   @Override
   public void close() {
-    withdraw(Reason.STOPPED).join();
+    if (started) {
+      withdraw(Reason.STOPPED).join();
+    }
     registrant.close();
   }
 

@@ -120,6 +120,17 @@ class RegistrationTest {
   }
 
   @Test
+  void an_agent_that_fails_to_start_leaves_the_entry_of_a_running_one() throws Exception {
+    try (Registrar running = registrar(timer)) {
+      running.start();
+      await("the entry", () -> entry().isPresent());
+      KeyValue before = entry().orElseThrow();
+      registrar(timer).close();
+      assertThat(entry()).contains(before);
+    }
+  }
+
+  @Test
   void the_entry_follows_readiness_and_a_polite_stop_leaves_nothing() throws Exception {
     try (Registrar registrar = registrar(timer)) {
       registrar.start();
