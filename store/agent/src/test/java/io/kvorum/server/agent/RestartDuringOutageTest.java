@@ -178,6 +178,7 @@ class RestartDuringOutageTest {
     for (int restart = 0; restart < 2; restart++) {
       try (TestAgent agent = agent("--dns-keep-expired=1h")) {
         assertThat(addresses(agent.dns(), "web")).containsExactly("10.0.0.1");
+        assertThat(keptInstances(agent)).isOne();
       }
     }
     try (TestAgent agent = agent("--dns-keep-expired=0s")) {
@@ -186,7 +187,13 @@ class RestartDuringOutageTest {
     try (TestAgent agent = agent("--dns-keep-expired=1h");
         var _ = cluster.start(temp.resolve("m"))) {
       awaitSeen(agent);
+      assertThat(keptInstances(agent)).isZero();
     }
+  }
+
+  private static long keptInstances(TestAgent agent) throws Exception {
+    return AgentCopyTest.metric(
+        "http://127.0.0.1:" + agent.port, "kvorum_agent_dns_kept_instances");
   }
 
   @Test
@@ -194,6 +201,7 @@ class RestartDuringOutageTest {
     saveKeptInstance("4s");
     try (TestAgent agent = agent("--dns-keep-expired=1h")) {
       await(() -> addresses(agent.dns(), "web").isEmpty());
+      assertThat(keptInstances(agent)).isZero();
     }
   }
 

@@ -62,7 +62,7 @@ final class SavedServices implements Followed.Listener {
   }
 
   private SavedState.Snapshot snapshot() {
-    Instant now = Instant.now();
+    Instant now = state.now();
     Map<String, Instant> keptUntil = new HashMap<>();
     List<Map.Entry<String, ServiceInstance>> entries = new ArrayList<>();
     for (Map.Entry<String, ServiceInstance> entry : services.entries()) {

@@ -13,23 +13,20 @@ import io.kvorum.client.Route;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.server.agent.registration.RegistrationSettings;
-import io.kvorum.server.agent.saved.Position;
 import io.kvorum.server.agent.saved.SavedState;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
 import io.kvorum.server.quota.PrefixText;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.random.RandomGenerator;
 
@@ -50,7 +47,6 @@ import java.util.random.RandomGenerator;
 public final class WatchedServices implements ServiceTable, MetricSource, AutoCloseable {
   private static final long CHECK_SECONDS = 5;
   private static final long CALL_NANOS = TimeUnit.SECONDS.toNanos(10);
-  private static final int ENTRY_BYTES_MAX = 4 << 20;
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
   private static final Log LOG = Log.of(WatchedServices.class);
 
@@ -80,6 +76,10 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
   private final LongAdder resyncs = new LongAdder();
   private final AtomicBoolean closed = new AtomicBoolean();
   private final CountDownLatch listed = new CountDownLatch(1);
+
+  /** The number of expired instances that are served from the saved state. */
+  private final AtomicInteger restoredKept = new AtomicInteger();
+
   private Optional<Changes> changes = Optional.empty();
   private volatile boolean watching;
   private volatile int keptInstances;
@@ -99,51 +99,38 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
     this.salt = random.nextLong();
     this.services = new ServiceMap(prefix, salt);
     this.saved = saved;
-    saved.ifPresent(this::restore);
+    saved
+        .flatMap(
+            state ->
+                RestoredServices.load(state, new ServiceMap(prefix, salt), settings.keepExpired()))
+        .ifPresent(this::restore);
   }
 
-  private void restore(SavedState state) {
-    ServiceMap restored = new ServiceMap(prefix, salt);
-    Map<String, Instant> keptUntil = new HashMap<>();
-    Optional<Position> position =
-        state.load(
-            ENTRY_BYTES_MAX,
-            (key, value) -> {
-              Optional<KeptEntry> kept = KeptEntry.parse(value);
-              restored.put(key, kept.map(KeptEntry::entry).orElse(value));
-              keptUntil.compute(
-                  key.toStringUtf8(), (_, _) -> kept.map(KeptEntry::until).orElse(null));
-            });
-    if (position.isPresent()) {
-      services.replace(restored);
-      keptUntil.forEach(this::endRetention);
-      services.reached(position.get().revision());
-      LOG.info(
-          "serving the saved DNS records until the cluster responds",
-          "instances",
-          services.size(),
-          "revision",
-          position.get().revision(),
-          "age-seconds",
-          position.get().age().toSeconds());
-    }
+  private void restore(RestoredServices restored) {
+    services.replace(restored.table());
+    services.reached(restored.position().revision());
+    restoredKept.set(restored.keptFor().size());
+    restored
+        .keptFor()
+        .forEach(
+            (key, left) ->
+                queue.schedule(
+                    () -> endRetention(key), left.toMillis(), TimeUnit.MILLISECONDS, timer));
+    LOG.info(
+        "serving the saved DNS records until the cluster responds",
+        "instances",
+        services.size(),
+        "revision",
+        restored.position().revision(),
+        "age-seconds",
+        restored.position().age().toSeconds());
   }
 
-  /** Removes a restored instance in time, unless the cluster's entries have replaced it. */
-  private void endRetention(String key, Instant until) {
-    long millis =
-        Math.min(
-            until.toEpochMilli() - System.currentTimeMillis(), settings.keepExpired().toMillis());
-    Runnable remove =
-        () -> {
-          if (listed.getCount() > 0) {
-            services.delete(key);
-          }
-        };
-    if (millis > 0) {
-      queue.schedule(remove, millis, TimeUnit.MILLISECONDS, timer);
-    } else {
-      remove.run();
+  /** Removes a restored instance, unless the cluster's entries have replaced the table. */
+  private void endRetention(String key) {
+    if (restoredKept.get() > 0) {
+      restoredKept.decrementAndGet();
+      services.delete(key);
     }
   }
 
@@ -262,6 +249,7 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
         services.replace(listing.get());
         listing = Optional.empty();
         resyncs.increment();
+        restoredKept.set(0);
         listed.countDown();
       }
       services.reached(revision);
@@ -338,6 +326,7 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
       endGrace();
       saved.ifPresent(SavedState::discard);
       services.forget();
+      restoredKept.set(0);
       LOG.warn(
           "the agent may not read the registered services; DNS answers SERVFAIL for them until its"
               + " credentials and permissions are valid",
@@ -416,7 +405,7 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
             "kvorum_agent_dns_kept_instances",
             "Expired instances that DNS still answers for, because most of their service expired at"
                 + " once.",
-            keptInstances)
+            keptInstances + restoredKept.get())
         .gauge(
             "kvorum_agent_dns_services",
             "Number of services that DNS answers for.",

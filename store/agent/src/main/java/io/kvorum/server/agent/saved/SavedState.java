@@ -5,6 +5,7 @@ import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.MetricsText;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -108,6 +109,11 @@ public final class SavedState {
       discard();
       return Optional.empty();
     }
+  }
+
+  /** Returns the time by the clock that the times in the file refer to. */
+  public Instant now() {
+    return wallClock.instant();
   }
 
   private static String reason(Exception e) {
