@@ -183,14 +183,14 @@ def check_services(pod: Pod) -> None:
 
 
 def check_haproxy(pod: Pod) -> None:
-    resolvers = {"large": ("", 8192), "small": ("", 1232), "tcp": ("tcp@", 65535)}
+    resolvers = {"large": (f"{AGENT}:53", 8192), "small": (f"{AGENT}:53", 1232), "tcp": (f"tcp@{AGENT}:53 maxconn 8", 65535)}
     backends = {"large": ("large", "_web._tcp"), "small": ("small", "_web._tcp"), "tcp": ("tcp", "_web._tcp"),
                 "zone": ("large", "_a.by-zone.web._tcp"), "admin": ("large", "_admin._tcp.web")}
     stats = pod.folder / "haproxy.sock"
     config = f"global\n  maxconn 500\n  stats socket {stats}\n"
     config += "defaults\n  mode http\n  timeout connect 5s\n  timeout client 5s\n  timeout server 5s\n"
-    for name, (protocol, size) in resolvers.items():
-        config += f"resolvers {name}\n  nameserver agent {protocol}{AGENT}:53\n  accepted_payload_size {size}\n"
+    for name, (nameserver, size) in resolvers.items():
+        config += f"resolvers {name}\n  nameserver agent {nameserver}\n  accepted_payload_size {size}\n"
     for port, (name, (resolver, srv)) in enumerate(backends.items(), 9000):
         config += f"listen {name}\n  bind 127.0.0.1:{port}\n  balance roundrobin\n"
         config += f"  server-template s 110 {srv}.{DOMAIN} resolvers {resolver} resolve-prefer ipv4 init-addr none\n"

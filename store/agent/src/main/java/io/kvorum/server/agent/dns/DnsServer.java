@@ -49,6 +49,9 @@ public final class DnsServer implements MetricSource, AutoCloseable {
   private final AtomicInteger connections = new AtomicInteger();
   private final List<Channel> listening = new ArrayList<>();
 
+  /** Only the network thread uses this. */
+  private long refusals;
+
   private DnsServer(DnsSettings settings, ServiceTable table, HostAddresses.SystemResolver system) {
     Optional<Forwarder> forwarder =
         settings.forward().isEmpty()
@@ -143,6 +146,16 @@ public final class DnsServer implements MetricSource, AutoCloseable {
     meter.connected(accepted);
     channel.closeFuture().addListener(closed -> connections.decrementAndGet());
     if (!accepted) {
+      // The log gets the first refusal, and each whose number is a power of two.
+      if (Long.bitCount(++refusals) == 1) {
+        LOG.warn(
+            "refused a TCP connection for DNS, because too many are open; limit those of the"
+                + " clients, for HAProxy with maxconn in its nameserver line",
+            "limit",
+            CONNECTIONS_MAX,
+            "times",
+            refusals);
+      }
       channel.close();
       return;
     }

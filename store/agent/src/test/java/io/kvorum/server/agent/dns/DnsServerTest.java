@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.client.ServiceEntry;
+import io.kvorum.server.logging.LogCapture;
 import io.kvorum.server.metrics.MetricsText;
 import java.io.EOFException;
 import java.io.IOException;
@@ -237,9 +238,11 @@ class DnsServerTest {
         DnsMessage.send(socket, query);
         assertThat(DnsMessage.receive(socket).answers()).hasSize(1);
       }
-      try (Socket more = new Socket(address.getAddress(), address.getPort())) {
+      try (LogCapture log = new LogCapture(DnsServer.class);
+          Socket more = new Socket(address.getAddress(), address.getPort())) {
         more.setSoTimeout(5_000);
         assertThatThrownBy(() -> DnsMessage.receive(more)).isInstanceOfAny(EOFException.class, java.net.SocketException.class);
+        assertThat(log.awaitOne("refused a TCP connection")).contains("maxconn", "limit=64");
       }
       assertThat(udp(WEB, Resource.A, 0).answers()).hasSize(1);
     } finally {
