@@ -5,7 +5,6 @@ import (
 	"os"
 	"regexp"
 	"strconv"
-	"sync/atomic"
 	"testing"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -25,7 +24,7 @@ func TestAVolumeFullOfSmallKeysIsFreedByOneDelete(t *testing.T) {
 	if keys < 200_000 {
 		t.Fatalf("a volume of 128 MiB took only %d small keys", keys)
 	}
-	r.mustContain(r.logLine(r.cluster.Members[0], "NOSPACE"), "free disk space is below the reserve", `"free-bytes":`, `"reserve-bytes":`)
+	r.mustContain(r.logLine("NOSPACE"), "free disk space is below the reserve", `"free-bytes":`, `"reserve-bytes":`)
 	r.killAndRestart()
 	deleted, err := r.client.Delete(r.ctx, "small/", clientv3.WithPrefix())
 	r.must(err, "delete all keys")
@@ -92,15 +91,14 @@ func TestAMemberThatSealsSlowlyDoesNotFillItsVolumeWithWAL(t *testing.T) {
 	slow.Kill()
 	r.must(r.cluster.Start(slow, "KVORUM_FAIL_POINT=mvcc.seal.before-force:200ms"), "restart with a slow disk")
 	r.must(r.cluster.AwaitAllHealthy(r.ctx, startLimit), "wait for all members")
-	r.timeouts = new(atomic.Int64)
+	// The slow member may need a snapshot, and then never learns the results of the proposals that the snapshot skips.
+	r.client.SetEndpoints(r.cluster.Endpoints()[:2]...)
 	// If the WAL kept each value too, at most 33 would fit.
 	if written := fillWithLargeValuesAndFree(r); written <= 33 {
 		t.Errorf("the volumes were full after %d values of 1 MB", written)
 	}
-	// A member never learns the results of its own proposals that a snapshot skips. Nothing else may time out.
-	if timeouts := r.timeouts.Load(); timeouts > 0 {
-		t.Logf("%d writes timed out: %s", timeouts, r.logLine(slow, "applied snapshot"))
-	}
+	r.client.SetEndpoints(slow.Client)
+	r.writesAgain()
 }
 
 func fillWithLargeValuesAndFree(r *rig) int64 {
@@ -120,7 +118,7 @@ func fillWithLargeValuesAndFree(r *rig) int64 {
 func TestTheQuotaIsLoggedAsTheCauseOfItsAlarm(t *testing.T) {
 	r := start(t, 1, 128, "--quota-backend-bytes=4000000")
 	r.fill(load{prefix: "key/", valueBytes: 100_000, perTxn: 1, clients: 1})
-	r.mustContain(r.logLine(r.cluster.Members[0], "NOSPACE"), "--quota-backend-bytes", `"quota-bytes":4000000`, `"free-bytes":`)
+	r.mustContain(r.logLine("NOSPACE"), "--quota-backend-bytes", `"quota-bytes":4000000`, `"free-bytes":`)
 }
 
 // shrinkTo takes the free space away from the member, including what it gains by deleting old WAL files.

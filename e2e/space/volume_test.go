@@ -38,8 +38,6 @@ type rig struct {
 	ctx     context.Context
 	cluster *local.Cluster
 	client  *clientv3.Client
-	// timeouts counts the writes that timed out and were sent again. If it is nil, a timeout is an error.
-	timeouts *atomic.Int64
 }
 
 func start(t *testing.T, members, volumeMiB int, flags ...string) *rig {
@@ -151,9 +149,7 @@ func (r *rig) write(l load, limit int64) (int64, error) {
 func (r *rig) commit(ops []clientv3.Op) error {
 	for {
 		_, err := r.client.Txn(r.ctx).Then(ops...).Commit()
-		if r.timeouts != nil && errors.Is(err, rpctypes.ErrTimeout) {
-			r.timeouts.Add(1)
-		} else if !errors.Is(err, rpctypes.ErrTooManyRequests) {
+		if !errors.Is(err, rpctypes.ErrTooManyRequests) {
 			return err
 		}
 		time.Sleep(20 * time.Millisecond)
@@ -230,16 +226,16 @@ func (r *rig) walFiles() int {
 	return len(files)
 }
 
-func (r *rig) logLine(m *local.Member, text string) string {
+func (r *rig) logLine(text string) string {
 	r.Helper()
-	log, err := os.ReadFile(m.LogTo)
+	log, err := os.ReadFile(r.cluster.Members[0].LogTo)
 	r.must(err, "read the log")
 	for line := range strings.Lines(string(log)) {
 		if strings.Contains(line, text) {
 			return line
 		}
 	}
-	r.Fatalf("no log line of %s contains %q", m.Name, text)
+	r.Fatalf("no log line contains %q", text)
 	return ""
 }
 
