@@ -104,9 +104,6 @@ test('pictures', { timeout: 900_000 }, async (t) => {
   repeat(t, 300, () => gateway(STORE, { localAddress: '127.0.0.21' })('kv/range', { key: base64('config/checkout') }));
   repeat(t, 1000, () => gateway(STORE, { localAddress: '127.0.0.22' })('kv/range', { key: base64('services/'), range_end: base64('services0') }));
   await sleep(60_000);
-  const event = { metadata: { generateName: 'report-' }, involvedObject: { kind: 'Job', namespace: 'batch', name: 'report' }, reason: 'BackOff', message: 'retrying '.repeat(400) };
-  repeat(t, 60, () => send('POST', '/api/v1/namespaces/batch/events', event));
-  await sleep(110_000);
 
   const browser = await launch();
   t.after(() => browser.close());
@@ -126,6 +123,11 @@ test('pictures', { timeout: 900_000 }, async (t) => {
   };
   const shows = (text) => () => page.getByText(text).first().waitFor();
   const key = (prefix, name) => `/keys?${new URLSearchParams({ prefix, key: Buffer.from(name).toString('base64url') })}`;
+  // The flood fills the quota of the Events, after which the cluster needs attention.
+  await take('healthy', 'light', 740, '', shows('3 of 3 members are healthy'));
+  const event = { metadata: { generateName: 'report-' }, involvedObject: { kind: 'Job', namespace: 'batch', name: 'report' }, reason: 'BackOff', message: 'retrying '.repeat(400) };
+  repeat(t, 60, () => send('POST', '/api/v1/namespaces/batch/events', event));
+  await sleep(110_000);
   await take('graphs', 'light', 1040, '/graphs', () => page.locator('canvas').first().waitFor());
   await take('load', 'light', 1140, '/load', shows('Top clients'));
   await take('usage', 'light', 1140, '/usage', shows('of its quota'));
@@ -134,8 +136,7 @@ test('pictures', { timeout: 900_000 }, async (t) => {
     await page.getByRole('heading', { name: 'config/checkout' }).waitFor();
     await page.getByRole('button', { name: 'Edit…' }).click();
   });
-  await take('services', 'light', 700, '/services', shows('orders-2'));
-  await take('healthy', 'light', 740, '', shows('3 of 3 members are healthy'));
+  await take('services', 'light', 1000, '/services', shows('orders-2'));
   await assert.rejects(async () => {
     for (let number = 0; number < 100; number++) {
       await call('kv/put', { key: base64(`uploads/${number}`), value: base64(Buffer.alloc(1_000_000)) });
