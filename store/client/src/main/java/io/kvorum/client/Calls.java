@@ -11,6 +11,7 @@ import io.grpc.StatusRuntimeException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /** Makes single gRPC calls and classifies their errors. */
@@ -47,7 +48,18 @@ public final class Calls {
   public static <Q, A> CompletableFuture<A> unary(
       Channel channel, MethodDescriptor<Q, A> method, Q request, long nanos, int bytesMax) {
     CompletableFuture<A> answer = new CompletableFuture<>();
-    Context.ROOT.run(() -> call(channel, method, request, nanos, bytesMax, answer));
+    try {
+      Context.ROOT.run(() -> call(channel, method, request, nanos, bytesMax, answer));
+    } catch (RejectedExecutionException | StatusRuntimeException terminated) {
+      // A terminated channel has no executor for the listener. gRPC may wrap that rejection.
+      answer.completeExceptionally(
+          terminated instanceof StatusRuntimeException
+              ? terminated
+              : Status.UNAVAILABLE
+                  .withDescription("the channel has been closed")
+                  .withCause(terminated)
+                  .asRuntimeException());
+    }
     return answer;
   }
 

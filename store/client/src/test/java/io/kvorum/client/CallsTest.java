@@ -2,13 +2,22 @@ package io.kvorum.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.ManagedChannel;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.inprocess.InProcessChannelBuilder;
+import io.kvorum.protocol.etcdserverpb.KVGrpc;
+import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
+import java.time.Duration;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests the classification of gRPC statuses. */
+/** Tests single calls and the classification of gRPC statuses. */
 class CallsTest {
   @ParameterizedTest
   @EnumSource(
@@ -37,6 +46,25 @@ class CallsTest {
     assertThat(Calls.isTemporary(EtcdError.AUTHENTICATION_FAILED.status())).isFalse();
     assertThat(Calls.isTemporary(EtcdError.COMPACTED.status())).isFalse();
     assertThat(Calls.isTemporary(Status.UNKNOWN)).isFalse();
+  }
+
+  @Test
+  void a_call_on_a_terminated_channel_fails_its_future() throws InterruptedException {
+    ExecutorService executor = Executors.newSingleThreadExecutor();
+    ManagedChannel channel = InProcessChannelBuilder.forName("none").executor(executor).build();
+    assertThat(channel.shutdownNow().awaitTermination(30, TimeUnit.SECONDS)).isTrue();
+    executor.shutdown();
+
+    assertThat(
+            Calls.unary(
+                channel,
+                KVGrpc.getRangeMethod(),
+                RangeRequest.getDefaultInstance(),
+                TimeUnit.MINUTES.toNanos(1)))
+        .failsWithin(Duration.ZERO)
+        .withThrowableThat()
+        .withCauseInstanceOf(StatusRuntimeException.class)
+        .withMessageContaining("UNAVAILABLE");
   }
 
   private static Status end(String reason) {
