@@ -18,7 +18,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 ---
 # Source: kvorum/templates/aggregated-roles.yaml
@@ -29,7 +29,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
@@ -52,7 +52,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
@@ -70,7 +70,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [""]
@@ -95,7 +95,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [kvorum.io]
@@ -180,7 +180,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [admissionregistration.k8s.io]
@@ -196,7 +196,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -215,7 +215,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -234,7 +234,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -255,7 +255,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [coordination.k8s.io]
@@ -272,7 +272,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [""]
@@ -292,7 +292,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -312,7 +312,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -332,7 +332,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   selector:
@@ -355,7 +355,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   replicas: 1
@@ -368,7 +368,7 @@ spec:
       labels:
         app.kubernetes.io/name: kvorum-operator
         app.kubernetes.io/instance: "kvorum"
-        app.kubernetes.io/version: "0.4.0"
+        app.kubernetes.io/version: "0.5.0"
         app.kubernetes.io/managed-by: kubectl
       annotations:
         # The volume holds only temporary files, so the autoscaler may remove the node.
@@ -382,7 +382,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: operator
-        image: "kvorum/kvorum-operator:0.4.0"
+        image: "kvorum/kvorum-operator:0.5.0"
         imagePullPolicy: IfNotPresent
         env:
         - name: POD_NAME
@@ -467,7 +467,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 webhooks:
 - name: inject.kvorum.io
@@ -509,7 +509,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   # With Fail, no namespace could be deleted while the CRD is not installed.
@@ -583,7 +583,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   policyName: "kvorum-operator-kvorum-system-deletion-protection"

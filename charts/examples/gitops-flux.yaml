@@ -8,7 +8,7 @@ spec:
   url: https://git.example/kvorum.git
   interval: 10m
   ref:
-    tag: 0.4.0
+    tag: 0.5.0
 ---
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
@@ -37,7 +37,7 @@ kind: KvorumCluster
 metadata:
   name: orders
 spec:
-  version: 0.4.0
+  version: 0.5.0
   storage:
     size: 8Gi
   auth:

@@ -8,9 +8,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 ---
 # Source: kvorum/templates/aggregated-roles.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -20,9 +20,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
 rules:
@@ -44,9 +44,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
 - apiGroups: [kvorum.io]
@@ -63,9 +63,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 rules:
 - apiGroups: [""]
   resources: [nodes]
@@ -89,9 +89,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters]
@@ -175,9 +175,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 rules:
 - apiGroups: [admissionregistration.k8s.io]
   resources: [mutatingwebhookconfigurations]
@@ -192,9 +192,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -212,9 +212,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -232,9 +232,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -254,9 +254,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 rules:
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
@@ -272,9 +272,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 rules:
 - apiGroups: [""]
   resources: [secrets]
@@ -293,9 +293,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -314,9 +314,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -335,9 +335,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 spec:
   selector:
     app.kubernetes.io/name: kvorum-operator
@@ -359,9 +359,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 spec:
   replicas: 1
   selector:
@@ -373,9 +373,9 @@ spec:
       labels:
         app.kubernetes.io/name: kvorum-operator
         app.kubernetes.io/instance: "kvorum"
-        app.kubernetes.io/version: "0.4.0"
+        app.kubernetes.io/version: "0.5.0"
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: "kvorum-0.4.0"
+        helm.sh/chart: "kvorum-0.5.0"
       annotations:
         # The volume holds only temporary files, so the autoscaler may remove the node.
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
@@ -388,7 +388,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: operator
-        image: "kvorum/kvorum-operator:0.4.0"
+        image: "kvorum/kvorum-operator:0.5.0"
         imagePullPolicy: IfNotPresent
         env:
         - name: POD_NAME
@@ -473,9 +473,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 webhooks:
 - name: inject.kvorum.io
   admissionReviewVersions: [v1]
@@ -516,9 +516,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 spec:
   # With Fail, no namespace could be deleted while the CRD is not installed.
   failurePolicy: Ignore
@@ -591,9 +591,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 spec:
   policyName: "kvorum-operator-kvorum-system-deletion-protection"
   validationActions: [Deny]
@@ -611,9 +611,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator-test
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -629,7 +629,7 @@ spec:
     kubernetes.io/arch: amd64
   containers:
   - name: check
-    image: "kvorum/kvorum-operator:0.4.0"
+    image: "kvorum/kvorum-operator:0.5.0"
     imagePullPolicy: IfNotPresent
     args: [check, "http://kvorum-operator.kvorum-system.svc:8080/q/health/ready"]
     resources:

@@ -10,9 +10,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
   annotations:
     a: b
 ---
@@ -27,9 +27,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 rules:
 - apiGroups: [authentication.k8s.io]
   resources: [tokenreviews]
@@ -49,9 +49,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters, kvorummembers, kvorumoperations, kvorumbackups, kvorumbackupschedules]
@@ -71,9 +71,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters/keys]
@@ -90,9 +90,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters/login]
@@ -109,9 +109,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters/keys]
@@ -132,9 +132,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 rules:
 - apiGroups: [""]
   resources: [nodes]
@@ -157,9 +157,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 rules:
 - apiGroups: [admissionregistration.k8s.io]
   resources: [mutatingwebhookconfigurations]
@@ -176,9 +176,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -198,9 +198,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -220,9 +220,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -243,9 +243,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters]
@@ -331,9 +331,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters]
@@ -420,9 +420,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 rules:
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
@@ -440,9 +440,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 rules:
 - apiGroups: [""]
   resources: [secrets]
@@ -463,9 +463,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -486,9 +486,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -509,9 +509,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -532,9 +532,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -555,9 +555,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 spec:
   selector:
     app.kubernetes.io/name: kvorum-operator
@@ -584,9 +584,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 spec:
   replicas: 2
   selector:
@@ -600,9 +600,9 @@ spec:
         team: platform
         app.kubernetes.io/name: kvorum-operator
         app.kubernetes.io/instance: "kvorum"
-        app.kubernetes.io/version: "0.4.0"
+        app.kubernetes.io/version: "0.5.0"
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: "kvorum-0.4.0"
+        helm.sh/chart: "kvorum-0.5.0"
       annotations:
         # The volume holds only temporary files, so the autoscaler may remove the node.
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
@@ -759,9 +759,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 webhooks:
 - name: inject.kvorum.io
   admissionReviewVersions: [v1]
@@ -809,9 +809,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 spec:
   groups:
   - name: "kvorum-operator"
@@ -884,9 +884,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 spec:
   selector:
     matchLabels:
@@ -910,9 +910,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 spec:
   # With Fail, no namespace could be deleted while the CRD is not installed.
   failurePolicy: Ignore
@@ -987,9 +987,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
 spec:
   policyName: "kvorum-operator-kvorum-system-deletion-protection"
   validationActions: [Deny]
@@ -1017,9 +1017,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator-test
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.4.0"
+    helm.sh/chart: "kvorum-0.5.0"
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded

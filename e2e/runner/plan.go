@@ -30,7 +30,8 @@ var (
 )
 
 const (
-	lastRelease   = "d7a6619"
+	lastRelease   = "2f309a73"
+	thirdRelease  = "d7a6619"
 	secondRelease = "6336d31"
 	firstRelease  = "6848120"
 	maven         = "../mvnw -B --no-transfer-progress"
@@ -105,7 +106,7 @@ func newPlan(s settings) plan {
 			{name: "object-storage", run: "backup/check.sh " + prebuilt, needs: []string{"package", "s3-server", "storage-emulators"}, requires: []requirement{curl, python}, cores: 0.5},
 		}, step{name: "object-storage-tls", run: "TLS=1 backup/check.sh " + prebuilt, needs: []string{"package", "s3-server", "storage-emulators"}, cores: 0.5})},
 		{"upgrade", reliability, "data of earlier releases opens; members roll forward and back under load", []step{
-			upgrade(lastRelease), upgrade(secondRelease), upgrade(firstRelease),
+			upgrade(lastRelease), upgrade(thirdRelease), upgrade(secondRelease), upgrade(firstRelease),
 		}},
 		{"space", reliability, "full volumes lose nothing, and are freed as the manual says", []step{
 			{name: "space", run: goTest + `./space -server "$SERVER"`, needs: builtWithGo, requires: []requirement{root}, cores: 1, jvm: quick},
@@ -195,7 +196,7 @@ func preparations(s settings) []step {
 		{name: "older-etcd", run: `[ -x "$PEERS_BIN/3.6/common.test" ] && [ -x "$PEERS_BIN/etcdctl34" ] || peers/build.sh "$PEERS_BIN" older`},
 		{name: "etcd-3.5", run: `[ -x "$PEERS_BIN/3.5/etcdutl" ] || peers/build.sh "$PEERS_BIN" 3.5`},
 	}
-	for _, release := range []string{lastRelease, secondRelease, firstRelease} {
+	for _, release := range []string{lastRelease, thirdRelease, secondRelease, firstRelease} {
 		steps = append(steps, step{name: "build-" + release, run: "roll/build.sh " + release, after: built, requires: []requirement{history}})
 	}
 	for i := range steps {

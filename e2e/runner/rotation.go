@@ -57,6 +57,7 @@ func rotation() []turn {
 		of("conversion", 20, `^e2e/mixed/`, convertFiles),
 		of("mixed", 150, `^e2e/mixed/|^store/.*/main/.*/(peer|cluster|runtime|mirror)/`),
 		of("jetcd", 50, `^e2e/clients/`),
+		of("upgrade-from-"+thirdRelease, 150, `^e2e/roll/`, storageFiles, backupFiles),
 		of("upgrade-from-"+secondRelease, 150, `^e2e/roll/`, storageFiles, backupFiles),
 		of("python", 25, `^e2e/clients/`),
 		of("mixed-standbys", 300, `^e2e/mixed/`, standbyFiles),
