@@ -50,6 +50,7 @@ import io.kvorum.server.maintenance.ConversionHashCheck;
 import io.kvorum.server.maintenance.CorruptionCheck;
 import io.kvorum.server.maintenance.DamageAlarm;
 import io.kvorum.server.maintenance.PeerHashes;
+import io.kvorum.server.maintenance.RepairLog;
 import io.kvorum.server.maintenance.Scrubber;
 import io.kvorum.server.peer.FirstCalls;
 import io.kvorum.server.peer.PeerIdentity;
@@ -102,6 +103,7 @@ final class Member implements AutoCloseable {
   private final Threads threads;
   private final Telemetry telemetry;
   private final WorkProgress progress;
+  private final RepairLog repairs;
   private final Replica replica;
   private final PeerIdentity identity;
   private final PeerTransport transport;
@@ -127,7 +129,7 @@ final class Member implements AutoCloseable {
   private final CompletableFuture<Void> verified = new CompletableFuture<>();
 
   /** What was opened for this member before it is composed. */
-  private record Opened(Threads threads, MvccStore store, SegmentedLog log, DiskMeter disk, HaltingFailPoint failPoint, Telemetry telemetry, Ledger ledger, WorkProgress progress) {
+  private record Opened(Threads threads, MvccStore store, SegmentedLog log, DiskMeter disk, HaltingFailPoint failPoint, Telemetry telemetry, Ledger ledger, WorkProgress progress, RepairLog repairs) {
     boolean spaceLow() {
       return store.spaceLow() || log.spaceLow();
     }
@@ -150,6 +152,7 @@ final class Member implements AutoCloseable {
     this.threads = opened.threads;
     this.telemetry = opened.telemetry;
     this.progress = opened.progress;
+    this.repairs = opened.repairs;
     SimpleTokens simple = new SimpleTokens(opened.ledger, System::nanoTime, config.auth().tokenTtlSeconds(), new SecureRandom(), opened.log.last().index());
     Tokens tokens = tokens(config, simple);
     this.replica = Replica.open(genesis, opened.store, opened.ledger, simple, limits, config.maintenance().warningApplyDuration(), threads, random, telemetry.listeners());
@@ -186,7 +189,7 @@ final class Member implements AutoCloseable {
     this.chains = new ChainMarks(directory.member().resolve("chains"), opened.log.holds(), System::currentTimeMillis, threads.workers());
     MemberState state = new MemberState(opened.store, node, opened.log, genesis.toProto().toByteArray(), config.name());
     this.content =
-        services.content(node, List.of(opened.disk, transport.metrics(), proposals, reads, scrubber), random, new Services.Own(certificates, files, opened.log::last, state, chains, progress));
+        services.content(node, List.of(opened.disk, transport.metrics(), proposals, reads, scrubber), random, new Services.Own(certificates, files, opened.log::last, state, chains, progress, repairs));
   }
 
   /**
@@ -194,7 +197,7 @@ final class Member implements AutoCloseable {
    *
    * @throws StartException when data is damaged
    */
-  static Member open(CurrentConfig current, DataDirectory directory, Genesis genesis, PeerNetwork network, WorkProgress progress) throws StartException, IOException {
+  static Member open(CurrentConfig current, DataDirectory directory, Genesis genesis, PeerNetwork network, WorkProgress progress, RepairLog repairs) throws StartException, IOException {
     HaltingFailPoint failPoint = HaltingFailPoint.of(System.getenv(HaltingFailPoint.VARIABLE));
     DiskMeter disk = new DiskMeter(System::currentTimeMillis, progress);
     Threads threads = Threads.create(Runtime.getRuntime().availableProcessors());
@@ -212,7 +215,7 @@ final class Member implements AutoCloseable {
       begun(directory);
       Ledger ledger = new Ledger();
       telemetry = Telemetry.open(current.get(), ledger, threads.timer());
-      Member member = new Member(current, directory, genesis, network, new Opened(threads, store, log, disk, failPoint, telemetry, ledger, progress));
+      Member member = new Member(current, directory, genesis, network, new Opened(threads, store, log, disk, failPoint, telemetry, ledger, progress, repairs));
       opened = true;
       member.node.replay();
       return member;

@@ -19,6 +19,7 @@ import io.kvorum.server.config.StartupLogFields;
 import io.kvorum.server.front.BindException;
 import io.kvorum.server.front.PortTls;
 import io.kvorum.server.logging.Log;
+import io.kvorum.server.maintenance.RepairLog;
 import io.kvorum.server.peer.GrpcPeerDirectory;
 import java.io.IOException;
 import java.util.List;
@@ -107,6 +108,7 @@ public final class Server implements AutoCloseable {
     List<String> metricsUrls = config.listen().metricsUrls();
     metricsUrls.stream().filter(url -> !ServerTls.isHttps(url)).forEach(url -> starting.listenIfFree(url, PortTls.NONE));
     DataDirectory directory = open(config, starting.progress());
+    RepairLog repairs = RepairLog.inMemory();
     ServerTls tls;
     try {
       tls = ServerTls.open(config);
@@ -134,7 +136,7 @@ public final class Server implements AutoCloseable {
           "listen-client-urls", config.listen().clientUrls(), "listen-metrics-urls", config.listen().metricsUrls(),
           "max-request-bytes", config.limits().maxRequestBytes(), "quota-backend-bytes", config.maintenance().configuredQuotaBytes(),
           "pid", ProcessHandle.current().pid()));
-      member = Member.open(current, directory, genesis, network, starting.progress());
+      member = Member.open(current, directory, genesis, network, starting.progress(), repairs);
       if (!directory.isNew()) {
         member.refuseEtcdPeers();
       }

@@ -55,6 +55,7 @@ import io.kvorum.server.lease.LocalLeases;
 import io.kvorum.server.load.JsonParsing;
 import io.kvorum.server.maintenance.ContentHash;
 import io.kvorum.server.maintenance.MaintenanceService;
+import io.kvorum.server.maintenance.RepairLog;
 import io.kvorum.server.maintenance.Snapshots;
 import io.kvorum.server.metrics.CallMeter;
 import io.kvorum.server.metrics.Histogram;
@@ -176,7 +177,7 @@ final class Services {
    * @param state what backups are taken of
    * @param chains how far they are
    */
-  record Own(Certificates certificates, DataFiles files, Supplier<SegmentedLog.Position> last, MemberState state, ChainMarks chains, WorkProgress progress) {}
+  record Own(Certificates certificates, DataFiles files, Supplier<SegmentedLog.Position> last, MemberState state, ChainMarks chains, WorkProgress progress, RepairLog repairs) {}
 
   /**
    * All that the client ports serve.
@@ -227,6 +228,7 @@ final class Services {
     OutboundBudget outbound = new OutboundBudget(replica.ledger(), Math.max(OUTBOUND_BYTES_LEAST, Runtime.getRuntime().maxMemory() / OUTBOUND_SHARE), MemoryShares.ofProcess().networkBufferBytes(), System::nanoTime);
     all.add(outbound);
     all.add(diskReaders);
+    all.add(own.repairs);
     all.add(new UsageMetrics(kernel.store(), replica.machine().quotas(), () -> current.get().usageMetricsPrefixes()));
     all.add(inbound);
     all.add(telemetry.metrics());
