@@ -105,7 +105,7 @@ func TestTheLastCheckpointCanBeExportedAfterEtcdDeletedTheLog(t *testing.T) {
 	marker := filepath.Join(m.Dir, "member", "kvorum")
 	text, err := os.ReadFile(marker)
 	must(t, err)
-	must(t, os.WriteFile(marker, regexp.MustCompile(`(?m)^log=.*\n`).ReplaceAll(text, nil), 0o600))
+	must(t, os.WriteFile(marker, regexp.MustCompile(`(?m)^(log=|#).*\n`).ReplaceAll(text, nil), 0o600))
 	snapshot := filepath.Join(c.Dir, "snapshot.db")
 	run(t, *server, "export", m.Dir, snapshot)
 

@@ -132,6 +132,8 @@ class BootstrapTest {
     byte[] bytes = Files.readAllBytes(path);
     bytes[bytes.length - 1] ^= 1;
     Files.write(path, bytes);
+    assertThat(file.read().toProto()).isEqualTo(genesis.toProto());
+    Files.write(directory.resolve("genesis.copy"), bytes);
     assertThatThrownBy(file::read).hasMessageContaining(path.toString());
   }
 }

@@ -198,7 +198,7 @@ final class ConversionFiles {
   }
 
   private void requireSameLog() throws IOException, DataDirectory.RefusedException {
-    boolean markerMoved = !Files.exists(committed().resolve(DataDirectory.MARKER));
+    boolean markerMoved = !new MarkerFile(committed()).exists();
     Path known = DataDirectory.logOf(markerMoved ? member : committed());
     boolean same =
         known == null

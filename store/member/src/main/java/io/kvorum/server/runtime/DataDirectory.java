@@ -5,17 +5,17 @@ import io.kvorum.server.base.FeatureLevel;
 import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.base.Version;
 import io.kvorum.server.cluster.Genesis;
+import io.kvorum.server.cluster.GenesisFile;
 import io.kvorum.server.cluster.MemberIds;
+import io.kvorum.server.logging.Log;
+import io.kvorum.server.maintenance.RepairLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
-import java.nio.file.LinkOption;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -25,6 +25,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.stream.Stream;
 
@@ -42,6 +43,8 @@ import java.util.stream.Stream;
  * </ol>
  */
 public final class DataDirectory implements AutoCloseable {
+  private static final Log LOGGER = Log.of(DataDirectory.class);
+
   /** The format of a new directory. */
   static final int FORMAT = 1;
 
@@ -52,7 +55,7 @@ public final class DataDirectory implements AutoCloseable {
   private static final String LOG = "log";
 
   private static final String INSIDE = "inside";
-  static final String MARKER = "kvorum";
+  static final String MARKER = MarkerFile.NAME;
 
   private boolean formatRaised;
   private static final String LOCK = "lock";
@@ -120,9 +123,30 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
+  /**
+   * Opens the directory of a stopped member without writing to it, so it may be on a read-only mount. No member can start on it until it is closed.
+   *
+   * @param walDirectory where the log is kept, null for where the member had it
+   * @throws RefusedException when it is newer, or a member runs on it
+   */
+  public static DataDirectory openReadOnly(Path root, Path walDirectory) throws IOException, RefusedException {
+    Path member = root.resolve("member");
+    check(member);
+    Path log = Optional.ofNullable(walDirectory != null ? walDirectory : logOf(member)).orElse(member.resolve("log"));
+    // A copy of a directory may lack the empty lock file. The marker then stands in, so that there is a channel to close.
+    Path lock = Stream.of(LOCK, MARKER, MARKER + ".copy").map(member::resolve).filter(Files::exists).findFirst().orElseThrow();
+    return new DataDirectory(root, log, lock(root, lock, true), false, List.of());
+  }
+
+  /** Refuses a directory whose log is gone, or in which etcd has run. */
+  public void requireLog() throws IOException, RefusedException {
+    new EtcdDirectoryGuard(root, logDirectory).requireAbsent();
+    checkLog(root, member(), logDirectory);
+  }
+
   /** A member that has a log must not begin another one because a volume is not mounted or an option was left out: what was acknowledged would be gone. */
   private static void checkLog(Path root, Path member, Path log) throws IOException, RefusedException {
-    String known = read(member.resolve(MARKER)).getProperty(LOG);
+    String known = new MarkerFile(member).read().getProperty(LOG);
     if (known != null && !hasLog(log)) {
       String found = Files.isDirectory(log) && !isEmpty(log, EtcdDirectoryGuard.WAL_GUARD) ? " has no log files" : " is empty";
       String place = known.equals(INSIDE) ? member.resolve("log").toString() : known;
@@ -139,6 +163,17 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
+  /** Repairs the marker and the genesis from their copies, or the copies from them. A full disk only postpones that, because reads use whichever file is intact. */
+  void repairIdentity(RepairLog repairs) {
+    try {
+      for (Optional<Path> repaired : List.of(new MarkerFile(member()).repair(), new GenesisFile(member()).repair())) {
+        repaired.ifPresent(file -> repairs.repaired(RepairLog.Part.IDENTITY, file.getFileName().toString(), "rewritten from its second copy", 0));
+      }
+    } catch (IOException failed) {
+      LOGGER.warn("cannot keep two intact copies of this member's identity; the next start tries again", "error", String.valueOf(failed.getMessage()));
+    }
+  }
+
   /** Stops etcd from starting here. Call it before the directory gets a member's data, and at each later start. */
   void guardAgainstEtcd() {
     new EtcdDirectoryGuard(root, logDirectory).guard();
@@ -146,12 +181,12 @@ public final class DataDirectory implements AutoCloseable {
 
   /** Notes where the log is, once it is there. */
   public void logBegun() throws IOException, RefusedException {
-    Properties content = read(member().resolve(MARKER));
+    Properties content = new MarkerFile(member()).read();
     boolean inside = logDirectory.equals(member().resolve("log"));
     String place = inside ? INSIDE : logDirectory.toAbsolutePath().normalize().toString();
     if (!place.equals(content.getProperty(LOG))) {
       content.setProperty(LOG, place);
-      write(member(), content);
+      new MarkerFile(member()).write(content);
     }
   }
 
@@ -162,11 +197,11 @@ public final class DataDirectory implements AutoCloseable {
 
   /** As {@link #knownLog}, for the directory that holds the marker. */
   static Path logOf(Path member) throws IOException, RefusedException {
-    String known = read(member.resolve(MARKER)).getProperty(LOG, INSIDE);
+    String known = new MarkerFile(member).read().getProperty(LOG, INSIDE);
     try {
       return known.equals(INSIDE) ? null : Path.of(known);
     } catch (InvalidPathException e) {
-      throw new RefusedException("damaged marker file " + member.resolve(MARKER));
+      throw new MarkerFile(member).damaged();
     }
   }
 
@@ -180,15 +215,19 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
+  static FileChannel lock(Path root, Path file) throws IOException, RefusedException {
+    return lock(root, file, false);
+  }
+
   /** One at a time, so that nobody opens the file between another one's look at it and its lock. */
-  static synchronized FileChannel lock(Path root, Path file) throws IOException, RefusedException {
+  private static synchronized FileChannel lock(Path root, Path file, boolean shared) throws IOException, RefusedException {
     if (isOpenHere(file)) {
       throw new RefusedException(root + " is in use by another process (" + file + " is locked)");
     }
-    FileChannel channel = PrivateFiles.open(file);
+    FileChannel channel = shared ? FileChannel.open(file, StandardOpenOption.READ) : PrivateFiles.open(file);
     FileLock lock = null;
     try {
-      lock = channel.tryLock();
+      lock = channel.tryLock(0, Long.MAX_VALUE, shared);
     } catch (OverlappingFileLockException e) {
       // Held within this process: refused like any other holder.
     }
@@ -224,8 +263,8 @@ public final class DataDirectory implements AutoCloseable {
   /** Returns whether the directory is new. */
   private static boolean mark(Path root, Path member, Path log) throws IOException, RefusedException {
     Path marker = member.resolve(MARKER);
-    if (Files.exists(marker)) {
-      check(marker);
+    if (new MarkerFile(member).exists()) {
+      check(member);
       return false;
     }
     for (Path part : List.of(log, member.resolve("store"), member.resolve("genesis"))) {
@@ -233,7 +272,7 @@ public final class DataDirectory implements AutoCloseable {
         throw new RefusedException(root + " is half-initialised: " + part + " exists, but not the marker file " + marker + "; put the whole directory back, or replace this member");
       }
     }
-    write(member, newMarker());
+    new MarkerFile(member).write(newMarker());
     try (FileChannel channel = FileChannel.open(root, StandardOpenOption.READ)) {
       channel.force(true);
     }
@@ -257,14 +296,7 @@ public final class DataDirectory implements AutoCloseable {
     content.setProperty("cluster-id", MemberIds.hex(genesis.clusterId()));
     content.setProperty("member-id", MemberIds.hex(genesis.memberId()));
     content.setProperty(LOG, walDirectory == null ? INSIDE : walDirectory.toString());
-    write(member, content);
-  }
-
-  /** Replaces the marker, whole or not at all. */
-  private static void write(Path member, Properties content) throws IOException {
-    StringBuilder text = new StringBuilder();
-    content.stringPropertyNames().stream().sorted().forEach(key -> text.append(key).append('=').append(content.getProperty(key)).append('\n'));
-    PrivateFiles.replace(member.resolve(MARKER), text.toString().getBytes(StandardCharsets.UTF_8));
+    new MarkerFile(member).write(content);
   }
 
   /**
@@ -275,7 +307,7 @@ public final class DataDirectory implements AutoCloseable {
    * @throws RefusedException when the directory was mixed up with another member's
    */
   public void identify(String cluster, String id) throws IOException, RefusedException {
-    Properties content = read(member().resolve(MARKER));
+    Properties content = new MarkerFile(member()).read();
     String known = content.getProperty("cluster-id", cluster) + " " + content.getProperty("member-id", id);
     if (!known.equals(cluster + " " + id)) {
       throw new RefusedException(root + " is marked as data of cluster and member " + known + ", but holds data of " + cluster + " " + id + "; do not mix the files of different members");
@@ -283,7 +315,7 @@ public final class DataDirectory implements AutoCloseable {
     if (!content.containsKey("member-id")) {
       content.setProperty("cluster-id", cluster);
       content.setProperty("member-id", id);
-      write(member(), content);
+      new MarkerFile(member()).write(content);
     }
   }
 
@@ -293,10 +325,10 @@ public final class DataDirectory implements AutoCloseable {
       return;
     }
     try {
-      Properties content = read(member().resolve(MARKER));
+      Properties content = new MarkerFile(member()).read();
       if (!Integer.toString(FORMAT_OF_LEVEL_4).equals(content.setProperty("format", Integer.toString(FORMAT_OF_LEVEL_4)))) {
         content.setProperty("created-by", "kvorum " + Version.kvorum());
-        write(member(), content);
+        new MarkerFile(member()).write(content);
       }
       formatRaised = true;
     } catch (IOException | RefusedException failed) {
@@ -306,33 +338,18 @@ public final class DataDirectory implements AutoCloseable {
 
   /** Notes that the member's data is that of another cluster from now on. */
   void reidentify(String cluster, String id) throws IOException, RefusedException {
-    Properties content = read(member().resolve(MARKER));
+    Properties content = new MarkerFile(member()).read();
     content.setProperty("cluster-id", cluster);
     content.setProperty("member-id", id);
-    write(member(), content);
+    new MarkerFile(member()).write(content);
   }
 
-  private static Properties read(Path marker) throws IOException, RefusedException {
-    Properties content = new Properties();
-    try (var in = Files.newBufferedReader(marker, StandardCharsets.UTF_8)) {
-      content.load(in);
-      return content;
-    } catch (IllegalArgumentException | CharacterCodingException e) {
-      throw new RefusedException("damaged marker file " + marker);
-    }
-  }
-
-  private static void check(Path marker) throws IOException, RefusedException {
-    Properties content = read(marker);
-    int format;
-    try {
-      format = Integer.parseInt(content.getProperty("format", ""));
-    } catch (NumberFormatException e) {
-      throw new RefusedException("damaged marker file " + marker);
-    }
+  private static void check(Path member) throws IOException, RefusedException {
+    Properties content = new MarkerFile(member).read();
+    int format = Integer.parseInt(content.getProperty("format"));
     if (format > FORMAT_OF_LEVEL_4) {
       throw new RefusedException(
-          marker.getParent().getParent() + " has format " + format + ", written by " + content.getProperty("created-by", "a newer version")
+          member.getParent() + " has format " + format + ", written by " + content.getProperty("created-by", "a newer version")
               + "; this version understands up to " + FORMAT_OF_LEVEL_4);
     }
   }
@@ -372,7 +389,7 @@ public final class DataDirectory implements AutoCloseable {
 
   /** Whether a restore or an import has filled the store, and no member has started on it yet. */
   boolean isFreshlyRestored() throws IOException, RefusedException {
-    return !read(member().resolve(MARKER)).containsKey(LOG) && !isEmpty(store());
+    return !new MarkerFile(member()).read().containsKey(LOG) && !isEmpty(store());
   }
 
   boolean isNew() {
@@ -403,7 +420,7 @@ public final class DataDirectory implements AutoCloseable {
 
   /** Whether there is a member's data, without opening it. */
   public static boolean isMember(Path root) {
-    return Files.isRegularFile(root.resolve("member").resolve(MARKER), LinkOption.NOFOLLOW_LINKS);
+    return new MarkerFile(root.resolve("member")).exists();
   }
 
   @Override

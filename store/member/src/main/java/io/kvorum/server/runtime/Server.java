@@ -120,6 +120,7 @@ public final class Server implements AutoCloseable {
     Member member = null;
     try {
       metricsUrls.stream().filter(ServerTls::isHttps).forEach(url -> starting.listenIfFree(url, PortTls.only(tls.client())));
+      directory.repairIdentity(repairs);
       Genesis genesis = genesis(config, directory, network);
       if (config.cluster().forceNew() && !config.cluster().forceNewToken().isEmpty()) {
         genesis = ForcedCluster.newIdentity(genesis, config.cluster().forceNewToken(), directory);

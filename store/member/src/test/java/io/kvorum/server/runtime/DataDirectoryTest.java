@@ -30,7 +30,7 @@ class DataDirectoryTest {
       assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(root()))).isEqualTo("rwx------");
       assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(directory.member()))).isEqualTo("rwx------");
       assertThat(directory.log()).isDirectory().isEqualTo(root().resolve("member/log"));
-      assertThat(directory.member().resolve("kvorum")).content().startsWith("created-by=kvorum ").contains("format=1\n");
+      assertThat(directory.member().resolve("kvorum")).content().contains("\ncreated-by=kvorum ", "format=1\n");
       assertThat(DataDirectory.isMember(root())).isTrue();
     }
     try (DataDirectory again = DataDirectory.open(root(), null)) {
@@ -203,6 +203,7 @@ class DataDirectoryTest {
   void a_damaged_marker_is_refused_and_the_lock_is_given_back() throws Exception {
     DataDirectory.open(root(), null).close();
     Files.writeString(root().resolve("member/kvorum"), "format=\n");
+    Files.delete(root().resolve("member/kvorum.copy"));
     for (int i = 0; i < 2; i++) {
       assertThatThrownBy(() -> DataDirectory.open(root(), null)).isInstanceOf(RefusedException.class).hasMessageContaining("damaged marker");
     }

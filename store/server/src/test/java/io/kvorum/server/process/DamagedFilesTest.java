@@ -183,6 +183,8 @@ class DamagedFilesTest {
       directory.logBegun();
       directory.identify("9", "1");
     }
+    Files.delete(root.resolve("member/kvorum.copy"));
+    Files.delete(root.resolve("member/genesis.copy"));
     Path marker = root.resolve("member/kvorum");
     byte[] sound = Files.readAllBytes(marker);
     Fuzz.of(60, List.of(sound))

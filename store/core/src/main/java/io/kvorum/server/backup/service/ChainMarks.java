@@ -54,7 +54,8 @@ public final class ChainMarks {
     try {
       for (String line : Files.exists(file) ? Files.readAllLines(file) : List.<String>of()) {
         String[] parts = line.split(" ");
-        put(parts[0], Long.parseLong(parts[1]), Long.parseLong(parts[2]));
+        // A damaged time must not keep the WAL for years.
+        put(parts[0], Long.parseLong(parts[1]), Math.min(Long.parseLong(parts[2]), clockMillis.getAsLong()));
       }
     } catch (IOException | RuntimeException damaged) {
       LOG.warn("cannot read the progress of earlier backups; the next delta backup may fail with DeltaGap", "file", file, "error", String.valueOf(damaged.getMessage()));

@@ -1,0 +1,72 @@
+package io.kvorum.server.base;
+
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * A small file that no peer can supply, with a second copy in {@code FILE.copy}. An intact original
+ * always counts, because it is written first, and because versions before 0.5.0 write only that.
+ */
+public final class DuplicatedFile {
+  private final Path original;
+  private final Path copy;
+  private final Predicate<byte[]> intact;
+
+  /** The predicate verifies the checksum of the file's content. */
+  public DuplicatedFile(Path original, Predicate<byte[]> intact) {
+    this.original = original;
+    this.copy = original.resolveSibling(original.getFileName() + ".copy");
+    this.intact = intact;
+  }
+
+  /** Whether the original or the copy exists, intact or not. */
+  public boolean exists() {
+    return Files.exists(original) || Files.exists(copy);
+  }
+
+  /** Returns the intact content, if either file has it. It changes nothing. */
+  public Optional<byte[]> read() throws IOException {
+    Optional<byte[]> content = read(original);
+    return content.isPresent() ? content : read(copy);
+  }
+
+  private Optional<byte[]> read(Path file) throws IOException {
+    try {
+      return Optional.of(Files.readAllBytes(file)).filter(intact);
+    } catch (AccessDeniedException denied) {
+      throw denied;
+    } catch (IOException missingOrUnreadable) {
+      return Optional.empty();
+    }
+  }
+
+  /** Replaces both files durably. */
+  public void write(byte[] content) throws IOException {
+    PrivateFiles.replace(original, content);
+    PrivateFiles.replace(copy, content);
+  }
+
+  /**
+   * Makes both files equal, and returns the one that was damaged. A copy that is missing or
+   * outdated is no damage, because an older version or a crash leaves it so.
+   */
+  public Optional<Path> repair() throws IOException {
+    Optional<byte[]> first = read(original);
+    Optional<byte[]> second = read(copy);
+    if (first.isEmpty() && second.isPresent()) {
+      PrivateFiles.replace(original, second.get());
+      return Optional.of(original);
+    }
+    if (first.isPresent() && !Arrays.equals(first.get(), second.orElse(null))) {
+      boolean damaged = second.isEmpty() && Files.exists(copy);
+      PrivateFiles.replace(copy, first.get());
+      return damaged ? Optional.of(copy) : Optional.empty();
+    }
+    return Optional.empty();
+  }
+}
