@@ -9,6 +9,7 @@ import io.kvorum.protocol.v1.DescribeResponse;
 import io.kvorum.protocol.v1.OptionChange;
 import io.kvorum.protocol.v1.ReloadRequest;
 import io.kvorum.protocol.v1.ReloadResponse;
+import io.kvorum.protocol.v1.Repairs;
 import io.kvorum.protocol.v1.StandbyStatus;
 import io.kvorum.server.base.Kernel;
 import io.kvorum.server.config.Options;
@@ -24,16 +25,18 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   private final Description description;
   private final Reloader reloader;
   private final Supplier<StandbyStatus> standby;
+  private final Supplier<Repairs> repairs;
   private final Executor workers;
 
   /**
    * @param workers where files are read; bounded, a refusal is answered with TOO_MANY_REQUESTS
    */
-  public AdminService(Kernel kernel, Description description, Reloader reloader, Supplier<StandbyStatus> standby, Executor workers) {
+  public AdminService(Kernel kernel, Description description, Reloader reloader, Supplier<StandbyStatus> standby, Supplier<Repairs> repairs, Executor workers) {
     this.kernel = kernel;
     this.description = description;
     this.reloader = reloader;
     this.standby = standby;
+    this.repairs = repairs;
     this.workers = workers;
   }
 
@@ -44,7 +47,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         () -> {
           DescribeResponse answer;
           try {
-            answer = description.now().addAllRestartPending(reloader.waiting()).setStandby(standby.get()).build();
+            answer = description.now().addAllRestartPending(reloader.waiting()).setStandby(standby.get()).setRepairs(repairs.get()).build();
           } catch (IOException e) {
             observer.onError(Status.INTERNAL.withDescription("cannot read the data directory: " + e.getMessage()).asRuntimeException());
             return;

@@ -39,8 +39,10 @@ import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.cluster.Members;
 import io.kvorum.server.cluster.MinorVersion;
 import io.kvorum.server.logging.Log;
+import java.util.List;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /** etcd's Maintenance service. */
 public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
@@ -55,6 +57,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   private final SnapshotExporter snapshots;
   private final LongSupplier quotaFlag;
   private final Defragmentation defragmentation;
+  private final Supplier<List<String>> problems;
 
   /** Hears of defragmentations. */
   public interface Defragmentation {
@@ -74,14 +77,16 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
   /** As the other one, with nobody who hears of defragmentations. */
   public MaintenanceService(Kernel kernel, Members members, Alarms alarms, RaftNode node, ContentHash hash, SnapshotExporter snapshots, LongSupplier quotaFlag) {
-    this(kernel, members, alarms, node, hash, snapshots, quotaFlag, Defragmentation.UNHEARD);
+    this(kernel, members, alarms, node, hash, snapshots, quotaFlag, Defragmentation.UNHEARD, List::of);
   }
 
   /**
    * @param quotaFlag --quota-backend-bytes as given, now: 0 is reported as etcd's default, a negative value as it is
+   * @param problems supplies the problems of this member alone, which Status reports as errors
    */
   public MaintenanceService(
-      Kernel kernel, Members members, Alarms alarms, RaftNode node, ContentHash hash, SnapshotExporter snapshots, LongSupplier quotaFlag, Defragmentation defragmentation) {
+      Kernel kernel, Members members, Alarms alarms, RaftNode node, ContentHash hash, SnapshotExporter snapshots, LongSupplier quotaFlag, Defragmentation defragmentation,
+      Supplier<List<String>> problems) {
     this.kernel = kernel;
     this.members = members;
     this.alarms = alarms;
@@ -90,6 +95,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     this.snapshots = snapshots;
     this.quotaFlag = quotaFlag;
     this.defragmentation = defragmentation;
+    this.problems = problems;
   }
 
   @Override
@@ -121,6 +127,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
       String member = alarm.getMemberID() == 0 ? "" : "memberID:" + Long.toUnsignedString(alarm.getMemberID()) + " ";
       answer.addErrors(member + "alarm:" + alarm.getAlarm());
     }
+    answer.addAllErrors(problems.get());
     observer.onNext(answer.build());
     observer.onCompleted();
   }

@@ -11,6 +11,7 @@ import io.kvorum.server.base.WorkProgress;
 import io.kvorum.server.cluster.Members;
 import io.kvorum.server.front.HealthSource;
 import io.kvorum.server.front.HttpResponse;
+import io.kvorum.server.maintenance.RepairLog;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -71,9 +72,9 @@ final class MemberHealth implements HealthSource {
     return stall.operation().waitsForDisk() ? stall.millis() >= DISK_LIVENESS_MILLIS : stall.millis() >= WorkProgress.STUCK_AFTER.toMillis() && work.isStuck();
   }
 
-  HttpResponse progressReport() {
+  HttpResponse progressReport(RepairLog repairs) {
     boolean slowApply = stalls.get().filter(stall -> stall.operation() == Stall.Operation.APPLY).isPresent();
-    return ProgressPorts.report(progress, slowApply, kernel.raft().get().applied());
+    return ProgressPorts.report(progress, repairs, slowApply, kernel.raft().get().applied());
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.kvorum.server.runtime;
 
 import com.google.gson.JsonObject;
+import io.kvorum.protocol.v1.Repair;
 import io.kvorum.server.base.WorkProgress;
 import io.kvorum.server.base.WorkProgress.Activity;
 import io.kvorum.server.config.Urls;
@@ -11,6 +12,7 @@ import io.kvorum.server.front.HttpPort;
 import io.kvorum.server.front.HttpResponse;
 import io.kvorum.server.front.PortTls;
 import io.kvorum.server.logging.Log;
+import io.kvorum.server.maintenance.RepairLog;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +36,7 @@ public final class ProgressPorts implements AutoCloseable {
   private final WorkProgress progress;
   private final List<HttpPort> ports = new ArrayList<>();
   private Optional<EventLoops> loops = Optional.empty();
+  private volatile RepairLog repairs = RepairLog.inMemory();
 
   ProgressPorts(WorkProgress progress) {
     this.progress = progress;
@@ -72,6 +75,11 @@ public final class ProgressPorts implements AutoCloseable {
     return progress;
   }
 
+  /** Includes these repairs in the responses from now on. */
+  void show(RepairLog log) {
+    repairs = log;
+  }
+
   /** A taken port refuses the start later, after causes such as a locked data directory. */
   void listenIfFree(String url, PortTls tls) {
     try {
@@ -99,11 +107,16 @@ public final class ProgressPorts implements AutoCloseable {
 
   private HttpResponse respond(String path) {
     WorkProgress.Sample sample = progress.sample();
-    String doing = sample.activity() + ", " + sample.step().description();
+    String doing =
+        sample.activity()
+            + ", "
+            + repairs.problems().stream().findFirst().orElse(sample.step().description());
+    // A restart does not help a repair that waits for a peer, and its backoff would delay it.
+    boolean stuck = sample.isStuck() && !repairs.hasRetriedWithin(WorkProgress.STUCK_AFTER);
     return switch (path) {
-      case PATH -> report(progress, false, 0);
+      case PATH -> report(progress, repairs, false, 0);
       case "/livez" ->
-          sample.isStuck()
+          stuck
               ? HttpResponse.error(
                   UNAVAILABLE,
                   "[-]progress failed: "
@@ -123,7 +136,8 @@ public final class ProgressPorts implements AutoCloseable {
    *
    * @param slowApply whether one batch of entries takes so long that the member is not ready
    */
-  static HttpResponse report(WorkProgress progress, boolean slowApply, long appliedIndex) {
+  static HttpResponse report(
+      WorkProgress progress, RepairLog repairs, boolean slowApply, long appliedIndex) {
     WorkProgress.Sample sample = progress.sample();
     JsonObject json = new JsonObject();
     if (!sample.activity().isEmpty()) {
@@ -139,7 +153,15 @@ public final class ProgressPorts implements AutoCloseable {
     json.addProperty("idleMillis", sample.idle().toMillis());
     json.addProperty("appliedIndex", appliedIndex);
     json.addProperty("startedMillis", progress.startedMillis());
+    repairs.mostUrgent().ifPresent(repair -> json.add("unrepaired", json(repair)));
     return HttpResponse.ok("application/json", json + "\n");
+  }
+
+  private static JsonObject json(Repair repair) {
+    JsonObject json = new JsonObject();
+    json.addProperty("file", repair.getFile());
+    json.addProperty("waitingReason", repair.getWaitingReason());
+    return json;
   }
 
   /** Releases the ports. It may be called again. */

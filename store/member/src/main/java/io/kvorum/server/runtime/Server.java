@@ -108,7 +108,8 @@ public final class Server implements AutoCloseable {
     List<String> metricsUrls = config.listen().metricsUrls();
     metricsUrls.stream().filter(url -> !ServerTls.isHttps(url)).forEach(url -> starting.listenIfFree(url, PortTls.NONE));
     DataDirectory directory = open(config, starting.progress());
-    RepairLog repairs = RepairLog.inMemory();
+    RepairLog repairs = RepairLog.open(directory.member().resolve("repairs"), System::currentTimeMillis);
+    starting.show(repairs);
     ServerTls tls;
     try {
       tls = ServerTls.open(config);

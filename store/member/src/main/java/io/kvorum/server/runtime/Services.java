@@ -201,7 +201,8 @@ final class Services {
                 .bindService(),
             new AuthService(clients, kernel.proposals(), access, replica.auth(), new PasswordQueue(replica.ledger(), threads.passwords()), config.auth().bcryptCost()).bindService(),
             new MaintenanceService(
-                    clients, replica.members(), replica.alarms(), node, hash, snapshots(node), () -> current.get().maintenance().configuredQuotaBytes(), grpcHealth)
+                    clients, replica.members(), replica.alarms(), node, hash, snapshots(node), () -> current.get().maintenance().configuredQuotaBytes(), grpcHealth,
+                    own.repairs::problems)
                 .bindService(),
             new UsageService(kernel, access, threads.usage()).bindService(),
             new QuotasService(clients, access, replica.machine().quotas(), replica.members()::view, threads.readers()).bindService(),
@@ -235,7 +236,7 @@ final class Services {
     all.add(load.admission());
     ServerMetrics metrics = new ServerMetrics(all, node::status);
     return new ClientPorts.Content(
-        services, interceptors(node, callRules), meter, outbound, inbound, local, new Gateway(local::channel, threads.programs(), kernel.limits().maxMessageBytes(), new JsonParsing(load.interceptor())), health, memberHealth::progressReport, metrics,
+        services, interceptors(node, callRules), meter, outbound, inbound, local, new Gateway(local::channel, threads.programs(), kernel.limits().maxMessageBytes(), new JsonParsing(load.interceptor())), health, () -> memberHealth.progressReport(own.repairs), metrics,
         () -> replica.members().view().clusterVersion(), entrance, capacity -> new ConnectionShares(replica.ledger(), capacity, load.admission(), access::userOf));
   }
 
@@ -261,7 +262,7 @@ final class Services {
     Description description =
         new Description(kernel, replica.members(), replica.alarms(), current, own.certificates, own.files, own.last, replica.lessor()::size, startedMillis, System::currentTimeMillis);
     reloader = new Reloader(current, own.certificates);
-    return new AdminService(kernel, description, reloader, standby::status, threads.readers()).bindService();
+    return new AdminService(kernel, description, reloader, standby::status, own.repairs::report, threads.readers()).bindService();
   }
 
   Reloader reloader() {

@@ -9,15 +9,18 @@ import io.kvorum.server.base.FreePorts;
 import io.kvorum.server.base.WorkProgress;
 import io.kvorum.server.base.WorkProgress.Activity;
 import io.kvorum.server.front.PortTls;
+import io.kvorum.server.maintenance.RepairLog;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The probes count only the time without progress. */
 class ProgressPortsTest {
@@ -54,6 +57,28 @@ class ProgressPortsTest {
           .contains("Starting", "verifying segments", "\"doneBytes\":50", "\"totalBytes\":100");
       pass(10);
       assertThat(get("/livez")).startsWith("503").contains("no progress for 600 s");
+    }
+  }
+
+  @Test
+  void aStartThatWaitsForARepairSaysWhyAndStaysAliveWhileItRetries(@TempDir Path directory)
+      throws Exception {
+    RepairLog repairs = RepairLog.open(directory.resolve("repairs"), () -> nanos.get() / 1_000_000);
+    try (ProgressPorts ports = new ProgressPorts(progress)) {
+      ports.listenIfFree(url, PortTls.NONE);
+      ports.show(repairs);
+      progress.enter(Activity.STARTING);
+      assertThat(get("/progress")).doesNotContain("unrepaired");
+      pass(60);
+      repairs.waiting(RepairLog.Part.WAL, "1.wal", "no peer responds");
+      assertThat(get("/progress"))
+          .contains("\"unrepaired\":{\"file\":\"1.wal\",\"waitingReason\":\"no peer responds\"}");
+      assertThat(get("/readyz"))
+          .startsWith("503")
+          .contains("the repair of 1.wal is waiting: no peer responds");
+      assertThat(get("/livez")).startsWith("200");
+      pass(10);
+      assertThat(get("/livez")).startsWith("503");
     }
   }
 

@@ -1,5 +1,6 @@
 package io.kvorum.server.cli;
 
+import com.google.gson.JsonArray;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Address;
 import io.kvorum.protocol.etcdserverpb.ClusterGrpc;
@@ -8,20 +9,26 @@ import io.kvorum.protocol.etcdserverpb.Member;
 import io.kvorum.protocol.etcdserverpb.MemberListRequest;
 import io.kvorum.protocol.etcdserverpb.StatusRequest;
 import io.kvorum.protocol.etcdserverpb.StatusResponse;
+import io.kvorum.protocol.v1.AdminGrpc;
+import io.kvorum.protocol.v1.DescribeRequest;
+import io.kvorum.protocol.v1.Repairs;
 import io.kvorum.server.migrate.Progress;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import picocli.CommandLine.Command;
 
-/** {@code kvorum status}. It uses etcd's calls alone, so it also works with an etcd cluster. */
+/** {@code kvorum status}. Only the repairs need a Kvorum call, so it also works with etcd. */
 @Command(
     name = "status",
     description = {
-      "Shows the role, revision and size of the member at each endpoint.",
-      "The exit code is 1 if one does not respond, has no leader or reports an alarm, or if the"
-          + " endpoints disagree about the cluster, its history, its members or its leader."
+      "Shows the role, revision and size of the member at each endpoint, and the damaged files that"
+          + " it has repaired in the last 7 days.",
+      "The exit code is 1 if one does not respond, has no leader, reports an alarm or cannot finish"
+          + " a repair, or if the endpoints disagree about the cluster, its history, its members or"
+          + " its leader."
     })
 public final class StatusCommand extends EachMemberCommand {
   private static final List<String> HEADINGS =
@@ -41,16 +48,56 @@ public final class StatusCommand extends EachMemberCommand {
     try (Session session = open()) {
       Replies<StatusResponse> replies =
           askAll(session, MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
+      List<Repairs> repairs = new ArrayList<>();
+      for (Reply<StatusResponse> reply : replies.list()) {
+        repairs.add(repairs(session, reply.endpoint()));
+      }
       if (printer.isJson()) {
-        printer.line(replies.json("Status"));
+        printer.line(json(replies, repairs));
       } else if (!replies.list().isEmpty()) {
         printTable(printer, replies.list(), members(session, replies.list()));
+        printRepairs(printer, replies.list(), repairs);
       }
       printer.flush();
       Set<String> problems = problems(replies.list());
       problems.addAll(disagreements(session, replies.list()));
       problems.forEach(this::warn);
       return replies.complete() && problems.isEmpty() ? 0 : FAILED;
+    }
+  }
+
+  private static Repairs repairs(Session session, Address endpoint) throws InterruptedException {
+    try {
+      return session
+          .call(
+              List.of(endpoint),
+              Session.Kind.LOCAL_READ,
+              AdminGrpc.getDescribeMethod(),
+              DescribeRequest.getDefaultInstance())
+          .getRepairs();
+    } catch (IOException | StatusRuntimeException refused) {
+      // etcd lacks this call, and Kvorum serves it only to root.
+      return Repairs.getDefaultInstance();
+    }
+  }
+
+  private static JsonArray json(Replies<StatusResponse> replies, List<Repairs> repairs) {
+    JsonArray json = replies.json("Status");
+    for (int i = 0; i < repairs.size(); i++) {
+      if (!repairs.get(i).equals(Repairs.getDefaultInstance())) {
+        json.get(i).getAsJsonObject().add("Repairs", Printer.json(repairs.get(i)));
+      }
+    }
+    return json;
+  }
+
+  private static void printRepairs(
+      Printer printer, List<Reply<StatusResponse>> replies, List<Repairs> repairs)
+      throws IOException {
+    for (int i = 0; i < repairs.size(); i++) {
+      for (String line : RepairLines.of(repairs.get(i))) {
+        printer.line(replies.get(i).endpoint().text() + ": " + line);
+      }
     }
   }
 
