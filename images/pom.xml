@@ -10,8 +10,8 @@
   <artifactId>kvorum-images</artifactId>
   <name>Kvorum images</name>
   <properties>
-    <!-- What the runtime links against: a C library. tar:///path of an archive works too. -->
-    <kvorum.image.base>debian:bookworm-slim</kvorum.image.base>
+    <!-- It must have the libraries that the JDK needs, which tools/LinkCheck.java checks. tar:///path of an archive works too. -->
+    <kvorum.image.base>debian:trixie-slim</kvorum.image.base>
     <!-- Of the building machine, whose runtime the images have. -->
     <kvorum.image.architecture>amd64</kvorum.image.architecture>
     <kvorum.image.other>arm64</kvorum.image.other>
@@ -38,6 +38,8 @@
     <operator.options>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED -XX:+NeverActAsServerClassMachine -XX:+TieredCompilation -XX:+UseCompressedOops -XX:MaxRAMPercentage=60 -XX:-UsePerfData -XX:+ExitOnOutOfMemoryError -Djava.util.logging.manager=org.jboss.logmanager.LogManager</operator.options>
     <!-- jdk.compiler: Chronicle Map looks one up. jdk.jcmd: thread dumps and heap histograms of a running pod. -->
     <runtime.modules>java.instrument,java.logging,java.management,java.naming,java.net.http,java.security.jgss,java.security.sasl,java.sql,java.xml,jdk.compiler,jdk.crypto.ec,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.naming.dns,jdk.unsupported,jdk.zipfs</runtime.modules>
+    <!-- Native debug information is excluded by its file name, because stripping it would need objcopy for each architecture. -->
+    <runtime.options>--strip-java-debug-attributes --exclude-files=**.debuginfo --no-header-files --no-man-pages</runtime.options>
   </properties>
   <build>
     <plugins>
@@ -190,6 +192,19 @@
       <plugin>
         <artifactId>maven-antrun-plugin</artifactId>
         <version>3.1.0</version>
+        <dependencies>
+          <!-- The programs in tools/ use these. -->
+          <dependency>
+            <groupId>com.fasterxml.jackson.core</groupId>
+            <artifactId>jackson-databind</artifactId>
+            <version>2.22.0</version>
+          </dependency>
+          <dependency>
+            <groupId>org.apache.commons</groupId>
+            <artifactId>commons-compress</artifactId>
+            <version>1.28.0</version>
+          </dependency>
+        </dependencies>
         <executions>
           <execution>
             <!-- The start-up cache is valid for one build of the runtime and files of one age only: it is made with the image's own runtime, and every file has the age that Jib gives it. -->
@@ -209,7 +224,7 @@
                 <!-- Jib recognizes a cached layer by the names and times of its files, and those never change here. -->
                 <delete dir="${project.build.directory}/jib-cache"/>
                 <exec executable="${java.home}/bin/jlink" failonerror="true">
-                  <arg line="--add-modules ${runtime.modules} --strip-debug --no-header-files --no-man-pages --output '${runtime}'"/>
+                  <arg line="--add-modules ${runtime.modules} ${runtime.options} --output '${runtime}'"/>
                 </exec>
                 <copy todir="${store}">
                   <fileset dir="${kvorum.dist}" excludes="lib/kvorum.aot,lib/kvorum.jdk,bin/etcd"/>
@@ -310,6 +325,23 @@
               </target>
             </configuration>
           </execution>
+          <execution>
+            <id>complete</id>
+            <phase>package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <ant antfile="${project.basedir}/tools/archives.xml" target="complete" inheritRefs="true">
+                  <property name="archive" value="kvorum-store.tar"/>
+                </ant>
+                <ant antfile="${project.basedir}/tools/archives.xml" target="complete" inheritRefs="true">
+                  <property name="archive" value="kvorum-operator.tar"/>
+                </ant>
+              </target>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
     </plugins>
@@ -318,6 +350,12 @@
     <profile>
       <!-- One more image, for members and agents alike: the native executable on a C library. -->
       <id>native</id>
+      <activation>
+        <!-- An executable from another machine needs no GraalVM here, which mvnw requires for -Pnative. -->
+        <property>
+          <name>kvorum.native.dist</name>
+        </property>
+      </activation>
       <properties>
         <kvorum.image.native>kvorum/kvorum-native:${kvorum.version}</kvorum.image.native>
         <kvorum.image.native.base>gcr.io/distroless/base-nossl-debian13</kvorum.image.native.base>
@@ -372,6 +410,25 @@
                   <outputPaths>
                     <tar>${project.build.directory}/kvorum-native.tar</tar>
                   </outputPaths>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>complete-native</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>run</goal>
+                </goals>
+                <configuration>
+                  <target>
+                    <ant antfile="${project.basedir}/tools/archives.xml" target="complete" inheritRefs="true">
+                      <property name="archive" value="kvorum-native.tar"/>
+                    </ant>
+                  </target>
                 </configuration>
               </execution>
             </executions>
@@ -532,8 +589,7 @@
                     <exec executable="${java.home}/bin/jlink" failonerror="true">
                       <arg value="--module-path"/>
                       <arg value="${jmods}"/>
-                      <!-- Native debug information stays out by its name: objcopy of this machine reads its own architecture alone. -->
-                      <arg line="--add-modules ${runtime.modules} --strip-java-debug-attributes --exclude-files=**.debuginfo --no-header-files --no-man-pages --output '${other}/runtime/opt/java'"/>
+                      <arg line="--add-modules ${runtime.modules} ${runtime.options} --output '${other}/runtime/opt/java'"/>
                     </exec>
                     <echo message="The images for ${kvorum.image.other} have no start-up cache, which only a machine of their own can make: they start slower."/>
                   </target>
@@ -548,45 +604,12 @@
                 </goals>
                 <configuration>
                   <target>
-                    <macrodef name="entry">
-                      <attribute name="archive"/>
-                      <attribute name="architecture"/>
-                      <attribute name="property"/>
-                      <sequential>
-                        <loadresource property="@{property}">
-                          <tarentry archive="@{archive}" name="index.json"/>
-                          <filterchain>
-                            <tokenfilter>
-                              <filetokenizer/>
-                              <replaceregex pattern="(?s).*&quot;digest&quot;\s*:\s*&quot;([^&quot;]+)&quot;\s*,\s*&quot;size&quot;\s*:\s*(\d+).*" replace='{"mediaType":"application/vnd.oci.image.manifest.v1+json","digest":"\1","size":\2,"platform":{"architecture":"@{architecture}","os":"linux"}}'/>
-                            </tokenfilter>
-                          </filterchain>
-                        </loadresource>
-                      </sequential>
-                    </macrodef>
-                    <macrodef name="join">
-                      <attribute name="name"/>
-                      <attribute name="image"/>
-                      <sequential>
-                        <local name="own"/>
-                        <local name="others"/>
-                        <local name="digest"/>
-                        <local name="size"/>
-                        <entry archive="${project.build.directory}/@{name}.tar" architecture="${kvorum.image.architecture}" property="own"/>
-                        <entry archive="${other}/@{name}.tar" architecture="${kvorum.image.other}" property="others"/>
-                        <untar src="${project.build.directory}/@{name}.tar" dest="${both}/@{name}"/>
-                        <untar src="${other}/@{name}.tar" dest="${both}/@{name}"/>
-                        <echo file="${both}/index" message='{"schemaVersion":2,"mediaType":"application/vnd.oci.image.index.v1+json","manifests":[${own},${others}]}'/>
-                        <checksum file="${both}/index" algorithm="SHA-256" property="digest"/>
-                        <length file="${both}/index" property="size"/>
-                        <move file="${both}/index" tofile="${both}/@{name}/blobs/sha256/${digest}"/>
-                        <echo file="${both}/@{name}/index.json" message='{"schemaVersion":2,"mediaType":"application/vnd.oci.image.index.v1+json","manifests":[{"mediaType":"application/vnd.oci.image.index.v1+json","digest":"sha256:${digest}","size":${size},"annotations":{"org.opencontainers.image.ref.name":"@{image}"}}]}'/>
-                        <tar destfile="${both}/@{name}.tar" basedir="${both}/@{name}"/>
-                        <delete dir="${both}/@{name}"/>
-                      </sequential>
-                    </macrodef>
-                    <join name="kvorum-store" image="${kvorum.image.store}"/>
-                    <join name="kvorum-operator" image="${kvorum.image.operator}"/>
+                    <ant antfile="${project.basedir}/tools/archives.xml" target="join" inheritRefs="true">
+                      <property name="archive" value="kvorum-store.tar"/>
+                    </ant>
+                    <ant antfile="${project.basedir}/tools/archives.xml" target="join" inheritRefs="true">
+                      <property name="archive" value="kvorum-operator.tar"/>
+                    </ant>
                     <delete>
                       <fileset dir="${other}" includes="*.tar"/>
                     </delete>

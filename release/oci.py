@@ -70,8 +70,8 @@ def digest(data: bytes) -> str:
     return hashlib.sha256(data).hexdigest()
 
 
-def layout(manifest: Json, blobs: list[bytes], name: str) -> bytes:
-    """An OCI layout that has one manifest, under this name."""
+def layout(manifest: Json, blobs: list[bytes], name: str) -> dict[str, bytes]:
+    """The files of an OCI layout that has one manifest, under this name."""
     body = text(manifest)
     entry = {
         "mediaType": MANIFEST,
@@ -79,10 +79,10 @@ def layout(manifest: Json, blobs: list[bytes], name: str) -> bytes:
         "size": len(body),
         "annotations": {NAME: name},
     }
-    files: dict[str, bytes | Path] = {f"blobs/sha256/{digest(blob)}": blob for blob in [body, *blobs]}
+    files = {f"blobs/sha256/{digest(blob)}": blob for blob in [body, *blobs]}
     files["oci-layout"] = text({"imageLayoutVersion": "1.0.0"})
     files["index.json"] = text({"schemaVersion": 2, "mediaType": INDEX, "manifests": [entry]})
-    return tar_of(files)
+    return files
 
 
 def descriptor(kind: str, blob: bytes) -> Json:
@@ -112,6 +112,29 @@ def blob_name(entry: Json) -> str:
     return "blobs/" + str(entry["digest"]).replace(":", "/")
 
 
+def full_name(name: str) -> str:
+    """Adds Docker Hub to a name without a registry, as the kubelet's runtime does."""
+    if "/" not in name:
+        return f"docker.io/library/{name}"
+    return name if re.match(r"(localhost|[^/]*[.:][^/]*)/", name) else f"docker.io/{name}"
+
+
+def loadable(files: Mapping[str, bytes]) -> bytes:
+    """The archive of an image's OCI layout, with the names that containerd, Podman and Docker read. images/tools/ImageArchive.java explains them."""
+    top = json.loads(files["index.json"])
+    (named,) = top["manifests"]
+    name = named["annotations"][NAME]
+    named["annotations"]["io.containerd.image.name"] = full_name(name)
+    entries = json.loads(files[blob_name(named)]).get("manifests", [named])
+    docker = []
+    for entry in entries:
+        manifest = json.loads(files[blob_name(entry)])
+        architecture = json.loads(files[blob_name(manifest["config"])])["architecture"]
+        tag = name if len(entries) == 1 or architecture == "amd64" else f"{name}-{architecture}"
+        docker.append({"Config": blob_name(manifest["config"]), "RepoTags": [tag], "Layers": [blob_name(layer) for layer in manifest["layers"]]})
+    return tar_of({**files, "index.json": text(top), "manifest.json": text(docker)})
+
+
 def replaced(archive: Path, images: Mapping[str, Path]) -> bytes:
     """The archive holds one index of several architectures, and each of `images` one image. Blobs that nothing needs are left out."""
     files = files_of(archive)
@@ -131,7 +154,7 @@ def replaced(archive: Path, images: Mapping[str, Path]) -> bytes:
     for entry in entries.values():
         parts = json.loads(files[blob_name(entry)])
         kept |= {name: files[name] for name in map(blob_name, [entry, parts["config"], *parts["layers"]])}
-    return tar_of(kept)
+    return loadable(kept)
 
 
 def renamed(archive: Path, suffix: str) -> bytes:
@@ -140,7 +163,7 @@ def renamed(archive: Path, suffix: str) -> bytes:
     annotations = top["manifests"][0]["annotations"]
     repository, _, tag = annotations[NAME].rpartition(":")
     annotations[NAME] = f"{repository}{suffix}:{tag}"
-    return tar_of(files | {"index.json": text(top)})
+    return loadable(files | {"index.json": text(top)})
 
 
 def flat(yaml: str) -> dict[str, object]:
@@ -173,7 +196,7 @@ def chart(packed: Path) -> bytes:
             "org.opencontainers.image.version": metadata["version"],
         },
     }
-    return layout(manifest, [config, layer], str(metadata["version"]).replace("+", "_"))
+    return tar_of(layout(manifest, [config, layer], str(metadata["version"]).replace("+", "_")))
 
 
 def bundle(folder: Path, name: str) -> bytes:
@@ -194,7 +217,7 @@ def bundle(folder: Path, name: str) -> bytes:
         "config": descriptor("application/vnd.oci.image.config.v1+json", config),
         "layers": [descriptor("application/vnd.oci.image.layer.v1.tar+gzip", layer)],
     }
-    return layout(manifest, [config, layer], name)
+    return loadable(layout(manifest, [config, layer], name))
 
 
 def main(arguments: list[str]) -> None:
@@ -202,7 +225,7 @@ def main(arguments: list[str]) -> None:
         case ["base", root, architecture, out]:
             made = base(Path(root), architecture)
         case ["sorted", archive, out]:
-            made = tar_of(files_of(Path(archive)))
+            made = loadable(files_of(Path(archive)))
         case ["replaced", archive, out, *images]:
             made = replaced(Path(archive), {name: Path(image) for name, _, image in (one.partition("=") for one in images)})
         case ["renamed", archive, out, suffix]:
