@@ -18,7 +18,7 @@ import java.util.function.Supplier;
  * What holds for every call on the client port, in etcd's order:
  *
  * <ol>
- *   <li>a learner, and a member that has not yet seen itself become one, answers Status, serializable Range (which the KV service tells apart) and the Snapshot stream alone;
+ *   <li>a member that is not a voter answers only Status, serializable Range (which the KV service tells apart) and the Snapshot stream;
  *   <li>a {@code client-api-version} that is not UTF-8 is refused;
  *   <li>with {@code hasleader: true} a call is refused when this member knows no leader, and a stream is ended when it has known none for three election timeouts.
  *       A stream that begins during a fail-over is taken.
@@ -48,7 +48,7 @@ public final class CallRules implements ServerInterceptor, MetricSource {
     RaftStatus status = raft.get();
     String method = call.getMethodDescriptor().getFullMethodName();
     if (!status.membership().isVoter(status.id()) && !FOR_LEARNERS.contains(method) && !ADMINISTRATION.contains(call.getMethodDescriptor().getServiceName())) {
-      return refuse(call, EtcdError.NOT_SUPPORTED_FOR_LEARNER);
+      return refuse(call, refusalOfNonVoter(status));
     }
     ApiVersions.Counts counts = versions.of(headers.get(CLIENT_API_VERSION));
     if (counts == null) {
@@ -63,6 +63,11 @@ public final class CallRules implements ServerInterceptor, MetricSource {
       return refuse(call, EtcdError.NO_LEADER);
     }
     return unary ? next.startCall(call, headers) : streams.startCall(call, headers, next);
+  }
+
+  /** A member that has been removed is about to stop, so its clients must try another one. */
+  static EtcdError refusalOfNonVoter(RaftStatus status) {
+    return status.membership().contains(status.id()) ? EtcdError.NOT_SUPPORTED_FOR_LEARNER : EtcdError.SERVER_STOPPED;
   }
 
   private static <Q, R> ServerCall.Listener<Q> refuse(ServerCall<Q, R> call, EtcdError error) {

@@ -111,7 +111,8 @@ public final class KvService {
 
   /** Range. The reply is closed here once the observer has taken it. */
   public void range(RangeRequest request, StreamObserver<RangeReply> observer) {
-    EtcdError refusal = isLearner() && !request.getSerializable() ? EtcdError.NOT_SUPPORTED_FOR_LEARNER : KvChecks.range(request);
+    RaftStatus status = kernel.raft().get();
+    EtcdError refusal = !status.membership().isVoter(status.id()) && !request.getSerializable() ? CallRules.refusalOfNonVoter(status) : KvChecks.range(request);
     Caller caller = access.caller();
     if (refusal == null) {
       refusal = caller.refusal();
@@ -392,11 +393,6 @@ public final class KvService {
     return Status.UNKNOWN
         .withDescription("kvorum: revision " + request.getRevision() + " is compacted, but this member could not remove the old revisions from its disk: " + cause.getMessage())
         .asRuntimeException();
-  }
-
-  private boolean isLearner() {
-    RaftStatus status = kernel.raft().get();
-    return !status.membership().isVoter(status.id());
   }
 
   /** Runs a read when the read index has come: here if it is small, else on the readers. */

@@ -54,7 +54,7 @@ public final class LeaseKeeper implements MetricSource, AutoCloseable {
   /** The rest of the election timeout allows for clocks that run at different rates. */
   private static final long CONFIRMED_PERCENT = 90;
 
-  /** A quorum followed this member in {@code term} at some time after {@code startedAt}. */
+  /** A quorum followed this member in {@code term} at some time after {@code startedAt}. That is real time, because others can elect a leader during a pause. */
   private record Confirmation(long term, long startedAt) {}
 
   private final Lessor lessor;
@@ -99,6 +99,7 @@ public final class LeaseKeeper implements MetricSource, AutoCloseable {
   public void start(ScheduledExecutorService timer) {
     Runnable poll =
         () -> {
+          lessor.clock().tick();
           if (lessor.leadTerm() != 0) {
             executor.execute(this::poll);
           }
@@ -128,7 +129,7 @@ public final class LeaseKeeper implements MetricSource, AutoCloseable {
    */
   boolean confirmed() {
     Confirmation last = confirmation.get();
-    return last.term() != 0 && last.term() == lessor.leadTerm() && lessor.now() - last.startedAt() < confirmedNanos && kernel.raft().get().transferee() == 0;
+    return last.term() != 0 && last.term() == lessor.leadTerm() && lessor.clock().realNanos() - last.startedAt() < confirmedNanos && kernel.raft().get().transferee() == 0;
   }
 
   /** Confirms leadership now, without waiting for apply, for a caller that found it not recent enough. Any thread. */
@@ -138,7 +139,7 @@ public final class LeaseKeeper implements MetricSource, AutoCloseable {
 
   /** Records a read that begins now as a confirmation. The read fails if this member is no longer the leader of the same term when it ends. */
   private Completion<Void> recording(Completion<Void> completion) {
-    Confirmation begun = new Confirmation(lessor.leadTerm(), lessor.now());
+    Confirmation begun = new Confirmation(lessor.leadTerm(), lessor.clock().realNanos());
     return new Completion<>() {
       @Override
       public void done(Void nothing) {
@@ -146,7 +147,7 @@ public final class LeaseKeeper implements MetricSource, AutoCloseable {
           completion.failed(EtcdError.LEADER_CHANGED.exception());
           return;
         }
-        confirmation.updateAndGet(last -> last.startedAt() > begun.startedAt() ? last : begun);
+        confirmation.updateAndGet(last -> last.term() != 0 && last.startedAt() - begun.startedAt() > 0 ? last : begun);
         completion.done(null);
       }
 

@@ -5,13 +5,17 @@ import io.kvorum.client.EtcdError;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.Kernel;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 
 /**
  * Brings a question about leases to the leader: this member itself, or by forwarding. What fails because nobody leads, or because the one that was asked leads
- * no more, is tried again every {@value #RETRY_MILLIS} ms within the request limit.
+ * no more, is tried again every {@value #RETRY_MILLIS} ms within the request limit. A forwarded question is also asked again as soon as another member leads,
+ * because a leader that hangs neither answers nor fails.
  */
 final class LeaseRouter {
   static final long RETRY_MILLIS = 50;
@@ -19,6 +23,11 @@ final class LeaseRouter {
   private final Kernel kernel;
   private final ScheduledExecutorService timer;
   private final LongSupplier nanoClock;
+
+  /** The forwarded calls without an outcome. Whoever removes a call continues its attempt. */
+  private final Set<Forwarded> forwarded = ConcurrentHashMap.newKeySet();
+
+  private final AtomicBoolean watchingLeader = new AtomicBoolean();
 
   /** @param nanoClock monotonic */
   LeaseRouter(Kernel kernel, ScheduledExecutorService timer, LongSupplier nanoClock) {
@@ -67,12 +76,34 @@ final class LeaseRouter {
     return EtcdError.NOT_PRIMARY_LESSOR.text().equals(reason.getStatus().getDescription());
   }
 
+  private void watchLeader() {
+    if (!watchingLeader.get() && watchingLeader.compareAndSet(false, true)) {
+      timer.schedule(this::repeatForNewLeader, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  private void repeatForNewLeader() {
+    watchingLeader.set(false);
+    if (!forwarded.isEmpty()) {
+      watchLeader();
+    }
+    long leader = kernel.raft().get().leader();
+    for (Forwarded call : forwarded) {
+      if (leader != 0 && leader != call.leader() && forwarded.remove(call)) {
+        call.attempt().run();
+      }
+    }
+  }
+
+  private record Forwarded(Runnable attempt, long leader, int number) {}
+
   /** One question on its way, until it is answered or out of time. */
   private final class Attempt<A> implements Runnable {
     private final Local<A> local;
     private final Remote<A> remote;
     private final Completion<A> completion;
     private final long startNanos = nanoClock.getAsLong();
+    private int forwards;
 
     Attempt(Local<A> local, Remote<A> remote, Completion<A> completion) {
       this.local = local;
@@ -84,15 +115,38 @@ final class LeaseRouter {
     public void run() {
       RaftStatus status = kernel.raft().get();
       if (status.isLeader()) {
-        local.ask(outcome(true));
+        local.ask(localOutcome());
       } else if (status.leader() != 0) {
-        remote.ask(status.leader(), outcome(false));
+        forward(status.leader());
       } else {
         again(EtcdError.NO_LEADER);
       }
     }
 
-    private Completion<A> outcome(boolean here) {
+    private void forward(long leader) {
+      Forwarded call = new Forwarded(this, leader, ++forwards);
+      forwarded.add(call);
+      watchLeader();
+      remote.ask(
+          leader,
+          new Completion<>() {
+            @Override
+            public void done(A answer) {
+              if (forwarded.remove(call)) {
+                completion.done(answer);
+              }
+            }
+
+            @Override
+            public void failed(StatusRuntimeException reason) {
+              if (forwarded.remove(call)) {
+                again(EtcdError.TIMED_OUT);
+              }
+            }
+          });
+    }
+
+    private Completion<A> localOutcome() {
       return new Completion<>() {
         @Override
         public void done(A answer) {
@@ -101,9 +155,7 @@ final class LeaseRouter {
 
         @Override
         public void failed(StatusRuntimeException reason) {
-          if (!here) {
-            again(EtcdError.TIMED_OUT);
-          } else if (notPrimary(reason)) {
+          if (notPrimary(reason)) {
             again(EtcdError.NOT_PRIMARY_LESSOR);
           } else {
             completion.failed(reason);

@@ -51,8 +51,7 @@ public final class Lessor implements LeaseState, MetricSource {
   private final LongAdder grants = new LongAdder();
   private final LongAdder revocations = new LongAdder();
   private final Histogram ttls = Histogram.ofAmounts(1, TTL_BOUNDS);
-  private final LongSupplier nanoClock;
-  private final long origin;
+  private final LeaseClock clock;
   private final LeaseOwners owners;
   private volatile long leadTerm;
   private volatile long primaryTerm;
@@ -70,17 +69,20 @@ public final class Lessor implements LeaseState, MetricSource {
 
   public Lessor(LongSupplier nanoClock, LeaseOwners owners) {
     this.owners = owners;
-    this.nanoClock = nanoClock;
-    this.origin = nanoClock.getAsLong();
+    this.clock = new LeaseClock(nanoClock);
   }
 
   LeaseOwners owners() {
     return owners;
   }
 
-  /** Nanoseconds since this lessor was made: small numbers, so that the longest TTL can be added. */
+  LeaseClock clock() {
+    return clock;
+  }
+
+  /** The time of deadlines; see {@link LeaseClock}. */
   long now() {
-    return nanoClock.getAsLong() - origin;
+    return clock.now();
   }
 
   /** Runs on the raft thread after each change of role or term. Must not block. */

@@ -180,6 +180,14 @@ class CallRulesTest {
   }
 
   @Test
+  void aRemovedMemberAnswersWithARetryableError() {
+    member.status = KvServer.status(Role.FOLLOWER, 6, List.of(6L, 7L), List.of());
+    assertRefused(() -> LeaseGrpc.newBlockingStub(member.channel).leaseLeases(LeaseLeasesRequest.getDefaultInstance()), EtcdError.SERVER_STOPPED);
+    assertRefused(() -> member.kv().range(range("a").build()), EtcdError.SERVER_STOPPED);
+    assertThat(EtcdError.SERVER_STOPPED.status().getCode()).isEqualTo(io.grpc.Status.Code.UNAVAILABLE);
+  }
+
+  @Test
   void hasLeaderRefusesUnaryCallsWhenThereIsNone() {
     loseTheLeader();
     var demanding = member.kv().withInterceptors(MetadataUtils.newAttachHeadersInterceptor(hasLeader("true")));

@@ -57,6 +57,25 @@ class LeaseKeeperTest {
   }
 
   @Test
+  void aPauseOfTheProcessEndsTheConfirmationButNoLease() {
+    rig.lead(2);
+    rig.grant(1, 5);
+    rig.grant(2, 5);
+    rig.lessor.clock().tick();
+    rig.sleep(60_000);
+    assertThat(rig.keeper.confirmed()).isFalse();
+    rig.keeper.check();
+    assertThat(rig.revocations()).isZero();
+    for (int step = 0; step < 10; step++) {
+      assertThat(rig.lessor.renew(rig.lessor.find(1))).isTrue();
+      rig.lessor.clock().tick();
+      rig.pass(500);
+    }
+    assertThat(rig.lessor.contains(1)).isTrue();
+    assertThat(rig.lessor.contains(2)).as("the lease that nobody renews").isFalse();
+  }
+
+  @Test
   void followersNeverExpire() {
     rig.grant(1, 2);
     rig.follow(2, 9);
