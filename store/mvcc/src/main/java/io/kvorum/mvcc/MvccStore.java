@@ -121,8 +121,37 @@ public interface MvccStore extends AutoCloseable {
   /** Calls back for each live key that has a lease, in key order; before the first write after open or install. */
   void forEachLeased(BiConsumer<byte[], Long> keyAndLease);
 
-  /** The first checksum mismatch that a rewrite, hash, export or snapshot has found in the files. Any thread. */
+  /** A damage that was found in the files and is not repaired yet. Any thread. */
   default Optional<StoreCorruptException> damage() {
+    return Optional.empty();
+  }
+
+  /** Whether the store repairs damage, so that an operation which has met some may succeed soon. */
+  default boolean repairsDamage() {
+    return false;
+  }
+
+  /**
+   * Verifies the stored files in revision order, whether or not their records are compacted. Damage starts a repair, and does not end the step.
+   *
+   * @param bytes it stops after about this many
+   * @return where to continue; empty after the last record
+   */
+  default Optional<ScrubPosition> scrub(ScrubPosition from, long bytes) throws IOException {
+    return Optional.empty();
+  }
+
+  /** A main revision and a sub-revision. */
+  record ScrubPosition(long main, int sub) {
+    public static final ScrubPosition FIRST = new ScrubPosition(0, 0);
+  }
+
+  /**
+   * Returns the encoding of a stored record for another member's repair, also if it is dead or not published yet. It never waits for a transaction.
+   *
+   * @throws java.io.UncheckedIOException around a {@link StoreCorruptException} if this copy is damaged too
+   */
+  default Optional<byte[]> storedRecord(long main, int sub) {
     return Optional.empty();
   }
 

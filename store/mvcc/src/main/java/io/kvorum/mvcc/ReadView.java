@@ -2,7 +2,6 @@ package io.kvorum.mvcc;
 
 import java.util.Iterator;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * The store as it was when the newest batch was published: immutable, read without locks by any thread. An open view pins the segments that it
@@ -41,22 +40,6 @@ public interface ReadView extends AutoCloseable {
 
   /** Asks the disk for those of these records that are not in memory, all at once. It waits only for the tables that locate them. */
   default void prefetch(List<Record> records, Record.Part part) {}
-
-  /**
-   * Verifies the checksums of stored records in revision order, whether or not they are compacted.
-   *
-   * @param bytes it stops after about this many
-   * @return where to continue; empty after the last record
-   * @throws java.io.UncheckedIOException around a {@link StoreCorruptException}
-   */
-  default Optional<Position> verify(Position from, long bytes) {
-    return Optional.empty();
-  }
-
-  /** A main revision and a sub-revision. */
-  record Position(long main, int sub) {
-    public static final Position FIRST = new Position(0, 0);
-  }
 
   /** The sizes of the keys, which stay valid after {@link #close}. They may include the first part of a very large batch above {@link #revision}. */
   KeySizes sizes();

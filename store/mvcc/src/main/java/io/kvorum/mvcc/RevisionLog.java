@@ -52,7 +52,7 @@ public interface RevisionLog extends AutoCloseable {
     /**
      * As {@link #forEach}, for callers that pass records on or hash them: each record is compared with its checksum first.
      *
-     * @throws java.io.UncheckedIOException around a {@link StoreCorruptException}, which {@link RevisionLog#damage} returns from then on
+     * @throws java.io.UncheckedIOException around a {@link StoreCorruptException}
      */
     default void forEachVerified(long from, long to, Visitor visitor) {
       forEach(from, to, visitor);
@@ -171,9 +171,38 @@ public interface RevisionLog extends AutoCloseable {
     return true;
   }
 
-  /** The first checksum mismatch that was found in the files since they were opened. Any thread. */
+  /** A damage that was found in the files and is not repaired yet. Any thread. */
   default Optional<StoreCorruptException> damage() {
     return Optional.empty();
+  }
+
+  /** See {@link MvccStore#repairsDamage}. */
+  default boolean repairsDamage() {
+    return false;
+  }
+
+  /** See {@link MvccStore#scrub}. */
+  default Optional<MvccStore.ScrubPosition> scrub(MvccStore.ScrubPosition from, long bytes) throws IOException {
+    return Optional.empty();
+  }
+
+  /** Names the store that repairs cooperate with. */
+  default void ownedBy(Owner owner) {}
+
+  /** The store above a log, as a repair needs it. */
+  interface Owner {
+    Owner NONE = new Owner() {};
+
+    /** Whether the calling thread is in a write transaction. */
+    default boolean isInTransaction() {
+      return false;
+    }
+
+    /** Ends the calling thread's transaction, which will never be published or made durable. */
+    default void abandonTransaction() {}
+
+    /** Requests a {@link RevisionLog#rewrite}, and does not wait for it. */
+    default void dropDeadRecords() {}
   }
 
   /** The newest checkpoint's files, pinned until closed; its checkpoint is that manifest. Any thread. */

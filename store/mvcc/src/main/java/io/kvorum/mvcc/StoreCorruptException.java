@@ -5,17 +5,36 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** A file that the manifest names is missing or damaged. Nothing is cut or guessed: the member must be replaced. */
+/** A file that the manifest names is missing or damaged. Nothing is cut or guessed. */
 public final class StoreCorruptException extends IOException {
   private static final long serialVersionUID = 1L;
 
+  private final transient Path file;
+  private final String what;
+
   public StoreCorruptException(Path file, String what) {
     super(file + ": " + what);
+    this.file = file;
+    this.what = what;
   }
 
-  /** Returns the damage that made an operation fail, if that was the cause. */
-  public static Optional<StoreCorruptException> in(RuntimeException failure) {
-    return failure.getCause() instanceof StoreCorruptException damage ? Optional.of(damage) : Optional.empty();
+  public Path file() {
+    return file;
+  }
+
+  /** Returns the message without the name of the file. */
+  public String what() {
+    return what;
+  }
+
+  /** Returns the damage that made an operation fail, if the failure or its cause is one. */
+  public static Optional<StoreCorruptException> in(Throwable failure) {
+    for (Throwable cause : new Throwable[] {failure, failure.getCause()}) {
+      if (cause instanceof StoreCorruptException damage) {
+        return Optional.of(damage);
+      }
+    }
+    return Optional.empty();
   }
 
   /** For callers that handle only damage. */

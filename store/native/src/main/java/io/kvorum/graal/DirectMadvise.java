@@ -20,8 +20,8 @@ final class DirectMadvise {
     private Advice() {}
 
     @Substitute
-    static void madvise(long address, long length, int advice) {
-      int _ = call(address, length, advice);
+    static int madvise(long address, long length, int advice) {
+      return call(address, length, advice);
     }
   }
 }

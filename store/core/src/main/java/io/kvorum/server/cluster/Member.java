@@ -25,7 +25,7 @@ public record Member(long id, String name, List<String> peerUrls, List<String> c
     return new Member(context.getId(), context.getName(), context.getPeerUrlsList(), List.of(), learner, 0);
   }
 
-  static Member of(StoredMember stored) {
+  public static Member of(StoredMember stored) {
     return new Member(
         stored.getId(),
         stored.getName(),

@@ -9,6 +9,7 @@ import io.kvorum.mvcc.StoreClosedException;
 import io.kvorum.mvcc.StoreCorruptException;
 import io.kvorum.server.apply.ResponseTooLargeException;
 import io.kvorum.server.base.Completion;
+import io.kvorum.server.base.DamageStatus;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.UnaryOperator;
@@ -70,8 +71,7 @@ final class Reply<T> implements Completion<T> {
       return;
     }
     if (StoreCorruptException.in(reason).isPresent()) {
-      // Clients retry this code, and another member may have an intact copy. DamageAlarm logs the file.
-      fail(observer, Status.UNAVAILABLE.withDescription("kvorum: this member's copy of the requested data is damaged; use another member, and replace this one").asRuntimeException());
+      fail(observer, DamageStatus.UNAVAILABLE.asRuntimeException());
       return;
     }
     dropped(observer, reason);

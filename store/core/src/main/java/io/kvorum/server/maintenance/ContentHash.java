@@ -1,12 +1,12 @@
 package io.kvorum.server.maintenance;
 
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.EtcdError;
 import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.RevisionException;
 import io.kvorum.protocol.etcdserverpb.HashKVResponse;
 import io.kvorum.server.base.Completion;
+import io.kvorum.server.base.DamageStatus;
 import io.kvorum.server.base.Kernel;
 import java.io.UncheckedIOException;
 import java.util.Optional;
@@ -64,7 +64,7 @@ public final class ContentHash {
       completion.failed(refusal(e));
       return;
     } catch (UncheckedIOException damaged) {
-      completion.failed(Status.DATA_LOSS.withDescription("the data of this member is damaged: " + damaged.getMessage()).asRuntimeException());
+      completion.failed(DamageStatus.of(damaged).asRuntimeException());
       return;
     }
     completion.done(answer);

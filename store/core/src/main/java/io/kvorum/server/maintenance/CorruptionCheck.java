@@ -9,6 +9,7 @@ import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.server.apply.Alarms;
 import io.kvorum.server.base.Completion;
+import io.kvorum.server.base.DamageStatus;
 import io.kvorum.server.base.Kernel;
 import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.cluster.Members;
@@ -84,7 +85,16 @@ public final class CorruptionCheck {
     LOG.info("starting initial corruption check", "local-member-id", MemberIds.hex(kernel.memberId()));
     long revision = kernel.store().revision();
     List<CompletableFuture<Answer>> asked = askOthers(peers, revision);
-    HashKVResponse own = own(revision);
+    HashKVResponse own;
+    try {
+      own = own(revision);
+    } catch (StatusRuntimeException failed) {
+      if (failed.getStatus().getCode() != DamageStatus.UNAVAILABLE.getCode()) {
+        throw failed;
+      }
+      LOG.warn("the initial corruption check is undecided; this member starts and repairs its damaged files", "error", failed.getMessage());
+      return null;
+    }
     List<Answer> answers = join(asked);
     int different = 0;
     for (Answer answer : answers) {

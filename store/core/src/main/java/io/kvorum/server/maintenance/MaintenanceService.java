@@ -30,6 +30,7 @@ import io.kvorum.raft.RaftStatus;
 import io.kvorum.raft.node.RaftNode;
 import io.kvorum.server.apply.Alarms;
 import io.kvorum.server.base.Completion;
+import io.kvorum.server.base.DamageStatus;
 import io.kvorum.server.base.DataSize;
 import io.kvorum.server.base.Kernel;
 import io.kvorum.server.base.Version;
@@ -172,7 +173,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                 observer.onCompleted();
               } else {
                 LOG.error("failed to defragment", failure);
-                observer.onError(io.grpc.Status.UNKNOWN.withDescription(String.valueOf(failure.getMessage())).asRuntimeException());
+                observer.onError(DamageStatus.of(failure).asRuntimeException());
               }
             });
   }

@@ -1,9 +1,9 @@
 package io.kvorum.server.watch;
 
-import io.grpc.Status;
 import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.Record;
 import io.kvorum.mvcc.StoreCorruptException;
+import io.kvorum.server.base.DamageStatus;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -16,13 +16,10 @@ import java.util.Map;
  * next revision lies in the slice share it: each record is read and encoded once. A watcher whose stream does not keep up waits; its memory is its revision.
  * A revision that does not fit a slice is left to {@link LargeRevisions}.
  *
- * <p>If a shared slice meets a damaged record, each stream reads its next slice alone, and only those that meet the damage again are ended.
+ * <p>If a shared slice meets a damaged record, each stream reads its next slice alone, and then each watcher of a stream that meets it again. Only those watchers
+ * {@linkplain RepairWaits wait for the repair}.
  */
 final class HistoryReader {
-  /** Clients resume after this code, and another member may have an intact copy. DamageAlarm logs the file. */
-  private static final Status DAMAGED =
-      Status.UNAVAILABLE.withDescription("kvorum: this member's copy of the watched history is damaged; use another member, and replace this one");
-
   private final WatchCore core;
   private final WatchBounds bounds;
   private final LargeRevisions large;
@@ -36,9 +33,10 @@ final class HistoryReader {
   /**
    * Returns false when none of the watchers can take anything now.
    *
-   * @param watchers some or all of those that are behind
+   * @param all some or all of those that are behind
    */
-  boolean readSlice(Collection<Watcher> watchers) {
+  boolean readSlice(Collection<Watcher> all) {
+    Collection<Watcher> watchers = core.repairWaits().isEmpty() ? all : all.stream().filter(watcher -> !watcher.awaitsRepair).toList();
     try {
       return readTogether(watchers);
     } catch (UncheckedIOException e) {
@@ -61,9 +59,24 @@ final class HistoryReader {
             readTogether(own);
           } catch (UncheckedIOException e) {
             StoreCorruptException.rethrowUnlessIn(e);
-            core.close(stream, DAMAGED);
+            own.forEach(Watcher::clearPending);
+            own.forEach(this::readAlone);
           }
         });
+  }
+
+  private void readAlone(Watcher watcher) {
+    try {
+      if (core.behind().contains(watcher)) {
+        readTogether(List.of(watcher));
+      }
+    } catch (UncheckedIOException e) {
+      StoreCorruptException.rethrowUnlessIn(e);
+      watcher.clearPending();
+      if (!core.store().repairsDamage() || !core.repairWaits().pause(watcher, core.now())) {
+        core.close(watcher.stream, DamageStatus.UNAVAILABLE);
+      }
+    }
   }
 
   private boolean readTogether(Collection<Watcher> watchers) {

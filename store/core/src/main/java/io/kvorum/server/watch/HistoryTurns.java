@@ -22,7 +22,10 @@ final class HistoryTurns {
     long least = Long.MAX_VALUE;
     WatchStream seen = null;
     for (Watcher watcher : behind) {
-      if (watcher.replaying && watcher.stream != seen && watcher.stream.readyFor(watcher)) {
+      if (watcher.replaying
+          && !watcher.awaitsRepair
+          && watcher.stream != seen
+          && watcher.stream.readyFor(watcher)) {
         seen = watcher.stream;
         TimeShare share = shares.get(seen.client.identity());
         long rest = share == null ? Long.MIN_VALUE : share.restNanos(now);

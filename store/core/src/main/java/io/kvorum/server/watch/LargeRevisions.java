@@ -163,6 +163,8 @@ final class LargeRevisions {
 
           @Override
           public boolean visit(Record record) {
+            // Damage must be found before the response begins.
+            record.load(Record.Part.VALUE);
             Record previous =
                 watcher.options.previous() ? EncodedEvent.previous(view, record) : null;
             int length = EncodedEvent.length(record, previous);

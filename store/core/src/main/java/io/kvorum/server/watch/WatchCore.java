@@ -44,6 +44,7 @@ final class WatchCore {
   private final WatcherIndex index = new WatcherIndex();
   private final Set<WatchStream> streams = new LinkedHashSet<>();
   private final Set<Watcher> behind = new LinkedHashSet<>();
+  private final RepairWaits repairWaits = new RepairWaits();
   private final HistoryReader history;
   private final HistoryReader shortHistory;
   private final HistoryTurns turns = new HistoryTurns();
@@ -104,6 +105,10 @@ final class WatchCore {
 
   long revision() {
     return revision;
+  }
+
+  RepairWaits repairWaits() {
+    return repairWaits;
   }
 
   Set<Watcher> behind() {
@@ -230,9 +235,9 @@ final class WatchCore {
     return watcher.state == Watcher.State.SYNCED && watcher.startRevision <= revision && watcher.next <= revision + 1;
   }
 
-  /** Sends due progress notifications; returns the nanoseconds until the next are due. */
+  /** Sends due progress notifications; returns the nanoseconds until the next are due, or a paused watcher is. */
   long tick(long now) {
-    return progressTimer.run(now, this::progressRound);
+    return Math.min(progressTimer.run(now, this::progressRound), repairWaits.tick(now));
   }
 
   private void progressRound(WatchStream stream) {
@@ -315,7 +320,7 @@ final class WatchCore {
       previousBytes += copied.orElse(0);
       return copied.isPresent();
     } catch (UncheckedIOException e) {
-      // The history reader meets the same pair, and ends this watcher's stream.
+      // The history reader meets the same pair, and pauses this watcher.
       StoreCorruptException.rethrowUnlessIn(e);
       return false;
     }

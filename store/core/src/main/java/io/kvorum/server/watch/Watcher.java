@@ -43,6 +43,13 @@ final class Watcher {
   /** Its part of the large revision {@link #next}, or null. */
   LargeRevisions.Part part;
 
+  /** Where it last met damaged history, or null. {@link RepairWaits} sets both fields. */
+  Damage damage;
+
+  boolean awaitsRepair;
+
+  record Damage(long revision, long sinceNanos) {}
+
   /** Nothing was sent since the last round of progress notifications. */
   boolean quiet = true;
 

@@ -1,7 +1,6 @@
 package io.kvorum.server.maintenance;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.fail;
 
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
@@ -26,7 +25,7 @@ class ScrubberTest {
   void aPassEndsAlthoughWritesOutrunItAndHoldsNoViewBetweenSteps(@TempDir Path directory)
       throws IOException {
     MvccStore store = VersionedStore.open(directory, MvccOptions.DEFAULT);
-    Scrubber scrubber = new Scrubber(store::view, damage -> fail(damage));
+    Scrubber scrubber = new Scrubber(store);
     try (store) {
       write(store, 3);
       for (int step = 0; step < 2; step++) {

@@ -6,8 +6,6 @@ import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreCorruptException;
 import io.kvorum.mvcc.WorkStep;
-import io.kvorum.mvcc.store.VersionedStore;
-import io.kvorum.raft.Membership;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.raft.SnapshotMeta;
 import io.kvorum.raft.core.RaftConfig;
@@ -48,7 +46,6 @@ import io.kvorum.server.logging.Log;
 import io.kvorum.server.maintenance.CompactionHashService;
 import io.kvorum.server.maintenance.ConversionHashCheck;
 import io.kvorum.server.maintenance.CorruptionCheck;
-import io.kvorum.server.maintenance.DamageAlarm;
 import io.kvorum.server.maintenance.PeerHashes;
 import io.kvorum.server.maintenance.RepairLog;
 import io.kvorum.server.maintenance.Scrubber;
@@ -56,6 +53,8 @@ import io.kvorum.server.peer.FirstCalls;
 import io.kvorum.server.peer.PeerIdentity;
 import io.kvorum.server.peer.PeerService;
 import io.kvorum.server.peer.PeerTransport;
+import io.kvorum.server.peer.RepairClient;
+import io.kvorum.server.peer.RepairService;
 import io.kvorum.server.peer.SnapshotReceiver;
 import io.kvorum.server.peer.SnapshotSender;
 import io.kvorum.server.propose.LogProposals;
@@ -116,9 +115,8 @@ final class Member implements AutoCloseable {
   private final ChainMarks chains;
   private final EtcdPeerGuard etcdPeers;
   private final LostDataGuard lostData;
-  private final DamageAlarm damage;
+  private final StoreRepairs storeRepairs;
   private final Scrubber scrubber;
-  private final boolean verifiedAtStart;
   private final ClientPorts.Content content;
   private final List<GrpcPort> peerPorts = new ArrayList<>();
   private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
@@ -129,13 +127,9 @@ final class Member implements AutoCloseable {
   private final CompletableFuture<Void> verified = new CompletableFuture<>();
 
   /** What was opened for this member before it is composed. */
-  private record Opened(Threads threads, MvccStore store, SegmentedLog log, DiskMeter disk, HaltingFailPoint failPoint, Telemetry telemetry, Ledger ledger, WorkProgress progress, RepairLog repairs) {
+  private record Opened(Threads threads, MvccStore store, SegmentedLog log, DiskMeter disk, HaltingFailPoint failPoint, Telemetry telemetry, Ledger ledger, WorkProgress progress, RepairLog repairs, StoreRepairs storeRepairs) {
     boolean spaceLow() {
       return store.spaceLow() || log.spaceLow();
-    }
-
-    Optional<IOException> damage() {
-      return Optional.<IOException>empty().or(store::damage).or(log::damage);
     }
   }
 
@@ -159,6 +153,9 @@ final class Member implements AutoCloseable {
     replica.members().listen(view -> directory.noteFeatureLevel(view.featureLevel()));
     current.listen(() -> replica.meter().warnAfter(current.get().maintenance().warningApplyDuration()));
     this.identity = new PeerIdentity(genesis.clusterId(), genesis.memberId(), this::ownPeerUrls, genesis.initialState());
+    this.storeRepairs = opened.storeRepairs;
+    storeRepairs.connect(new RepairClient(identity, network.channels()), replica.members());
+    storeRepairs.reopenNeeded().thenAccept(failure::complete);
     this.lostData = new LostDataGuard(directory.member(), replica.members(), opened.log.lastIndex() > 0, failure::complete);
     this.transport = new PeerTransport(identity, network.channels(), network.loop(), lostData, () -> failure.complete(new RemovedException(genesis.memberId())));
     this.node = consensus(opened, random);
@@ -181,9 +178,7 @@ final class Member implements AutoCloseable {
     this.snapshots = new SnapshotSender(identity, transport, network.channels(), opened.store, node, opened.failPoint);
     this.received = new SnapshotReceiver(directory.member(), opened.store, node, opened.failPoint, progress);
     this.etcdPeers = new EtcdPeerGuard(network.etcdProbe(), replica.members(), genesis.memberId(), () -> isFounding(opened.log), id -> transport.connectedMillis(id) >= 0);
-    this.scrubber = new Scrubber(opened.store::view, this::stopIfQuorumRemains);
-    this.verifiedAtStart = opened.store.sizeBytes() <= Scrubber.VERIFIED_AT_START_BYTES_MAX;
-    this.damage = new DamageAlarm(genesis.memberId(), () -> opened.damage().filter(_ -> !failure.isDone()), new OwnProposals(proposals), replica.alarms(), node);
+    this.scrubber = new Scrubber(opened.store);
     Certificates certificates = new Certificates(network.tls().files().client(), network.tls().files().peer());
     DataFiles files = new DataFiles(directory.store(), directory.log());
     this.chains = new ChainMarks(directory.member().resolve("chains"), opened.log.holds(), System::currentTimeMillis, threads.workers());
@@ -197,7 +192,8 @@ final class Member implements AutoCloseable {
    *
    * @throws StartException when data is damaged
    */
-  static Member open(CurrentConfig current, DataDirectory directory, Genesis genesis, PeerNetwork network, WorkProgress progress, RepairLog repairs) throws StartException, IOException {
+  static Member open(CurrentConfig current, DataDirectory directory, Genesis genesis, PeerNetwork network, WorkProgress progress, RepairLog repairs, Optional<StoreDamagedException> earlier)
+      throws StartException, IOException {
     HaltingFailPoint failPoint = HaltingFailPoint.of(System.getenv(HaltingFailPoint.VARIABLE));
     DiskMeter disk = new DiskMeter(System::currentTimeMillis, progress);
     Threads threads = Threads.create(Runtime.getRuntime().availableProcessors());
@@ -206,7 +202,9 @@ final class Member implements AutoCloseable {
     Telemetry telemetry = null;
     boolean opened = false;
     try {
-      store = VersionedStore.open(directory.store(), new MvccOptions(MvccOptions.DEFAULT.reserveBytes(), false, failPoint, progress, Scrubber.VERIFIED_AT_START_BYTES_MAX));
+      StoreRepairs storeRepairs = new StoreRepairs(repairs);
+      MvccOptions storeOptions = new MvccOptions(MvccOptions.DEFAULT.reserveBytes(), false, failPoint, progress).repairingWith(storeRepairs);
+      store = new StoreOpener(current.get(), directory, genesis, network.channels(), repairs).open(storeOptions, earlier);
       store.observe(disk);
       progress.begin(WorkStep.APPLY, 0);
       ServerConfig.Maintenance maintenance = current.get().maintenance();
@@ -215,7 +213,7 @@ final class Member implements AutoCloseable {
       begun(directory);
       Ledger ledger = new Ledger();
       telemetry = Telemetry.open(current.get(), ledger, threads.timer());
-      Member member = new Member(current, directory, genesis, network, new Opened(threads, store, log, disk, failPoint, telemetry, ledger, progress, repairs));
+      Member member = new Member(current, directory, genesis, network, new Opened(threads, store, log, disk, failPoint, telemetry, ledger, progress, repairs, storeRepairs));
       opened = true;
       member.node.replay();
       return member;
@@ -233,14 +231,6 @@ final class Member implements AutoCloseable {
 
   private static StartException damaged(IOException damage) {
     return new StartException("data is damaged; replace this member", damage.getMessage());
-  }
-
-  /** The CORRUPT alarm would stop all writes for damage that no request has met. A member that stops leaves the others serving, and is replaced. */
-  private void stopIfQuorumRemains(StoreCorruptException found) {
-    Membership membership = node.status().membership();
-    if (!membership.isVoter(genesis.memberId()) || membership.voters().size() > membership.quorum()) {
-      failure.complete(damaged(found));
-    }
   }
 
   private static void begun(DataDirectory directory) throws StartException, IOException {
@@ -324,7 +314,9 @@ final class Member implements AutoCloseable {
             .get("/version", request -> ClientPorts.version(replica.members().view().clusterVersion()))
             .route(HashEndpoint.PATH, new HashEndpoint(genesis.clusterId(), genesis.memberId(), (member, revision, completion) -> services.hash.hash(revision, completion)));
     GrpcPort.Bounds bounds = new GrpcPort.Bounds(PeerService.MESSAGE_BYTES_MAX, PEER_BODY_BYTES, Integer.MAX_VALUE, PEER_PING_MILLIS, true, 0, 0, false);
-    List<ServerServiceDefinition> served = List.of(peers.definition(), peers.guard(services.load.service().forPeers()), peers.guard(new CompactionHashService(services.hash).bindService()));
+    RepairService repair = new RepairService(replica.store(), node, replica.machine(), threads.diskReaders(), threads.senders());
+    List<ServerServiceDefinition> served =
+        List.of(peers.definition(), peers.guard(repair.bindService()), peers.guard(services.load.service().forPeers()), peers.guard(new CompactionHashService(services.hash).bindService()));
     List<String> urls = config.listen().peerUrls();
     for (String url : ServerTls.addresses(urls)) {
       PortTls tls = ServerTls.of(url, urls, network.tls().peer());
@@ -414,8 +406,7 @@ final class Member implements AutoCloseable {
     transport.start(node, genesis.contacts(), snapshots);
     replica.members().listen(transport);
     node.start();
-    damage.start(threads.timer());
-    scrubber.start(threads.scrubber(), verifiedAtStart);
+    scrubber.start(threads.scrubber());
     etcdPeers.watch(threads.timer(), failure::complete);
     duties = new LeaderDuties(replica.members(), node::status, proposals, Version.CLUSTER, config.batchLeaseExpiries());
     threads.timer().scheduleWithFixedDelay(duties, DUTIES_FIRST_MILLIS, DUTIES_MILLIS, TimeUnit.MILLISECONDS);
@@ -483,6 +474,7 @@ final class Member implements AutoCloseable {
 
   @Override
   public void close() {
+    storeRepairs.stop();
     services.standby.close();
     proposals.close();
     services.leases.close();

@@ -2,7 +2,6 @@ package io.kvorum.server.runtime;
 
 import io.grpc.StatusRuntimeException;
 import io.kvorum.mvcc.ReadView;
-import io.kvorum.protocol.etcdserverpb.AlarmType;
 import io.kvorum.raft.Stall;
 import io.kvorum.server.apply.Alarms;
 import io.kvorum.server.base.Completion;
@@ -17,7 +16,6 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /** A running member's answers to its health endpoints. */
 final class MemberHealth implements HealthSource {
@@ -52,9 +50,7 @@ final class MemberHealth implements HealthSource {
 
   @Override
   public List<String> alarms() {
-    // Damage counts at once, also while there is no quorum to commit its alarm.
-    Stream<String> own = kernel.store().damage().stream().map(damage -> AlarmType.CORRUPT.name());
-    return Stream.concat(alarms.active().stream().map(alarm -> alarm.getAlarm().name()), own).toList();
+    return alarms.active().stream().map(alarm -> alarm.getAlarm().name()).toList();
   }
 
   @Override

@@ -99,11 +99,18 @@ public final class Server implements AutoCloseable {
    */
   public static Server start(CurrentConfig current, Optional<String> rootPassword) throws StartException, IOException {
     try (ProgressPorts starting = ProgressPorts.begin(Activity.STARTING, System.getenv())) {
-      return start(current, rootPassword, starting);
+      return start(current, rootPassword, starting, Optional.empty());
     }
   }
 
-  private static Server start(CurrentConfig current, Optional<String> rootPassword, ProgressPorts starting) throws StartException, IOException {
+  /** Starts a member again that was closed because its {@link #failure} was this damage, and repairs it meanwhile. */
+  public static Server restart(CurrentConfig current, Optional<String> rootPassword, StoreDamagedException damage) throws StartException, IOException {
+    try (ProgressPorts starting = ProgressPorts.begin(Activity.STARTING, System.getenv())) {
+      return start(current, rootPassword, starting, Optional.of(damage));
+    }
+  }
+
+  private static Server start(CurrentConfig current, Optional<String> rootPassword, ProgressPorts starting, Optional<StoreDamagedException> earlier) throws StartException, IOException {
     ServerConfig config = current.get();
     List<String> metricsUrls = config.listen().metricsUrls();
     metricsUrls.stream().filter(url -> !ServerTls.isHttps(url)).forEach(url -> starting.listenIfFree(url, PortTls.NONE));
@@ -138,7 +145,7 @@ public final class Server implements AutoCloseable {
           "listen-client-urls", config.listen().clientUrls(), "listen-metrics-urls", config.listen().metricsUrls(),
           "max-request-bytes", config.limits().maxRequestBytes(), "quota-backend-bytes", config.maintenance().configuredQuotaBytes(),
           "pid", ProcessHandle.current().pid()));
-      member = Member.open(current, directory, genesis, network, starting.progress(), repairs);
+      member = Member.open(current, directory, genesis, network, starting.progress(), repairs, earlier);
       if (!directory.isNew()) {
         member.refuseEtcdPeers();
       }

@@ -1,11 +1,11 @@
 package io.kvorum.server.maintenance;
 
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.kvorum.bbolt.BoltWriter;
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.etcdserverpb.SnapshotResponse;
+import io.kvorum.server.base.DamageStatus;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.migrate.FrozenState;
 import io.kvorum.server.migrate.SnapshotWriter;
@@ -76,6 +76,6 @@ public final class Snapshots implements SnapshotExporter {
   }
 
   private static StatusRuntimeException failure(Exception broken) {
-    return Status.UNKNOWN.withDescription(String.valueOf(broken.getMessage())).asRuntimeException();
+    return DamageStatus.of(broken).asRuntimeException();
   }
 }

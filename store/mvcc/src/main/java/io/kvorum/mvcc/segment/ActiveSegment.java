@@ -26,7 +26,7 @@ final class ActiveSegment {
   private final CRC32C crc = new CRC32C();
   private boolean mapOpen = true;
 
-  private ActiveSegment(ChronicleSegmentFile file, SegmentSize size, long number, SegmentChecksums checksums, Consumer<Segment> onFree) throws IOException {
+  private ActiveSegment(ChronicleSegmentFile file, SegmentSize size, long number, SegmentRepairer repairer, Consumer<Segment> onFree) throws IOException {
     this.file = file;
     this.size = size;
     this.number = number;
@@ -37,7 +37,7 @@ final class ActiveSegment {
         throw new IOException(file.path() + " was not given its length");
       }
       MemorySegment bytes = channel.map(FileChannel.MapMode.READ_ONLY, 0, mapBytes, arena);
-      this.segment = new Segment(table, bytes, arena, null, checksums, onFree);
+      this.segment = new Segment(table, bytes, arena, null, new SegmentChecksums(file.path(), null), repairer, onFree);
     }
   }
 
@@ -45,10 +45,10 @@ final class ActiveSegment {
    * @param onFree called when nobody reads it any more
    * @throws NoSpaceException when the disk is full; no file is left
    */
-  static ActiveSegment create(Path path, long number, SegmentSize size, Preallocation allocator, SegmentChecksums checksums, Consumer<Segment> onFree)
+  static ActiveSegment create(Path path, long number, SegmentSize size, Preallocation allocator, SegmentRepairer repairer, Consumer<Segment> onFree)
       throws IOException {
     ChronicleSegmentFile file = ChronicleSegmentFile.create(path, size, allocator);
-    return new ActiveSegment(file, size, number, checksums, onFree);
+    return new ActiveSegment(file, size, number, repairer, onFree);
   }
 
   boolean fits(int valueBytes, long main) {

@@ -151,7 +151,15 @@ final class Checkpointer {
     requireSound();
     while (!unsealed.isEmpty()) {
       ActiveSegment next = unsealed.peek();
-      Segment sealed = files.seal(next, () -> {});
+      Segment sealed;
+      try {
+        sealed = files.seal(next, () -> {});
+      } catch (StoreCorruptException damage) {
+        if (damage.file().equals(next.segment().path()) && files.repairer().await(next.segment())) {
+          continue;
+        }
+        throw damage;
+      }
       unsealed.remove();
       unsealedCount.decrementAndGet();
       long bytes = next.payloadBytes();
@@ -192,11 +200,28 @@ final class Checkpointer {
       swapped = false;
       sealedBytes = 0;
       ManifestFile manifest = new ManifestFile(facts, sealed.stream().map(Segment::info).toList());
-      manifest.write(files.directory(), files.failPoint());
+      files.writeManifest(manifest);
       become(new Durable(manifest, sealed).retain());
     } finally {
       set.release();
     }
+  }
+
+  /** Compares the manifest's files with what was written to them, between two checkpoints. */
+  CompletableFuture<Void> checkManifest(FileCopies copies) {
+    return CompletableFuture.runAsync(
+        () -> {
+          requireSound();
+          Durable current = pin();
+          try {
+            copies.checkManifest(current.manifest());
+          } catch (IOException e) {
+            throw new CompletionException(e);
+          } finally {
+            current.release();
+          }
+        },
+        executor);
   }
 
   /** Gives everything up; the executor has stopped. */

@@ -9,7 +9,9 @@ import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -128,18 +130,23 @@ record ManifestFile(RevisionLog.Manifest facts, List<SegmentInfo> segments) {
     return new ManifestFile(new RevisionLog.Manifest(index, term, revision, compactRevision, machineState), List.copyOf(segments));
   }
 
-  /** The manifest of a directory, null if there is none. */
-  static ManifestFile read(Path directory) throws IOException {
-    Path path = directory.resolve(FileNames.MANIFEST);
-    return Files.exists(path) ? decode(Files.readAllBytes(path), path) : null;
+  /** Reads a manifest, and returns null if the file does not exist. A read error counts as damage. */
+  static ManifestFile read(Path path) throws IOException {
+    byte[] bytes;
+    try {
+      bytes = Files.readAllBytes(path);
+    } catch (NoSuchFileException missing) {
+      return null;
+    } catch (AccessDeniedException denied) {
+      throw denied;
+    } catch (IOException unreadable) {
+      throw new StoreCorruptException(path, "read error: " + unreadable.getMessage());
+    }
+    return decode(bytes, path);
   }
 
-  /**
-   * Replaces the directory's manifest: fsync of the directory (the segments' names), temporary file, fsync, rename, fsync of the directory. Durable when it returns.
-   */
+  /** Replaces the directory's manifest: temporary file, fsync, rename, fsync of the directory. Durable when it returns. */
   void write(Path directory, FailPoint failPoint) throws IOException {
-    failPoint.reached(FailPoints.MANIFEST_BEFORE_WRITE);
-    syncDirectory(directory);
     Path temporary = directory.resolve(FileNames.MANIFEST + FileNames.TEMPORARY);
     try (FileChannel channel = PrivateFiles.write(temporary)) {
       ByteBuffer bytes = ByteBuffer.wrap(encode());

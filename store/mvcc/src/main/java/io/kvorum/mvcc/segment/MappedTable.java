@@ -35,8 +35,8 @@ final class MappedTable {
     MemoryAdvice.willNeed(file, offset, length);
   }
 
-  /** Waits until the table is in the page cache. */
-  void await() {
-    MemoryAdvice.populate(file, offset, length);
+  /** Waits until the table is in the page cache. Returns false if it cannot be read. */
+  boolean await() {
+    return MemoryAdvice.populate(file, offset, length);
   }
 }

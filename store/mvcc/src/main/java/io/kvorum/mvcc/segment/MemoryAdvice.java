@@ -9,9 +9,8 @@ import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 
 /**
- * Calls {@code madvise} for a part of a mapped file. A failure is ignored, because the next access
- * then reads the pages with a page fault. The class is linked at the first read that misses the
- * page cache.
+ * Calls {@code madvise} for a part of a mapped file. Where the system lacks an advice, the next
+ * access reads the pages with a page fault. The class is linked at its first use.
  */
 final class MemoryAdvice {
   private static final int WILL_NEED = 3;
@@ -24,7 +23,7 @@ final class MemoryAdvice {
 
   private static final MethodHandle MADVISE =
       link("madvise", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT));
-  private static final int PAGE_BYTES = pageBytes();
+  static final int PAGE_BYTES = pageBytes();
 
   private MemoryAdvice() {}
 
@@ -38,23 +37,27 @@ final class MemoryAdvice {
   /**
    * Waits for these pages. A thread that waits in a page fault delays the next garbage collection,
    * and with it all other threads. One that waits in this call does not.
+   *
+   * @return false if a page cannot be read, so that an access would raise SIGBUS
    */
-  static void populate(MemorySegment file, long offset, long length) {
-    advise(file, offset, length, POPULATE_READ);
+  static boolean populate(MemorySegment file, long offset, long length) {
+    // A call without pages fails only if the kernel does not know the advice.
+    return advise(file, offset, length, POPULATE_READ) == 0
+        || advise(file, 0, 0, POPULATE_READ) != 0;
   }
 
-  private static void advise(MemorySegment file, long offset, long length, int advice) {
+  private static int advise(MemorySegment file, long offset, long length, int advice) {
     long start = offset & -PAGE_BYTES;
-    madvise(file.address() + start, offset + length - start, advice);
+    return madvise(file.address() + start, offset + length - start, advice);
   }
 
   /** The native executable replaces this method with {@code DirectMadvise}. */
-  private static void madvise(long address, long length, int advice) {
+  private static int madvise(long address, long length, int advice) {
     if (MADVISE == null) {
-      return;
+      return 0;
     }
     try {
-      int _ = (int) MADVISE.invokeExact(address, length, advice);
+      return (int) MADVISE.invokeExact(address, length, advice);
     } catch (Throwable e) {
       throw new IllegalStateException("cannot call madvise", e);
     }

@@ -53,6 +53,7 @@ public final class Prefetcher {
     long now = System.nanoTime();
     tables.removeIf(table -> table.isInMemory(now));
     tables.forEach(MappedTable::request);
+    // A table that cannot be read is reported when a record needs it.
     tables.forEach(MappedTable::await);
   }
 }

@@ -35,6 +35,12 @@ final class PrivateFiles {
     Files.createFile(file, FILE);
   }
 
+  /** Opens a file for writing, and keeps its content if it exists. */
+  static FileChannel overwrite(Path file) throws IOException {
+    return FileChannel.open(
+        file, Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE), FILE);
+  }
+
   /** Opens a file for writing, and truncates it if it exists. */
   static FileChannel write(Path file) throws IOException {
     return FileChannel.open(

@@ -1,6 +1,7 @@
 package io.kvorum.mvcc.segment;
 
 import io.kvorum.mvcc.RevisionLog;
+import io.kvorum.mvcc.StoreCorruptException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -150,11 +151,15 @@ final class Rewriter {
       for (int i = 0; i < surveys.size(); i++) {
         SegmentLiveness earlier = known.get(surveys.get(i).segment());
         if (earlier != null && earlier.continuesTo(liveness.progress())) {
-          surveys.set(i, earlier);
-          earlier.update(liveness, check, files.directory(), this::step);
-        } else {
-          surveys.get(i).scanAll(liveness, this::step);
+          try {
+            earlier.update(liveness, check, files.directory(), this::step);
+            surveys.set(i, earlier);
+            continue;
+          } catch (StoreCorruptException damage) {
+            // A scan needs only the side file.
+          }
         }
+        surveys.get(i).scanAll(liveness, this::step);
       }
     }
 
@@ -176,7 +181,14 @@ final class Rewriter {
     }
 
     private void reclaim(Function<List<ReclaimPolicy.Usage>, BitSet> policy) throws IOException {
-      List<MergePolicy.Group> groups = MergePolicy.reclaim(parts(), policy.apply(surveys.stream().map(SegmentLiveness::usage).toList()));
+      BitSet chosen = policy.apply(surveys.stream().map(SegmentLiveness::usage).toList());
+      for (int i = 0; i < surveys.size(); i++) {
+        // A rewrite repairs a segment whose damaged records are all dead.
+        if (isDamaged(surveys.get(i))) {
+          chosen.set(i);
+        }
+      }
+      List<MergePolicy.Group> groups = MergePolicy.reclaim(parts(), chosen);
       List<List<SegmentLiveness>> members = groups.stream().map(group -> List.copyOf(surveys.subList(group.from(), group.to()))).toList();
       for (List<SegmentLiveness> group : members) {
         for (int done = 0; done < group.size(); ) {
@@ -194,7 +206,7 @@ final class Rewriter {
       for (SegmentLiveness survey : group) {
         DroppableRecords.Part part = DroppableRecords.of(survey, older, this::step);
         RewriteGroup longer = piece.with(part);
-        if (!piece.parts().isEmpty() && longer.fileBytes() > bytesMax) {
+        if (!piece.parts().isEmpty() && (longer.fileBytes() > bytesMax || isDamaged(survey) || isDamaged(group.getFirst()))) {
           break;
         }
         piece = longer;
@@ -203,8 +215,17 @@ final class Rewriter {
       return piece;
     }
 
+    private boolean isDamaged(SegmentLiveness survey) {
+      return !files.repairer().missing(survey.segment()).isEmpty();
+    }
+
     private void reclaim(RewriteGroup piece) throws IOException {
       SegmentLiveness first = piece.parts().getFirst().liveness();
+      BitSet uncopyable = files.repairer().missing(first.segment());
+      uncopyable.andNot(first.dead());
+      if (!uncopyable.isEmpty()) {
+        return;
+      }
       if (piece.parts().size() == 1) {
         ReclaimPolicy.Usage usage = first.usage();
         first.needs(piece.payloadBytes() - usage.liveBytes());
@@ -239,7 +260,7 @@ final class Rewriter {
     }
 
     private void merge(RewriteGroup piece) throws IOException {
-      if (piece.parts().size() > 1 && space.hasSpare(piece.fileBytes())) {
+      if (piece.parts().size() > 1 && piece.parts().stream().noneMatch(part -> isDamaged(part.liveness())) && space.hasSpare(piece.fileBytes())) {
         replace(piece, SegmentLiveness::new);
       }
     }

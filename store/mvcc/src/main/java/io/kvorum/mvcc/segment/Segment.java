@@ -4,9 +4,12 @@ import io.kvorum.mvcc.Record;
 import io.kvorum.mvcc.StoreCorruptException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.nio.file.Path;
+import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 
 /**
  * A contiguous part of the history as readers see it: an offset table and a read-only mapping. Sets of segments, the durable manifest and snapshots each hold a
@@ -18,6 +21,7 @@ final class Segment {
   private final Arena arena;
   private final SegmentInfo info;
   private final SegmentChecksums checksums;
+  private final SegmentRepairer repairer;
   private final Consumer<Segment> onFree;
   private final CachedPages pages;
   private final VersionTable versions;
@@ -26,16 +30,20 @@ final class Segment {
   private final AtomicInteger references = new AtomicInteger(1);
   private volatile boolean deleted;
 
+  /** It takes eight bytes for each record, so it is made only when a record is damaged. */
+  private volatile IntFunction<byte[]> keysByPosition;
+
   /**
    * @param info the durable facts, null while the segment is not sealed
    * @param onFree called once, by the thread that gives the last reference back
    */
-  Segment(OffsetTable table, MemorySegment bytes, Arena arena, SegmentInfo info, SegmentChecksums checksums, Consumer<Segment> onFree) {
+  Segment(OffsetTable table, MemorySegment bytes, Arena arena, SegmentInfo info, SegmentChecksums checksums, SegmentRepairer repairer, Consumer<Segment> onFree) {
     this.table = table;
     this.bytes = bytes;
     this.arena = arena;
     this.info = info;
     this.checksums = checksums;
+    this.repairer = repairer;
     this.onFree = onFree;
     this.pages = info == null ? null : new CachedPages(bytes);
     this.versions = table instanceof SideFile side && side.hasVersionTable() ? new VersionTable(side, bytes) : null;
@@ -55,6 +63,19 @@ final class Segment {
     return info;
   }
 
+  /** The file with the records. */
+  Path path() {
+    return checksums.data();
+  }
+
+  SegmentChecksums checksums() {
+    return checksums;
+  }
+
+  SegmentRepairer repairer() {
+    return repairer;
+  }
+
   boolean sealed() {
     return info != null;
   }
@@ -67,18 +88,67 @@ final class Segment {
     return new SegmentRecord(this, position);
   }
 
-  /** Finds a record that the index names. If it is missing, the likely cause is a damaged side file. */
-  int positionOfIndexed(long main, int sub) {
+  /** Finds a record that the index names. A damaged row either hides it, or is out of order with its neighbours. */
+  int positionOfIndexed(long main, int sub) throws StoreCorruptException {
+    loadRows();
     int position = table.positionOf(main, sub);
-    if (position >= 0) {
-      return position;
-    }
-    try {
+    if (position < 0 || table instanceof SideFile side && !side.isInOrder(position)) {
       verifySideFile();
-    } catch (StoreCorruptException damage) {
-      throw damage.unchecked();
+      // A repair may have ended since the first search.
+      position = table.positionOf(main, sub);
     }
-    throw new IllegalStateException("the index names revision " + main + "." + sub + " but its segment does not hold it");
+    if (position < 0) {
+      throw new IllegalStateException("the index names revision " + main + "." + sub + " but its segment does not hold it");
+    }
+    return position;
+  }
+
+  /** A read error in a mapping is a fatal signal, but loading the pages first returns it as an error. */
+  private void loadRows() throws StoreCorruptException {
+    if (sealed() && !valueTables.getFirst().isInMemory(System.nanoTime()) && !valueTables.getFirst().await()) {
+      verifySideFile();
+    }
+  }
+
+  /** Returns the first position at or above a revision. The rows on both sides of it are verified, so the search has skipped no record. */
+  int lowerBound(long main, int sub) throws StoreCorruptException {
+    loadRows();
+    int position = table.lowerBound(main, sub);
+    if (position > 0 && position % SideFile.GROUP_ROWS == 0 || position == table.count()) {
+      verifyRows(position - 1);
+    }
+    if (position < table.count()) {
+      verifyRows(position);
+    }
+    return position;
+  }
+
+  /** Verifies the group of {@link SideFile#GROUP_ROWS} rows that has this position. */
+  void verifyRows(int position) throws StoreCorruptException {
+    if (table instanceof SideFile side) {
+      loadRows();
+      if (!side.isGroupIntact(position)) {
+        throw reported(new StoreCorruptException(path().resolveSibling(info.sideName()), "checksum mismatch"));
+      }
+    }
+  }
+
+  /** Returns null if the record has no intact entry in a version table. */
+  VersionTable.Entry versionEntry(int position) {
+    if (versions == null) {
+      return null;
+    }
+    long offset = versions.offset(position);
+    int length = (int) VersionTable.bytes(1);
+    return pages.contains(offset, length, System.nanoTime()) || MemoryAdvice.populate(bytes, offset, length) ? versions.entry(position) : null;
+  }
+
+  /** Returns the key of a record from the side file, which was just verified. */
+  byte[] keyInSideFile(int position) {
+    if (keysByPosition == null) {
+      keysByPosition = ((SideFile) table).keysByPosition();
+    }
+    return keysByPosition.apply(position);
   }
 
   /** Null while the segment is unsealed, and if a version before 0.4.0 has sealed it. */
@@ -100,22 +170,73 @@ final class Segment {
     return bytes.asSlice(table.offset(position), table.length(position));
   }
 
-  /** Compares one record with its checksum; a mismatch is reported to the store. */
+  /** Compares one record with its checksum. This method and the following ones report damage for repair before they throw it. */
   void verify(int position) throws StoreCorruptException {
-    if (!isInMemory(position, System.nanoTime())) {
-      MemoryAdvice.populate(bytes, table.offset(position), table.length(position));
+    try {
+      if (!isInMemory(position, System.nanoTime()) && !MemoryAdvice.populate(bytes, table.offset(position), table.length(position))) {
+        throw checksums.damagedRecord(table, position, "failed read");
+      }
+    } catch (StoreCorruptException damage) {
+      throw reported(damage);
     }
     verifyInMemory(position);
   }
 
   /** As {@link #verify}, for a record that is known to be in the page cache. */
   void verifyInMemory(int position) throws StoreCorruptException {
-    checksums.verifyRecord(table, bytes, position);
+    try {
+      checksums.verifyRecord(table, bytes, position);
+    } catch (StoreCorruptException damage) {
+      throw reported(damage);
+    }
   }
 
-  /** Compares the side file, if there is one, with its checksum; a mismatch is reported to the store. */
+  /** Compares the side file, if there is one, with its checksum. */
   void verifySideFile() throws StoreCorruptException {
-    checksums.verifySideFile();
+    try {
+      checksums.verifySideFile();
+    } catch (StoreCorruptException damage) {
+      throw reported(damage);
+    }
+  }
+
+  /** Verifies all of a sealed segment except its records. */
+  void verifyFiles() throws StoreCorruptException {
+    try {
+      checksums.verifySideFileOnDisk();
+      SegmentChecksums.verifyLength(path(), info.dataBytes());
+      if (!hasIntactVersionTable()) {
+        throw new StoreCorruptException(path(), "checksum mismatch in the version table");
+      }
+    } catch (StoreCorruptException damage) {
+      throw reported(damage);
+    }
+  }
+
+  StoreCorruptException reported(StoreCorruptException damage) {
+    repairer.found(this, damage);
+    return damage;
+  }
+
+  /** Returns the positions of all records that cannot be read or do not match their checksums. The side file must be intact. */
+  BitSet damagedRecords() {
+    int count = table.count();
+    boolean readable = sealed() && MemoryAdvice.populate(bytes, 0, bytes.byteSize());
+    BitSet damaged = new BitSet();
+    for (int i = 0; i < count; i++) {
+      boolean intact = (readable || MemoryAdvice.populate(bytes, table.offset(i), table.length(i))) && SegmentChecksums.matches(table, bytes, i);
+      damaged.set(i, !intact);
+    }
+    return damaged;
+  }
+
+  boolean hasIntactVersionTable() {
+    return versions == null || versions.rows().await() && versions.isIntact();
+  }
+
+  /** Whether the file with the records is complete and undamaged. The side file must be intact. */
+  boolean isIntact() {
+    return path().toFile().length() == bytes.byteSize() && hasIntactVersionTable() && damagedRecords().isEmpty();
   }
 
   /** All keys in order, each with the positions of its records. The side file is verified first: a damaged key would make live records look dead. */

@@ -24,6 +24,10 @@ final class SegmentChain {
     }
   }
 
+  boolean contains(Segment segment) {
+    return current.segments().contains(segment);
+  }
+
   /** Adds a segment at the end, and takes over the caller's reference. */
   synchronized void add(Segment segment) {
     List<Segment> segments = new ArrayList<>(current.segments());

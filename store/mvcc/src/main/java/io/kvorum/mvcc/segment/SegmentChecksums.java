@@ -2,19 +2,20 @@ package io.kvorum.mvcc.segment;
 
 import io.kvorum.mvcc.StoreCorruptException;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
 /**
  * Verifies the memory-mapped files of one segment against their checksums. A mapping shows any
  * damage to its file after it was opened, so all code that passes records on verifies them here
- * first. Every mismatch is reported to the store before it is thrown. Thread-safe.
+ * first. Thread-safe.
  */
 final class SegmentChecksums {
-  private final Path data;
+  static final String UNREADABLE = "read error, or the file is too short";
+
   private final SideChecksum side;
-  private final Consumer<StoreCorruptException> report;
+  private volatile Path data;
 
   /** A mapped side file and the CRC-32C that the manifest has for it. */
   record SideChecksum(Path path, MemorySegment bytes, int crc) {}
@@ -22,45 +23,83 @@ final class SegmentChecksums {
   /**
    * @param side null for an unsealed segment, whose offset table is on the heap
    */
-  SegmentChecksums(Path data, SideChecksum side, Consumer<StoreCorruptException> report) {
+  SegmentChecksums(Path data, SideChecksum side) {
     this.data = data;
     this.side = side;
-    this.report = report;
+  }
+
+  Path data() {
+    return data;
+  }
+
+  /** Sealing renames the file, while older views still read the unsealed segment. */
+  void renamed(Path newData) {
+    data = newData;
   }
 
   /** Checks the side file, which holds the keys, revisions, leases and record checksums. */
   void verifySideFile() throws StoreCorruptException {
-    if (side != null && crc(side.bytes()) != side.crc()) {
-      throw reported(side.path(), "checksum mismatch");
+    if (side == null) {
+      return;
     }
+    if (!MemoryAdvice.populate(side.bytes(), 0, side.bytes().byteSize())) {
+      throw new StoreCorruptException(side.path(), UNREADABLE);
+    }
+    if (crc(side.bytes().asByteBuffer()) != side.crc()) {
+      throw new StoreCorruptException(side.path(), "checksum mismatch");
+    }
+  }
+
+  /** Also checks that the file still exists, which its mapping does not show. */
+  void verifySideFileOnDisk() throws StoreCorruptException {
+    if (side != null) {
+      verifyLength(side.path(), side.bytes().byteSize());
+      verifySideFile();
+    }
+  }
+
+  static void verifyLength(Path file, long expected) throws StoreCorruptException {
+    long length = file.toFile().length();
+    if (length != expected) {
+      throw new StoreCorruptException(
+          file,
+          file.toFile().exists()
+              ? "is " + length + " bytes long, the manifest says " + expected
+              : "the manifest names this file and it is missing");
+    }
+  }
+
+  /** Returns whether a record that is in the page cache matches its checksum. */
+  static boolean matches(OffsetTable table, MemorySegment bytes, int position) {
+    long offset = table.offset(position);
+    int length = table.length(position);
+    return offset + length <= bytes.byteSize()
+        && crc(bytes.asSlice(offset, length).asByteBuffer()) == table.crc(position);
   }
 
   void verifyRecord(OffsetTable table, MemorySegment bytes, int position)
       throws StoreCorruptException {
-    long offset = table.offset(position);
-    int length = table.length(position);
-    if (offset + length > bytes.byteSize()
-        || crc(bytes.asSlice(offset, length)) != table.crc(position)) {
-      // The record may be intact, and its offset or checksum in the side file damaged.
+    if (!matches(table, bytes, position)) {
+      throw damagedRecord(table, position, "checksum mismatch");
+    }
+    if (table.length(position) == 0) {
+      // A zeroed row describes an empty record with the right checksum.
       verifySideFile();
-      throw reported(
-          data,
-          "checksum mismatch of the record at revision "
-              + table.main(position)
-              + "."
-              + table.sub(position));
     }
   }
 
-  private StoreCorruptException reported(Path file, String what) {
-    StoreCorruptException damage = new StoreCorruptException(file, what);
-    report.accept(damage);
-    return damage;
+  /** The record may be intact, and its offset or checksum in the side file damaged. */
+  StoreCorruptException damagedRecord(OffsetTable table, int position, String what)
+      throws StoreCorruptException {
+    verifySideFile();
+    return new StoreCorruptException(
+        data,
+        what + " of the record at revision " + table.main(position) + "." + table.sub(position));
   }
 
-  private static int crc(MemorySegment bytes) {
+  static int crc(ByteBuffer bytes) {
     CRC32C crc = new CRC32C();
-    crc.update(bytes.asByteBuffer());
+    crc.update(bytes);
     return (int) crc.getValue();
   }
 }

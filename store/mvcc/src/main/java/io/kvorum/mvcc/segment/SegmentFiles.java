@@ -16,7 +16,6 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * The segments' files in the store's directory.
@@ -33,14 +32,17 @@ final class SegmentFiles {
   private final boolean compareWithChronicle;
   private final Executor janitor;
   private final AtomicLong nextNumber;
-  private final AtomicReference<StoreCorruptException> damage = new AtomicReference<>();
+  private final FileCopies copies;
+  private final SegmentRepairer repairer;
   private volatile boolean keepFiles;
 
   /**
    * @param firstNumber above all numbers in use
    * @param janitor unmaps and deletes; readers never wait for it
    */
-  SegmentFiles(Path directory, FailPoint failPoint, boolean compareWithChronicle, long firstNumber, Executor janitor) {
+  SegmentFiles(Path directory, FailPoint failPoint, boolean compareWithChronicle, long firstNumber, Executor janitor, FileCopies copies, SegmentRepairer repairer) {
+    this.copies = copies;
+    this.repairer = repairer;
     this.directory = directory;
     this.failPoint = failPoint;
     this.compareWithChronicle = compareWithChronicle;
@@ -56,20 +58,17 @@ final class SegmentFiles {
     return failPoint;
   }
 
-  /** The first checksum mismatch that was found in an open segment. */
-  Optional<StoreCorruptException> damage() {
-    return Optional.ofNullable(damage.get());
+  SegmentRepairer repairer() {
+    return repairer;
   }
 
-  private SegmentChecksums checksums(Path data, SegmentChecksums.SideChecksum side) {
-    return new SegmentChecksums(
-        data,
-        side,
-        found -> {
-          if (damage.compareAndSet(null, found)) {
-            DamageMarker.write(directory);
-          }
-        });
+  /** Replaces the manifest and its copy. */
+  void writeManifest(ManifestFile manifest) throws IOException {
+    failPoint.reached(FailPoints.MANIFEST_BEFORE_WRITE);
+    // The names of the segments must be durable before a manifest lists them.
+    ManifestFile.syncDirectory(directory);
+    copies.copyManifest(manifest);
+    manifest.write(directory, failPoint);
   }
 
   /** From now on segments that nobody holds are unmapped, but their files stay. */
@@ -81,7 +80,7 @@ final class SegmentFiles {
   ActiveSegment create(SegmentSize size) throws IOException {
     long number = nextNumber.getAndIncrement();
     Path path = directory.resolve("active-" + number + FileNames.DATA);
-    return ActiveSegment.create(path, number, size, allocator, checksums(path, null), segment -> free(segment, path, null));
+    return ActiveSegment.create(path, number, size, allocator, repairer, segment -> free(segment, path, null));
   }
 
   /**
@@ -130,6 +129,7 @@ final class SegmentFiles {
             identity.crc());
     Files.move(side, directory.resolve(info.sideName()), StandardCopyOption.ATOMIC_MOVE);
     Files.move(data, directory.resolve(info.dataName()), StandardCopyOption.ATOMIC_MOVE);
+    unsealed.checksums().renamed(directory.resolve(info.dataName()));
     failPoint.reached(FailPoints.SEAL_AFTER_RENAME);
     return open(info);
   }
@@ -151,7 +151,9 @@ final class SegmentFiles {
   /**
    * Opens a sealed segment for reading. The side file's checksum is compared; record checksums are compared when records are read.
    *
-   * @throws StoreCorruptException if a file is missing, too short or damaged
+   * <p>With repairs, a damaged side file is restored from its copy, and a file of records that is missing or has the wrong length is left to its repair.
+   *
+   * @throws StoreCorruptException if a file is missing, too short or damaged, and cannot be repaired
    */
   Segment open(SegmentInfo info) throws IOException {
     Path data = directory.resolve(info.dataName());
@@ -159,16 +161,25 @@ final class SegmentFiles {
     Arena arena = Arena.ofShared();
     boolean opened = false;
     try {
-      MemorySegment sideBytes = map(side, info.sideBytes(), arena);
-      SegmentChecksums checksums = checksums(data, new SegmentChecksums.SideChecksum(side, sideBytes, info.sideCrc()));
-      checksums.verifySideFile();
+      MemorySegment sideBytes;
+      try {
+        sideBytes = mapSideFile(info, arena);
+      } catch (StoreCorruptException damage) {
+        copies.restoreSideFile(info, damage);
+        sideBytes = mapSideFile(info, arena);
+      }
       SideFile table = new SideFile(sideBytes, side);
       if (table.count() != info.count()) {
         throw new StoreCorruptException(side, "holds " + table.count() + " records, the manifest says " + info.count());
       }
+      copies.copySideFile(info, sideBytes);
+      Optional<StoreCorruptException> damage = correctLength(data, info.dataBytes());
       MemorySegment bytes = map(data, info.dataBytes(), arena);
       opened = true;
-      return new Segment(table, bytes, arena, info, checksums, segment -> free(segment, data, side));
+      SegmentChecksums checksums = new SegmentChecksums(data, new SegmentChecksums.SideChecksum(side, sideBytes, info.sideCrc()));
+      Segment segment = new Segment(table, bytes, arena, info, checksums, repairer, unused -> free(unused, data, side));
+      damage.ifPresent(found -> repairer.found(segment, found));
+      return segment;
     } finally {
       if (!opened) {
         arena.close();
@@ -176,16 +187,40 @@ final class SegmentFiles {
     }
   }
 
+  private MemorySegment mapSideFile(SegmentInfo info, Arena arena) throws IOException {
+    Path side = directory.resolve(info.sideName());
+    MemorySegment bytes = map(side, info.sideBytes(), arena);
+    new SegmentChecksums(side, new SegmentChecksums.SideChecksum(side, bytes, info.sideCrc())).verifySideFile();
+    return bytes;
+  }
+
+  /** Returns the damage if the file had another length. */
+  private Optional<StoreCorruptException> correctLength(Path data, long bytes) throws IOException {
+    try {
+      SegmentChecksums.verifyLength(data, bytes);
+      return Optional.empty();
+    } catch (StoreCorruptException damage) {
+      if (!repairer.isEnabled()) {
+        throw damage;
+      }
+      try (FileChannel file = PrivateFiles.overwrite(data)) {
+        RecordRepair.setLength(file, bytes);
+      }
+      ManifestFile.syncDirectory(directory);
+      return Optional.of(damage);
+    }
+  }
+
   /** Whether both files of a segment that is not in use match their checksums. A mismatch is no damage of the store. */
   boolean isIntact(SegmentInfo info) throws IOException {
     Path data = directory.resolve(info.dataName());
-    Path side = directory.resolve(info.sideName());
     try (Arena arena = Arena.ofShared()) {
-      MemorySegment sideBytes = map(side, info.sideBytes(), arena);
-      SegmentChecksums checksums = new SegmentChecksums(data, new SegmentChecksums.SideChecksum(side, sideBytes, info.sideCrc()), _ -> {});
-      checksums.verifySideFile();
-      SideFile table = new SideFile(sideBytes, side);
+      SideFile table = new SideFile(mapSideFile(info, arena), directory.resolve(info.sideName()));
       MemorySegment bytes = map(data, info.dataBytes(), arena);
+      if (!MemoryAdvice.populate(bytes, 0, bytes.byteSize())) {
+        throw new StoreCorruptException(data, SegmentChecksums.UNREADABLE);
+      }
+      SegmentChecksums checksums = new SegmentChecksums(data, null);
       for (int i = 0; i < table.count(); i++) {
         checksums.verifyRecord(table, bytes, i);
       }
@@ -197,13 +232,8 @@ final class SegmentFiles {
   }
 
   private static MemorySegment map(Path path, long bytes, Arena arena) throws IOException {
-    if (!Files.exists(path)) {
-      throw new StoreCorruptException(path, "the manifest names this file and it is missing");
-    }
+    SegmentChecksums.verifyLength(path, bytes);
     try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-      if (channel.size() != bytes) {
-        throw new StoreCorruptException(path, "is " + channel.size() + " bytes long, the manifest says " + bytes);
-      }
       return channel.map(FileChannel.MapMode.READ_ONLY, 0, bytes, arena);
     }
   }
@@ -222,6 +252,7 @@ final class SegmentFiles {
             delete(data);
             if (side != null) {
               delete(side);
+              delete(FileCopies.copyOf(side));
             }
           }
           segment.markDeleted();
@@ -247,6 +278,7 @@ final class SegmentFiles {
     try (var files = Files.list(directory)) {
       files
           .filter(file -> FileNames.isOurs(file.getFileName().toString()) && !named.contains(file.getFileName().toString()))
+          .filter(file -> !copies.isCopy(file.getFileName().toString(), named))
           .forEach(SegmentFiles::delete);
     } catch (IOException e) {
       throw new UncheckedIOException(e);

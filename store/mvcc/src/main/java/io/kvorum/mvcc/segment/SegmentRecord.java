@@ -48,8 +48,12 @@ final class SegmentRecord implements Record {
   }
 
   int position() {
-    if (position == UNKNOWN) {
-      position = segment.positionOfIndexed(main, sub);
+    while (position == UNKNOWN) {
+      try {
+        position = segment.positionOfIndexed(main, sub);
+      } catch (StoreCorruptException damage) {
+        segment.repairer().awaitInTransaction(segment, damage);
+      }
     }
     return position;
   }
@@ -121,30 +125,49 @@ final class SegmentRecord implements Record {
 
   private boolean hasEntry() {
     if (entry == null && segment.versions() != null) {
-      entry = segment.versions().entry(position());
+      entry = segment.versionEntry(position());
     }
     return entry != null;
   }
 
   private EncodedRecord encoding() {
-    if (verified == null) {
+    while (verified == null) {
       try {
-        if (seenInMemory) {
-          segment.verifyInMemory(position());
-        } else {
-          segment.verify(position());
-        }
+        verify();
       } catch (StoreCorruptException damage) {
-        throw damage.unchecked();
+        segment.repairer().awaitInTransaction(segment, damage);
       }
-      verified = new EncodedRecord(main, sub, tombstone, segment.encoding(position()));
     }
     return verified;
   }
 
+  private void verify() throws StoreCorruptException {
+    boolean cached = seenInMemory;
+    seenInMemory = false;
+    if (cached) {
+      segment.verifyInMemory(position());
+    } else {
+      segment.verify(position());
+    }
+    verified = new EncodedRecord(main, sub, tombstone, segment.encoding(position()));
+  }
+
+  /** The side file has the key of a damaged record too, so a scan for other keys can go on. */
   @Override
   public byte[] key() {
-    return indexedKey == null ? encoding().key() : indexedKey.get();
+    if (indexedKey != null) {
+      return indexedKey.get();
+    }
+    if (verified == null && segment.sealed()) {
+      try {
+        verify();
+      } catch (StoreCorruptException damage) {
+        if (damage.file().equals(segment.path())) {
+          return segment.keyInSideFile(position());
+        }
+      }
+    }
+    return encoding().key();
   }
 
   @Override

@@ -102,15 +102,23 @@ final class SegmentSet {
 
   /** @param verified whether each record is compared with its checksum before the visitor sees it */
   void forEach(long from, int fromSub, long to, boolean verified, RevisionLog.Visitor visitor) {
-    for (int place = Math.max(0, placeOf(from, fromSub)); place < segments.size(); place++) {
-      Segment segment = segments.get(place);
-      OffsetTable table = segment.table();
-      int count = table.count();
-      for (int i = table.lowerBound(from, fromSub); i < count; i++) {
-        if (table.main(i) > to || !visitor.visit(verified ? verifiedRecord(segment, i) : segment.record(i))) {
-          return;
+    try {
+      for (int place = Math.max(0, placeOf(from, fromSub)); place < segments.size(); place++) {
+        Segment segment = segments.get(place);
+        OffsetTable table = segment.table();
+        int count = table.count();
+        int first = segment.lowerBound(from, fromSub);
+        for (int i = first; i < count; i++) {
+          if (i > first && i % SideFile.GROUP_ROWS == 0) {
+            segment.verifyRows(i);
+          }
+          if (table.main(i) > to || !visitor.visit(verified ? verifiedRecord(segment, i) : segment.record(i))) {
+            return;
+          }
         }
       }
+    } catch (StoreCorruptException damage) {
+      throw damage.unchecked();
     }
   }
 

@@ -4,6 +4,7 @@ import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.DiskSpace;
 import io.kvorum.mvcc.IncomingSnapshot;
 import io.kvorum.mvcc.MvccOptions;
+import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.SnapshotFiles;
 import io.kvorum.mvcc.StoreCorruptException;
@@ -31,8 +32,8 @@ import java.util.stream.Stream;
 /**
  * The revision log as a chain of segment files under one manifest.
  *
- * <p>Start: the manifest is read, its segments are mapped, every other file but the {@link ReceivedFiles} is deleted, and the caller applies its log again from the manifest's index on. There is no
- * other recovery: an active segment is never opened again.
+ * <p>Start: the manifest is read, its segments are mapped, every other file but the {@link ReceivedFiles} and the {@link FileCopies} is deleted, and the caller applies its log again from the
+ * manifest's index on. An active segment is never opened again. {@link SegmentRepairer} describes what happens to damaged files.
  *
  * <p>Threads: the caller's appending thread; one that seals and writes manifests; one that allocates files and unmaps them; one that rewrites. Readers use none of
  * them and wait for none. Holders of locks wait for the first two, so their futures are only joined: they get no callbacks and never leave this package.
@@ -61,6 +62,8 @@ public final class SegmentedRevisionLog implements RevisionLog {
   private static final long STOP_SECONDS_MAX = 60;
 
   private final SegmentFiles files;
+  private final FileCopies copies;
+  private final SegmentRepairer repairer;
   private final WorkListener work;
   private final SegmentChain chain = new SegmentChain();
   private final Checkpointer checkpointer;
@@ -86,18 +89,22 @@ public final class SegmentedRevisionLog implements RevisionLog {
   private double chunksPerRecord = SegmentSize.CHUNKS_PER_RECORD_GUESS;
   private boolean prepared;
 
-  private SegmentedRevisionLog(Path directory, MvccOptions options, ManifestFile found) throws IOException {
+  private SegmentedRevisionLog(Path directory, MvccOptions options) throws IOException {
+    this.volume = VolumeBudget.of(directory);
+    this.space = new SpaceWatch(directory, Math.min(options.reserveBytes(), volume.reserveBytes()), System::nanoTime);
+    this.copies = new FileCopies(directory, space, options.repairs());
+    ManifestFile found = readOrCreateManifest(directory, options);
+    copies.checkManifest(found);
+    this.repairer = new SegmentRepairer(options.repairs(), chain, copies);
     this.durableThread = thread("kvorum-segment-seal");
     this.fileThread = thread("kvorum-segment-files");
     this.rewriteThread = thread("kvorum-segment-rewrite");
     List<Receipt> receipts = Receipt.readAll(directory);
     Stream<SegmentInfo> known = Stream.concat(found.segments().stream(), receipts.stream().flatMap(receipt -> receipt.segment().stream()));
     long firstNumber = known.mapToLong(SegmentInfo::number).max().orElse(0) + 1;
-    this.files = new SegmentFiles(directory, options.failPoint(), options.verify(), firstNumber, fileThread);
+    this.files = new SegmentFiles(directory, options.failPoint(), options.verify(), firstNumber, fileThread, copies, repairer);
     this.received = new ReceivedFiles(files);
     this.work = options.work();
-    this.volume = VolumeBudget.of(directory);
-    this.space = new SpaceWatch(directory, Math.min(options.reserveBytes(), volume.reserveBytes()), System::nanoTime);
     this.spares = new Spares(files, space, fileThread, System::nanoTime);
     this.manifest = found.isEmpty() ? null : found.facts();
     List<Segment> segments = openAll(found, receipts);
@@ -116,7 +123,11 @@ public final class SegmentedRevisionLog implements RevisionLog {
    */
   public static SegmentedRevisionLog open(Path directory, MvccOptions options) throws IOException {
     PrivateFiles.makeDirectory(directory);
-    ManifestFile found = ManifestFile.read(directory);
+    return new SegmentedRevisionLog(directory, options);
+  }
+
+  private ManifestFile readOrCreateManifest(Path directory, MvccOptions options) throws IOException {
+    ManifestFile found = copies.readManifest();
     if (found == null) {
       try (var content = Files.list(directory)) {
         if (content.anyMatch(file -> FileNames.isOurs(file.getFileName().toString()) && !file.endsWith(FileNames.MANIFEST + FileNames.TEMPORARY))) {
@@ -127,7 +138,7 @@ public final class SegmentedRevisionLog implements RevisionLog {
       found.write(directory, options.failPoint());
       ManifestFile.syncDirectory(directory.toAbsolutePath().getParent());
     }
-    return new SegmentedRevisionLog(directory, options, found);
+    return found;
   }
 
   private static ExecutorService thread(String name) {
@@ -153,6 +164,7 @@ public final class SegmentedRevisionLog implements RevisionLog {
     } finally {
       if (!opened) {
         files.keepFiles();
+        repairer.close();
         segments.forEach(Segment::release);
         received.close();
         durableThread.shutdown();
@@ -364,7 +376,30 @@ public final class SegmentedRevisionLog implements RevisionLog {
 
   @Override
   public Optional<StoreCorruptException> damage() {
-    return files.damage();
+    return repairer.damage();
+  }
+
+  @Override
+  public boolean repairsDamage() {
+    return repairer.isEnabled();
+  }
+
+  @Override
+  public void ownedBy(Owner owner) {
+    repairer.ownedBy(owner);
+  }
+
+  @Override
+  public Optional<MvccStore.ScrubPosition> scrub(MvccStore.ScrubPosition from, long bytes) throws IOException {
+    if (from.equals(MvccStore.ScrubPosition.FIRST)) {
+      await(checkpointer.checkManifest(copies));
+    }
+    SegmentSet set = chain.pin();
+    try {
+      return new SegmentScrub(copies, bytes).run(set, from);
+    } finally {
+      set.release();
+    }
   }
 
   @Override
@@ -434,11 +469,10 @@ public final class SegmentedRevisionLog implements RevisionLog {
     }
   }
 
-  /** Verifies all records if they take at most so many bytes, or if an earlier process has found damage. */
+  /** Verifies all records if they take at most so many bytes. */
   public void verifyAtOpen(long bytesMax) throws IOException {
-    if (sizeBytes() <= bytesMax || DamageMarker.exists(files.directory())) {
+    if (sizeBytes() <= bytesMax) {
       verify(false);
-      DamageMarker.delete(files.directory());
     }
   }
 
@@ -467,6 +501,7 @@ public final class SegmentedRevisionLog implements RevisionLog {
   /** Stops the threads; no checkpoint is taken. What no manifest names is rubbish from now on. */
   @Override
   public void close() {
+    repairer.close();
     rewriter.stop();
     stop(rewriteThread);
     synchronized (appending) {

@@ -7,8 +7,10 @@ import io.kvorum.mvcc.StoreCorruptException;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.function.IntFunction;
+import java.util.zip.CRC32C;
 
 /**
  * The mapped side file of a sealed segment: all that reading and the rebuilding of the index need, so that no value is touched and no map is opened.
@@ -44,6 +46,9 @@ final class SideFile implements OffsetTable {
   static final int AT_KEYS_OFFSET = 72;
   static final int AT_KEYS_BYTES = 80;
 
+  /** The file has one checksum, so a scan verifies groups of this many rows by checksums that are kept on the heap. */
+  static final int GROUP_ROWS = 256;
+
   private static final int KEYS_PER_SAMPLE = 32;
 
   private final MemorySegment file;
@@ -59,6 +64,7 @@ final class SideFile implements OffsetTable {
   private final long lengthsAt;
   private final long crcsAt;
   private final long startsAt;
+  private final int[] groupCrcs;
 
   /** Made when first needed; rewrite thread only. */
   private long[] keySamples;
@@ -91,6 +97,46 @@ final class SideFile implements OffsetTable {
       throw new StoreCorruptException(path, "the header contradicts the length of the file");
     }
     this.firstSub = sub(0);
+    this.groupCrcs = new int[Math.ceilDiv(count, GROUP_ROWS)];
+    ByteBuffer bytes = file.asByteBuffer();
+    for (int group = 0; group < groupCrcs.length; group++) {
+      groupCrcs[group] = groupCrc(bytes, group);
+    }
+  }
+
+  MemorySegment bytes() {
+    return file;
+  }
+
+  /** Whether the revisions, lengths, tombstone marks and leases in the group of this position are as they were when the file was opened. */
+  boolean isGroupIntact(int position) {
+    return groupCrc(file.asByteBuffer(), position / GROUP_ROWS) == groupCrcs[position / GROUP_ROWS];
+  }
+
+  private int groupCrc(ByteBuffer bytes, int group) {
+    int first = group * GROUP_ROWS;
+    int rows = Math.min(GROUP_ROWS, count - first);
+    CRC32C crc = new CRC32C();
+    for (long column : new long[] {mainsAt, subsAt, lengthsAt}) {
+      int at = (int) column + 4 * first;
+      crc.update(bytes.limit(at + 4 * rows).position(at));
+    }
+    if (leased) {
+      int at = HEADER_BYTES + 8 * first;
+      crc.update(bytes.limit(at + 8 * rows).position(at));
+    }
+    return (int) crc.getValue();
+  }
+
+  /** Whether a row lies strictly between its neighbours. A dense file is not searched, so its rows need no such check. */
+  boolean isInOrder(int position) {
+    return dense || (position == 0 || precedes(position - 1)) && (position == count - 1 || precedes(position));
+  }
+
+  private boolean precedes(int position) {
+    long main = main(position);
+    long next = main(position + 1);
+    return main < next || main == next && sub(position) < sub(position + 1);
   }
 
   @Override
@@ -163,7 +209,9 @@ final class SideFile implements OffsetTable {
 
   @Override
   public int firstGuess(long main) {
-    return startCount == 0 ? 0 : intAt(file, startsAt + 4 * (main - firstMain));
+    // The bounds keep a damaged file from sending the search outside the columns.
+    long index = main - firstMain;
+    return index < 0 || index >= startCount ? 0 : Math.clamp(intAt(file, startsAt + 4 * index), 0, count);
   }
 
   boolean hasVersionTable() {

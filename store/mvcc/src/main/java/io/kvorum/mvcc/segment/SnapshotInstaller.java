@@ -50,7 +50,7 @@ final class SnapshotInstaller {
       }
       files.failPoint().reached(FailPoints.INSTALL_BEFORE_MANIFEST);
       ManifestFile manifest = new ManifestFile(offered.facts(), segments.stream().map(Segment::info).toList());
-      manifest.write(files.directory(), files.failPoint());
+      files.writeManifest(manifest);
       installed = true;
       files.failPoint().reached(FailPoints.INSTALL_AFTER_MANIFEST);
       return new Checkpointer.Durable(manifest, segments);

@@ -69,7 +69,7 @@ final class SnapshotReception implements IncomingSnapshot {
     this.files = store.files();
     this.received = store.received();
     this.own = own;
-    boolean intact = files.damage().isEmpty();
+    boolean intact = files.repairer().damage().isEmpty();
     this.splices = intact && SnapshotSplice.canContinue(own) && !received.isSpliceRefused();
     if (intact) {
       own.segments().forEach(segment -> ownByContent.put(segment.info().content(), segment));

@@ -18,7 +18,7 @@ import java.nio.file.StandardOpenOption;
  *
  * <p>An entry has 16 bytes, little endian: the create revision, the version and a checksum. The
  * checksum also covers the record's revision, lease and CRC-32C. The table only repeats what the
- * records say, so a bad entry is no damage, and the reader falls back to the record.
+ * records say, so a reader that meets a bad entry falls back to the record.
  */
 final class VersionTable {
   private static final int ENTRY_BYTES = 16;
@@ -49,9 +49,25 @@ final class VersionTable {
     return new MappedTable(file, start, bytes(table.count()));
   }
 
+  long offset(int position) {
+    return start + bytes(position);
+  }
+
+  /** Whether all entries match their checksums. The table must be in the page cache. */
+  boolean isIntact() {
+    for (int position = 0; position < table.count(); position++) {
+      long at = offset(position);
+      Entry entry = new Entry(longAt(file, at), intAt(file, at + AT_VERSION));
+      if (intAt(file, at + AT_CHECKSUM) != checksum(table, position, entry)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   /** Returns null if the entry is damaged, or if the version has more than 31 bits. */
   Entry entry(int position) {
-    long at = start + bytes(position);
+    long at = offset(position);
     Entry entry = new Entry(longAt(file, at), intAt(file, at + AT_VERSION));
     return entry.version() >= 0 && intAt(file, at + AT_CHECKSUM) == checksum(table, position, entry)
         ? entry

@@ -2,6 +2,8 @@ package io.kvorum.mvcc.store;
 
 import io.kvorum.mvcc.ReadView.HashResult;
 import io.kvorum.mvcc.RevisionLog;
+import io.kvorum.mvcc.StoreCorruptException;
+import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
@@ -52,7 +54,14 @@ final class CompactionHashes {
     }
     blocks.invalidate(progress.died());
     if (earlierFloor.isPresent()) {
-      HashResult hash = blocks.hash(view, earlierFloor.getAsLong(), stopped);
+      HashResult hash;
+      try {
+        hash = blocks.hash(view, earlierFloor.getAsLong(), stopped);
+      } catch (UncheckedIOException failure) {
+        // The compaction goes on without a hash, because it may be what removes the damaged record.
+        StoreCorruptException.rethrowUnlessIn(failure);
+        return;
+      }
       if (stopped.getAsBoolean()) {
         return;
       }

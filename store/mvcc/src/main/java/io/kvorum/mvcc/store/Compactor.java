@@ -47,6 +47,8 @@ final class Compactor implements AutoCloseable {
   /** Kept after it has ended, so that a caller who asks late still learns of a failure. */
   private CompletableFuture<Void> lastRequested = CompletableFuture.completedFuture(null);
 
+  private CompletableFuture<Void> lastRewrite = CompletableFuture.completedFuture(null);
+
   /** Everything that was requested is published: the waiting pass will find its floor. */
   private boolean ready;
 
@@ -98,6 +100,13 @@ final class Compactor implements AutoCloseable {
         .handle((done, failure) -> null)
         .thenComposeAsync(ignored -> store.rewrite(true), worker)
         .thenRun(store::republishIfIdle);
+  }
+
+  /** Lets the log drop what earlier passes have found dead, unless a pass will do so. The caller takes no lock of the store. */
+  synchronized void rewriteIfIdle() {
+    if (!closed && !isBusy() && lastRewrite.isDone()) {
+      lastRewrite = CompletableFuture.completedFuture(null).thenComposeAsync(_ -> store.rewrite(false), worker);
+    }
   }
 
   private void run(CompletableFuture<Void> pass) {

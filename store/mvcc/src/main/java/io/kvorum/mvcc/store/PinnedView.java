@@ -11,7 +11,6 @@ import io.kvorum.mvcc.WorkListener;
 import io.kvorum.mvcc.segment.Prefetcher;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /** One reader's hold on a {@link StoreView}. Closing twice does no harm. */
@@ -67,28 +66,6 @@ final class PinnedView implements ReadView {
   @Override
   public void prefetch(List<Record> records, Record.Part part) {
     Prefetcher.prefetch(records, part);
-  }
-
-  @Override
-  public Optional<Position> verify(Position from, long bytes) {
-    var visitor =
-        new RevisionLog.Visitor() {
-          long verified;
-          Position next;
-
-          @Override
-          public boolean visit(Record record) {
-            if (verified >= bytes) {
-              next = new Position(record.main(), (int) record.sub());
-              return false;
-            }
-            record.load(Record.Part.VALUE);
-            verified += record.length();
-            return true;
-          }
-        };
-    view.log().forEach(from.main(), from.sub(), Long.MAX_VALUE, visitor);
-    return Optional.ofNullable(visitor.next);
   }
 
   @Override

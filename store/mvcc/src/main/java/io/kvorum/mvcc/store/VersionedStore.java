@@ -137,11 +137,29 @@ public final class VersionedStore implements MvccStore {
     VersionedStore store = new VersionedStore(log, work);
     try {
       store.load(directory, _ -> {});
+      log.ownedBy(store.new RepairHooks());
     } catch (IOException | RuntimeException e) {
       store.close();
       throw e;
     }
     return store;
+  }
+
+  private final class RepairHooks implements RevisionLog.Owner {
+    @Override
+    public boolean isInTransaction() {
+      return writer.isHeldByCurrentThread() && inTransaction;
+    }
+
+    @Override
+    public void abandonTransaction() {
+      abandon();
+    }
+
+    @Override
+    public void dropDeadRecords() {
+      compactor.rewriteIfIdle();
+    }
   }
 
   private void load(Path directory, Consumer<Checkpoint> beforePublish) throws StoreCorruptException {
@@ -603,6 +621,35 @@ public final class VersionedStore implements MvccStore {
   @Override
   public Optional<StoreCorruptException> damage() {
     return log.damage();
+  }
+
+  @Override
+  public boolean repairsDamage() {
+    return log.repairsDamage();
+  }
+
+  @Override
+  public Optional<ScrubPosition> scrub(ScrubPosition from, long bytes) throws IOException {
+    newest();
+    return log.scrub(from, bytes);
+  }
+
+  @Override
+  public Optional<byte[]> storedRecord(long main, int sub) {
+    List<byte[]> found = new ArrayList<>(1);
+    try (RevisionLog.View view = log.view()) {
+      view.forEach(
+          main,
+          sub,
+          main,
+          record -> {
+            if (record.sub() == sub) {
+              found.add(record.toByteArray());
+            }
+            return false;
+          });
+    }
+    return found.stream().findAny();
   }
 
   @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.mvcc.FailPoint;
 import java.nio.file.Path;
+import java.util.Optional;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -12,7 +13,17 @@ class SparesTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aFileForALargerStoreIsGivenBackWhenSpaceIsLow(boolean low, @TempDir Path directory) {
-    SegmentFiles files = new SegmentFiles(directory, FailPoint.NONE, false, 1, Runnable::run);
+    FileCopies copies =
+        new FileCopies(directory, new SpaceWatch(directory, 0, System::nanoTime), Optional.empty());
+    SegmentFiles files =
+        new SegmentFiles(
+            directory,
+            FailPoint.NONE,
+            false,
+            1,
+            Runnable::run,
+            copies,
+            new SegmentRepairer(Optional.empty(), new SegmentChain(), copies));
     SpaceWatch space = new SpaceWatch(directory, low ? Long.MAX_VALUE : 0, () -> 0);
     try (Spares spares = new Spares(files, space, Runnable::run, () -> 0)) {
       spares.prepare(

@@ -7,14 +7,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.MvccStore.ScrubPosition;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.Record;
-import io.kvorum.mvcc.StoreCorruptException;
 import io.kvorum.mvcc.WriteTxn;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -142,7 +143,7 @@ class LazyReadsTest {
   }
 
   @Test
-  void aDamagedValueIsNeverReturnedAndPreventsTheNextStart() throws IOException {
+  void aDamagedValueIsNeverReturned() throws IOException {
     edit(text -> text.replace("value", "wrong"));
     try (MvccStore store = VersionedStore.open(directory, LARGE);
         ReadView view = store.view()) {
@@ -153,14 +154,6 @@ class LazyReadsTest {
           .hasMessageContaining("revision 3.0");
       assertThat(store.damage()).isPresent();
     }
-    assertThatThrownBy(() -> VersionedStore.open(directory, LARGE).close())
-        .isInstanceOf(StoreCorruptException.class);
-
-    edit(text -> text.replace("wrong", "value"));
-    VersionedStore.open(directory, LARGE).close();
-    edit(text -> text.replace("value", "wrong"));
-    // The successful check has removed the marker, so this start reads no value.
-    VersionedStore.open(directory, LARGE).close();
   }
 
   @Test
@@ -186,15 +179,14 @@ class LazyReadsTest {
 
   @Test
   void verifyingInStepsReachesEveryRecordOnce() throws IOException {
-    try (MvccStore store = VersionedStore.open(directory, LARGE);
-        ReadView view = store.view()) {
-      assertThat(
-              Stream.iterate(
-                      Optional.of(ReadView.Position.FIRST),
-                      Optional::isPresent,
-                      next -> view.verify(next.orElseThrow(), 20_000))
-                  .map(next -> next.orElseThrow().main()))
-          .containsExactly(0L, 12L, 22L, 32L, 42L, 52L, 62L, 72L);
+    try (MvccStore store = VersionedStore.open(directory, LARGE)) {
+      List<Long> starts = new ArrayList<>();
+      for (Optional<ScrubPosition> next = Optional.of(ScrubPosition.FIRST);
+          next.isPresent();
+          next = store.scrub(next.get(), 20_000)) {
+        starts.add(next.get().main());
+      }
+      assertThat(starts).containsExactly(0L, 12L, 22L, 32L, 42L, 52L, 62L, 72L);
     }
   }
 

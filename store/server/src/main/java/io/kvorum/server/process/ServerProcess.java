@@ -6,8 +6,13 @@ import io.kvorum.server.front.NotifySocket;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.runtime.Server;
 import io.kvorum.server.runtime.StartException;
+import io.kvorum.server.runtime.StoreDamagedException;
 import jakarta.inject.Singleton;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -18,6 +23,7 @@ import java.util.concurrent.TimeUnit;
  *   <li>Signals are watched from the first moment; one that comes while starting ends the process at once, which is as safe as a crash.
  *   <li>What cannot start says why in one fatal line: exit code 1.
  *   <li>A signal while serving: leadership is handed over, ports and files are closed, then the process dies by that signal (143, 130).
+ *   <li>A member with damage that only a start can repair is closed and started again, at most three times in ten minutes.
  *   <li>A member that fails (disk, damaged state) says so in one fatal line: exit code 1. One that was removed from the cluster: exit code 0, as etcd.
  * </ol>
  */
@@ -31,6 +37,12 @@ public class ServerProcess {
   /** Growth of the heap that is never worth a pause. */
   private static final long HEAP_GROWTH_BYTES = 64L << 20;
 
+  private static final int RESTARTS_MAX = 3;
+  private static final Duration RESTARTS_PERIOD = Duration.ofMinutes(10);
+
+  /** The member that runs or is starting. */
+  private volatile CompletableFuture<Server> started = new CompletableFuture<>();
+
   /** Why serving ends. */
   private sealed interface End {
     record Signalled(Signals.Stop signal) implements End {}
@@ -42,23 +54,23 @@ public class ServerProcess {
 
   /** Serves until the process is to end. Returns the exit code. */
   public int run(CurrentConfig config) {
-    CompletableFuture<End> end = new CompletableFuture<>();
-    Signals.watch(signal -> end.complete(new End.Signalled(signal)));
-    CompletableFuture<Server> started = new CompletableFuture<>();
+    CompletableFuture<End> signalled = new CompletableFuture<>();
+    Signals.watch(signal -> signalled.complete(new End.Signalled(signal)));
     // Under a service manager, SIGHUP asks for a reload. Elsewhere it means that the terminal is gone, and ends the member as it ends etcd.
     if (!System.getenv().getOrDefault("NOTIFY_SOCKET", "").isEmpty()) {
       Signals.onHangup(() -> started.thenAccept(Server::reload));
     }
-    Thread starter = Thread.ofPlatform().name("start").daemon().start(() -> start(config, started, end));
-    End reason = end.join();
-    if (reason instanceof End.Signalled(Signals.Stop signal)) {
-      LOG.info("received signal; shutting down", "signal", signal.text);
-    }
-    Server server = started.isCompletedExceptionally() ? null : started.getNow(null);
-    if (server != null) {
-      close(server);
-    } else {
-      starter.interrupt();
+    End reason = serve(config, signalled, Optional.empty());
+    Deque<Long> restarts = new ArrayDeque<>();
+    while (reason instanceof End.Failed(StoreDamagedException damage)) {
+      long now = System.nanoTime();
+      restarts.removeIf(time -> now - time > RESTARTS_PERIOD.toNanos());
+      restarts.add(now);
+      if (restarts.size() > RESTARTS_MAX) {
+        LOG.fatal("data is damaged; replace this member", "error", damage.getMessage() + "; its repair has failed " + RESTARTS_MAX + " times");
+        break;
+      }
+      reason = serve(config, signalled, Optional.of(damage));
     }
     return switch (reason) {
       case End.Signalled(Signals.Stop signal) -> {
@@ -70,11 +82,34 @@ public class ServerProcess {
     };
   }
 
-  private static void start(CurrentConfig config, CompletableFuture<Server> started, CompletableFuture<End> end) {
+  /** Starts a member, and closes it when a signal or a failure ends it. */
+  private End serve(CurrentConfig config, CompletableFuture<End> signalled, Optional<StoreDamagedException> earlier) {
+    CompletableFuture<End> end = signalled.copy();
+    CompletableFuture<Server> starting = new CompletableFuture<>();
+    started = starting;
+    Thread starter = Thread.ofPlatform().name("start").daemon().start(() -> start(config, earlier, starting, end));
+    End reason = end.join();
+    if (reason instanceof End.Signalled(Signals.Stop signal)) {
+      LOG.info("received signal; shutting down", "signal", signal.text);
+    }
+    Server server = starting.getNow(null);
+    if (server == null) {
+      starter.interrupt();
+    } else if (!close(server) && reason instanceof End.Failed(StoreDamagedException damage)) {
+      // The files are still open, so only a new process can open them again.
+      return new End.Failed(damage.getCause());
+    }
+    return reason;
+  }
+
+  private void start(CurrentConfig config, Optional<StoreDamagedException> earlier, CompletableFuture<Server> starting, CompletableFuture<End> end) {
     try {
-      Server server = Server.start(config, RootPasswordFile.read(System.getenv()));
-      HeapTrimmer.start(HEAP_GROWTH_BYTES, server::pauseLimitMillis);
-      started.complete(server);
+      Optional<String> rootPassword = RootPasswordFile.read(System.getenv());
+      Server server = earlier.isPresent() ? Server.restart(config, rootPassword, earlier.get()) : Server.start(config, rootPassword);
+      if (earlier.isEmpty()) {
+        HeapTrimmer.start(HEAP_GROWTH_BYTES, this::pauseLimitMillis);
+      }
+      starting.complete(server);
       server.serving().thenRun(() -> Thread.ofPlatform().daemon().name("notify").start(() -> notifyServiceManager(System.getenv("NOTIFY_SOCKET"))));
       server.failure().thenAccept(cause -> end.complete(ended(server, cause)));
     } catch (StartException refused) {
@@ -85,6 +120,11 @@ public class ServerProcess {
       LOG.fatal("failed to start", "error", String.valueOf(unexpected.getMessage()));
       end.complete(new End.Failed(unexpected));
     }
+  }
+
+  private long pauseLimitMillis(boolean idle) {
+    Server server = started.getNow(null);
+    return server == null ? 0 : server.pauseLimitMillis(idle);
   }
 
   /**
@@ -110,6 +150,10 @@ public class ServerProcess {
       LOG.warn("server error", "error", "the member has been permanently removed from the cluster");
       return new End.Removed();
     }
+    if (cause instanceof StoreDamagedException) {
+      LOG.warn("starting this member again to repair damaged data", "error", cause.getMessage());
+      return new End.Failed(cause);
+    }
     if (cause instanceof StartException refused) {
       LOG.fatal(refused.event(), "error", refused.getMessage());
       return new End.Failed(refused);
@@ -119,14 +163,17 @@ public class ServerProcess {
     return new End.Failed(cause);
   }
 
-  private static void close(Server server) {
+  /** Returns whether the member has closed in time. */
+  private static boolean close(Server server) {
     Thread closer = Thread.ofPlatform().name("stop").daemon().start(server::close);
     try {
-      if (!closer.join(java.time.Duration.ofSeconds(CLOSE_SECONDS))) {
-        LOG.warn("shutdown took too long; exiting anyway", "seconds", TimeUnit.SECONDS.toSeconds(CLOSE_SECONDS));
+      if (closer.join(Duration.ofSeconds(CLOSE_SECONDS))) {
+        return true;
       }
+      LOG.warn("shutdown took too long; exiting anyway", "seconds", TimeUnit.SECONDS.toSeconds(CLOSE_SECONDS));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    return false;
   }
 }

@@ -6,10 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
-import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
-import io.kvorum.protocol.etcdserverpb.AlarmRequest;
-import io.kvorum.protocol.etcdserverpb.AlarmType;
+import io.grpc.stub.BlockingClientCall;
 import io.kvorum.protocol.etcdserverpb.CompactionRequest;
 import io.kvorum.protocol.etcdserverpb.DefragmentRequest;
 import io.kvorum.protocol.etcdserverpb.HashKVRequest;
@@ -19,11 +17,18 @@ import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.SnapshotRequest;
 import io.kvorum.protocol.etcdserverpb.StatusRequest;
+import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
+import io.kvorum.protocol.etcdserverpb.WatchGrpc;
+import io.kvorum.protocol.etcdserverpb.WatchRequest;
+import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.server.backup.BackupWorld;
 import io.kvorum.server.base.FreePorts;
-import io.kvorum.server.maintenance.Scrubber;
+import io.kvorum.server.config.CurrentConfig;
+import io.kvorum.server.config.Parsed;
+import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.runtime.MemberFlags;
 import io.kvorum.server.runtime.Server;
+import io.kvorum.server.runtime.StoreDamagedException;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.net.URI;
@@ -36,8 +41,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -48,7 +54,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** One bit of a file changes under a running member. */
+/** The files of running and stopped members are damaged, and nobody comes to help. */
 @Tag("integration")
 class DamagedMemberTest {
   private static final long DEADLINE_SECONDS = 60;
@@ -69,104 +75,138 @@ class DamagedMemberTest {
   }
 
   @ParameterizedTest
-  @CsvSource({".seg,snapshot", ".seg,hash", ".seg,defrag", ".side,snapshot", ".side,defrag"})
-  void an_operation_that_reads_damage_fails_and_raises_the_alarm(String suffix, String operation)
+  @CsvSource({
+    ".seg,get",
+    ".seg,snapshot",
+    ".seg,hash",
+    ".seg,defrag",
+    ".side,snapshot",
+    ".side,defrag"
+  })
+  void an_operation_that_meets_damage_succeeds_when_it_is_retried(String suffix, String operation)
       throws Exception {
-    startWithSealedSegment();
+    startWithSealedSegments(2);
     // Leaves one dead record, which is too little to rewrite the segment before a defragmentation.
     compact(put(0, "filler0", "new"));
     flip(0, "store", suffix, suffix.equals(".seg") ? VALUE : KEY);
+    Runnable call =
+        () -> {
+          switch (operation) {
+            case "get" -> assertThat(value(0)).isEqualTo(VALUE);
+            case "snapshot" ->
+                maintenance(0)
+                    .snapshot(SnapshotRequest.getDefaultInstance())
+                    .forEachRemaining(part -> {});
+            case "hash" -> hash(0);
+            default -> maintenance(0).defragment(DefragmentRequest.getDefaultInstance());
+          }
+        };
 
-    assertThatThrownBy(
-            () -> {
-              switch (operation) {
-                case "snapshot" ->
-                    maintenance(0)
-                        .snapshot(SnapshotRequest.getDefaultInstance())
-                        .forEachRemaining(part -> {});
-                case "hash" -> maintenance(0).hashKV(HashKVRequest.getDefaultInstance());
-                default -> maintenance(0).defragment(DefragmentRequest.getDefaultInstance());
-              }
-            })
-        .isInstanceOf(StatusRuntimeException.class)
-        .hasMessageContaining(suffix + ": checksum mismatch");
-    assertThat(get(0, "/readyz")).contains("[-]data_corruption failed");
-    assertThat(get(0, "/health")).contains("ALARM CORRUPT");
-    awaitAlarmOf(0);
-    assertThatThrownBy(() -> put(0, "refused", "")).hasMessageContaining("corrupt cluster");
+    assertThatThrownBy(call::run).hasMessageContainingAll("UNAVAILABLE", "is damaged");
+    awaitRepair(0, suffix.equals(".seg") ? "segment" : "side_file");
+    call.run();
+    assertHealthy();
   }
 
   @Test
-  void a_get_returns_no_damaged_value_and_raises_the_alarm() throws Exception {
-    startWithSealedSegment();
+  void a_watch_of_damaged_history_waits_for_the_repair_and_keeps_its_stream() throws Exception {
+    startWithSealedSegments(2);
     flip(0, "store", ".seg", VALUE);
-
-    assertThatThrownBy(() -> value(0)).hasMessageContainingAll("UNAVAILABLE", "is damaged");
-    awaitAlarmOf(0);
+    assertThat(firstEvent(0, KEY)).isEqualTo(VALUE);
+    assertHealthy();
   }
 
   @Test
-  void a_large_member_starts_on_damage_and_then_stops_without_stopping_its_cluster()
+  void members_that_are_damaged_in_different_places_repair_each_other_while_one_is_down()
       throws Exception {
-    writeLargeStore(3);
-    start(2);
-
-    assertThat(members[2].failure().get(DEADLINE_SECONDS, TimeUnit.SECONDS))
-        .hasMessageContaining(".seg: checksum mismatch");
-    stop(2);
-    put(0, "accepted", "");
-    assertThatThrownBy(() -> start(2)).hasMessageContaining(".seg: checksum mismatch");
-  }
-
-  @Test
-  void a_large_single_member_raises_the_alarm_when_its_scrub_finds_damage() throws Exception {
-    writeLargeStore(1);
+    startWithSealedSegments(3);
+    for (int i = 0; i < 3; i++) {
+      stop(i);
+    }
+    flip(0, "store", ".seg", VALUE);
+    flip(0, "store", "MANIFEST", "m1");
+    flip(1, "store", ".seg", "SECOND");
+    flip(1, "store", ".side", KEY);
     start(0);
-
-    awaitAlarmOf(0);
-    assertThat(members[0].failure()).isNotDone();
+    start(1);
+    awaitRepair(0, "segment");
+    awaitRepair(1, "segment");
+    awaitRepair(0, "manifest");
+    awaitRepair(1, "side_file");
+    assertHealthy();
   }
 
-  /** Leaves the last member stopped, with damage in a store that a start does not verify. */
-  private void writeLargeStore(int count) throws Exception {
-    size = count;
-    for (int i = 0; i < count; i++) {
-      start(i);
+  @ParameterizedTest
+  @CsvSource({".*", ".*side.*", "MANIFEST.*"})
+  void a_lost_store_is_fetched_from_the_only_other_running_member(String lostFiles)
+      throws Exception {
+    size = 3;
+    for (int i = 0; i < 3; i++) {
+      start(i, "--max-wals=1");
     }
-    int last = count - 1;
-    put(last, KEY, VALUE);
-    for (long i = 0; i <= Scrubber.VERIFIED_AT_START_BYTES_MAX >> 20; i++) {
-      put(last, "filler" + i, "x".repeat(1 << 20));
+    put(0, KEY, VALUE);
+    for (int i = 0; i < 12; i++) {
+      put(0, "filler" + i, "x".repeat(200_000));
     }
-    stop(last);
-    flip(last, "store", ".seg", VALUE);
+    long id = members[0].memberId();
+    stop(0);
+    stop(2);
+    try (Stream<Path> files = Files.list(temp.resolve("m0/member/store"))) {
+      for (Path file :
+          files.filter(one -> one.getFileName().toString().matches(lostFiles)).toList()) {
+        Files.delete(file);
+      }
+    }
+    start(0);
+    assertThat(members[0].memberId()).isEqualTo(id);
+    awaitRepair(0, "database");
+    assertHealthy();
   }
 
   @Test
-  void a_compaction_raises_the_alarm_and_disarming_does_not_clear_it() throws Exception {
-    startWithSealedSegment();
-    flip(0, "store", ".seg", VALUE);
-    kv(0).compact(CompactionRequest.newBuilder().setRevision(put(0, "filler0", "new")).build());
-    awaitAlarmOf(0);
-
-    maintenance(0)
-        .alarm(
-            AlarmRequest.newBuilder()
-                .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
-                .setAlarm(AlarmType.CORRUPT)
-                .setMemberID(members[0].memberId())
-                .build());
-    awaitAlarmOf(0);
+  void a_follower_gets_a_new_store_if_it_must_apply_a_record_that_the_others_have_compacted()
+      throws Exception {
+    startWithSealedSegments(3);
+    stop(2);
+    flip(2, "store", ".seg", VALUE);
+    await(() -> knownLeader() >= 0);
+    PutRequest.Builder keepValue = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(KEY));
+    kv(0).put(keepValue.setIgnoreValue(true).build());
+    compact(put(0, "filler0", "new"));
+    for (int i = 0; i < 2; i++) {
+      kv(i).range(RangeRequest.newBuilder().setKey(keepValue.getKey()).build());
+      maintenance(i).defragment(DefragmentRequest.getDefaultInstance());
+    }
+    start(2);
+    Throwable damage = members[2].failure().get(DEADLINE_SECONDS, TimeUnit.SECONDS);
+    members[2].close();
+    ServerConfig config = config(2);
+    members[2] =
+        Server.restart(
+            new CurrentConfig(config, () -> new Parsed.Serve(config, List.of())),
+            Optional.empty(),
+            (StoreDamagedException) damage);
+    awaitRepair(2, "database");
+    assertHealthy();
   }
 
   @Test
-  void a_backup_fails_and_raises_the_alarm() throws Exception {
-    startWithSealedSegment();
+  void the_only_member_serves_its_other_keys_and_heals_when_the_damaged_one_is_compacted()
+      throws Exception {
+    startWithSealedSegments(1);
+    stop(0);
     flip(0, "store", ".seg", VALUE);
+    start(0);
+    assertThatThrownBy(() -> value(0)).hasMessageContainingAll("UNAVAILABLE", "is damaged");
+    assertThat(firstEvent(0, "second")).isEqualTo("SECOND");
+    assertThat(get(0, "/readyz")).startsWith("ok");
     BackupWorld backups = new BackupWorld(temp.resolve("backups"));
     assertThat(backups.run(1, "backup", "--endpoints=" + clientUrl(0)).toString())
         .contains(".seg: checksum mismatch");
-    awaitAlarmOf(0);
+
+    compact(put(0, KEY, VALUE));
+    awaitRepair(0, "segment");
+    assertHealthy();
   }
 
   @Test
@@ -190,28 +230,10 @@ class DamagedMemberTest {
     start(1, shortLog);
     int leader = leader();
     flip(leader, "store", ".seg", VALUE);
-    assertCatchesUpWithout(leader);
-  }
-
-  @Test
-  void a_follower_catches_up_although_the_leaders_log_is_damaged() throws Exception {
-    writeWhileOneIsDown();
-    int leader = leader();
-    flip(leader, "log", ".log", VALUE);
-    assertCatchesUpWithout(leader);
-  }
-
-  @Test
-  void a_follower_raises_its_own_alarm() throws Exception {
-    writeWhileOneIsDown();
-    int follower = 1 - leader();
-    stop(follower);
-    start(follower);
-    assertThat(value(follower)).isEqualTo(VALUE);
-    flip(follower, "store", ".seg", VALUE);
-    assertThatThrownBy(() -> maintenance(follower).hashKV(HashKVRequest.getDefaultInstance()))
-        .hasMessageContaining("DATA_LOSS");
-    awaitAlarmOf(follower);
+    start(2);
+    assertThat(value(2)).isEqualTo(VALUE);
+    awaitRepair(leader, "segment");
+    assertHealthy();
   }
 
   private void writeWhileOneIsDown(String... flags) throws Exception {
@@ -225,23 +247,53 @@ class DamagedMemberTest {
     }
   }
 
-  private void assertCatchesUpWithout(int damaged) throws Exception {
-    start(2);
-    assertThat(value(2)).isEqualTo(VALUE);
-    awaitAlarmOf(damaged);
-    await(() -> knownLeader() >= 0 && knownLeader() != damaged);
-    assertThat(members[damaged].failure()).isNotDone();
+  /** All running members take a write, have the same data and have raised no alarm. */
+  private void assertHealthy() {
+    long revision = put(0, "accepted", "");
+    for (int i = 0; i < size; i++) {
+      if (members[i] != null) {
+        kv(i).range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(KEY)).build());
+        assertThat(value(i)).isEqualTo(VALUE);
+        assertThat(hash(i)).as("the hash at revision " + revision).isEqualTo(hash(0));
+        assertThat(maintenance(i).status(StatusRequest.getDefaultInstance()).getErrorsList())
+            .isEmpty();
+        assertThat(members[i].failure()).isNotDone();
+      }
+    }
   }
 
-  private void startWithSealedSegment() throws Exception {
-    start(0);
+  private int hash(int member) {
+    return maintenance(member).hashKV(HashKVRequest.getDefaultInstance()).getHash();
+  }
+
+  /** Returns the value of a key's first event, and fails if the stream ends before it. */
+  private String firstEvent(int member, String key) throws Exception {
+    BlockingClientCall<WatchRequest, WatchResponse> stream =
+        WatchGrpc.newBlockingV2Stub(channels[member])
+            .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
+            .watch();
+    WatchCreateRequest.Builder create =
+        WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).setStartRevision(1);
+    stream.write(WatchRequest.newBuilder().setCreateRequest(create).build());
+    assertThat(stream.read().getCreated()).isTrue();
+    return stream.read().getEvents(0).getKv().getValue().toStringUtf8();
+  }
+
+  /** The first member has sealed its records, and has finished the scrub of its start. */
+  private void startWithSealedSegments(int count) throws Exception {
+    size = count;
+    for (int i = 0; i < count; i++) {
+      start(i);
+    }
     put(0, KEY, VALUE);
+    put(0, "second", "SECOND");
     for (int i = 0; i < 20; i++) {
       put(0, "filler" + i, "x".repeat(i == 0 ? 1 : 1_000));
     }
     stop(0);
     start(0);
-    assertThat(value(0)).isEqualTo(VALUE);
+    assertHealthy();
+    awaitMetric(0, "kvorum_scrubs_total 1");
   }
 
   /** Changes the last byte of the text in each file that has it, in place. */
@@ -262,16 +314,18 @@ class DamagedMemberTest {
     assertThat(flipped).isNotEmpty();
   }
 
-  private void start(int member, String... flags) throws Exception {
+  private ServerConfig config(int member, String... flags) {
     String cluster =
         IntStream.range(0, size)
             .mapToObj(i -> "m" + i + "=" + peerUrl(i))
             .collect(Collectors.joining(","));
     String name = "m" + member;
-    members[member] =
-        Server.start(
-            MemberFlags.config(
-                name, temp.resolve(name), clientUrl(member), peerUrl(member), cluster, flags));
+    return MemberFlags.config(
+        name, temp.resolve(name), clientUrl(member), peerUrl(member), cluster, flags);
+  }
+
+  private void start(int member, String... flags) throws Exception {
+    members[member] = Server.start(config(member, flags));
     channels[member] =
         NettyChannelBuilder.forAddress("127.0.0.1", ports.get(member)).usePlaintext().build();
   }
@@ -325,7 +379,7 @@ class DamagedMemberTest {
   }
 
   /** Waits until the first member knows a leader. */
-  private int leader() throws InterruptedException {
+  private int leader() throws Exception {
     await(() -> knownLeader() >= 0);
     return knownLeader();
   }
@@ -338,18 +392,17 @@ class DamagedMemberTest {
         .orElse(-1);
   }
 
-  private void awaitAlarmOf(int member) throws InterruptedException {
-    String alarm =
-        "memberID:" + Long.toUnsignedString(members[member].memberId()) + " alarm:CORRUPT";
-    await(
-        () ->
-            maintenance(0).status(StatusRequest.getDefaultInstance()).getErrorsList().stream()
-                .anyMatch(error -> error.strip().equals(alarm)));
+  private void awaitRepair(int member, String part) throws Exception {
+    awaitMetric(member, "kvorum_repairs_total{part=\"" + part + "\"} 1");
   }
 
-  private static void await(BooleanSupplier condition) throws InterruptedException {
+  private void awaitMetric(int member, String line) throws Exception {
+    await(() -> get(member, "/metrics").lines().anyMatch(line::equals));
+  }
+
+  private static void await(Callable<Boolean> condition) throws Exception {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
-    while (!condition.getAsBoolean()) {
+    while (!condition.call()) {
       assertThat(System.nanoTime() - deadline).as("the time past the deadline").isNegative();
       TimeUnit.MILLISECONDS.sleep(20);
     }

@@ -31,6 +31,7 @@ import io.kvorum.protocol.v1.BackupSegmentRequest;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.LogView;
 import io.kvorum.server.base.BlockingResponseStream;
+import io.kvorum.server.base.DamageStatus;
 import io.kvorum.server.base.Kernel;
 import io.kvorum.server.base.Version;
 import io.kvorum.server.cluster.History;
@@ -332,7 +333,7 @@ public final class BackupService extends BackupGrpc.BackupImplBase implements Au
       return EtcdError.SERVER_STOPPED.exception();
     }
     LOG.error("backup request failed", failed);
-    return Status.UNKNOWN.withDescription(String.valueOf(failed.getMessage())).asRuntimeException();
+    return DamageStatus.of(failed).asRuntimeException();
   }
 
   /** Ends all handles; to be called before the store is closed. */

@@ -1,0 +1,212 @@
+package io.kvorum.server.runtime;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.kvorum.mvcc.MvccOptions;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.StoreCorruptException;
+import io.kvorum.mvcc.segment.StoreDirectory;
+import io.kvorum.mvcc.store.VersionedStore;
+import io.kvorum.protocol.internal.MachineState;
+import io.kvorum.raft.log.LogReader;
+import io.kvorum.server.base.FileTrees;
+import io.kvorum.server.cluster.Genesis;
+import io.kvorum.server.cluster.Member;
+import io.kvorum.server.cluster.MemberIds;
+import io.kvorum.server.cluster.Members;
+import io.kvorum.server.config.ServerConfig;
+import io.kvorum.server.maintenance.RepairLog;
+import io.kvorum.server.maintenance.RepairLog.Part;
+import io.kvorum.server.peer.GrpcPeerDirectory;
+import io.kvorum.server.peer.PeerChannels;
+import io.kvorum.server.peer.PeerIdentity;
+import io.kvorum.server.peer.RepairClient;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Opens a member's store, and replaces it by another member's checkpoint if it cannot be repaired.
+ * The WAL and the vote stay, so the member forgets nothing that it has acknowledged.
+ *
+ * <ol>
+ *   <li>The peers that the manifest names, or else those of the genesis and the flags, are asked
+ *       for the current members. Without any peer, the start is refused.
+ *   <li>Each member in turn is asked for a checkpoint that the own WAL continues. It needs no
+ *       leader. If none has one, the start waits, says why, and asks again every two seconds.
+ *   <li>The checkpoint becomes a complete store in {@code member/replacement}. A crash leaves the
+ *       damaged store as it was, and the next start begins again.
+ *   <li>Its files then move into the store's directory, with the manifest last.
+ * </ol>
+ */
+final class StoreOpener {
+  private static final Duration RETRY_PAUSE = Duration.ofSeconds(2);
+  private static final long MEMBERS_MILLIS = 3_000;
+
+  private final ServerConfig config;
+  private final DataDirectory directory;
+  private final Genesis genesis;
+  private final PeerChannels channels;
+  private final RepairLog repairs;
+  private final Path staging;
+
+  StoreOpener(
+      ServerConfig config,
+      DataDirectory directory,
+      Genesis genesis,
+      PeerChannels channels,
+      RepairLog repairs) {
+    this.config = config;
+    this.directory = directory;
+    this.genesis = genesis;
+    this.channels = channels;
+    this.repairs = repairs;
+    this.staging = directory.member().resolve("replacement");
+  }
+
+  /**
+   * @param earlier what made this process close the store before
+   * @throws StoreCorruptException if the store is unusable and there is no other member
+   */
+  MvccStore open(MvccOptions options, Optional<StoreDamagedException> earlier) throws IOException {
+    deleteStaging();
+    try {
+      if (earlier.isPresent() && earlier.get().replacesStore()) {
+        throw earlier.get().damage();
+      }
+      if (StoreDirectory.lacksManifest(directory.store()) && firstLogIndex() > 1) {
+        throw new StoreCorruptException(directory.store(), "the store's files are missing");
+      }
+      MvccStore store = VersionedStore.open(directory.store(), options);
+      earlier.ifPresent(
+          stop ->
+              repairs.repaired(
+                  Part.SEGMENT,
+                  stop.damage().file().toString(),
+                  "opened the store again, and applied the WAL to its checkpoint",
+                  0));
+      return store;
+    } catch (StoreCorruptException damage) {
+      replace(damage, options);
+      return VersionedStore.open(directory.store(), options);
+    }
+  }
+
+  /** Returns 1 for a damaged WAL, whose own repair closes a gap after the checkpoint. */
+  private long firstLogIndex() {
+    try {
+      return LogReader.summary(directory.log()).firstIndex();
+    } catch (IOException damaged) {
+      return 1;
+    }
+  }
+
+  private void replace(StoreCorruptException damage, MvccOptions options) throws IOException {
+    List<String> urls = peerUrls();
+    if (urls.isEmpty() || config.cluster().forceNew()) {
+      throw damage;
+    }
+    String file = directory.store().toString();
+    repairs.found(Part.DATABASE, file, damage.getMessage());
+    PeerIdentity self =
+        new PeerIdentity(
+            genesis.clusterId(),
+            genesis.memberId(),
+            () -> config.cluster().advertisePeerUrls(),
+            genesis.initialState());
+    RepairClient client = new RepairClient(self, channels);
+    long indexMin = firstLogIndex() - 1;
+    while (true) {
+      List<String> failures = new ArrayList<>();
+      for (Member member : currentMembers(urls)) {
+        String name = "member " + MemberIds.hex(member.id());
+        try {
+          long bytes = receive(client, member, indexMin, options);
+          StoreDirectory.replace(directory.store(), staging.resolve("store"));
+          repairs.repaired(Part.DATABASE, file, "installed the checkpoint of " + name, bytes);
+          return;
+        } catch (IOException e) {
+          failures.add("the checkpoint of " + name + " cannot be fetched (" + e.getMessage() + ")");
+        } finally {
+          deleteStaging();
+        }
+      }
+      repairs.waiting(
+          Part.DATABASE,
+          file,
+          failures.isEmpty()
+              ? "no other member of this cluster responds at " + String.join(", ", urls)
+              : String.join("; ", failures));
+      pause();
+    }
+  }
+
+  private long receive(RepairClient client, Member member, long indexMin, MvccOptions options)
+      throws IOException {
+    Path store = staging.resolve("store");
+    MvccOptions plain =
+        new MvccOptions(options.reserveBytes(), false, options.failPoint(), options.work());
+    try (MvccStore replacement = VersionedStore.open(store, plain)) {
+      Path prepared = Files.createDirectory(staging.resolve("incoming"));
+      long bytes = client.checkpoint(member, indexMin, replacement, prepared, options.work());
+      replacement.install(prepared);
+      return bytes;
+    }
+  }
+
+  private void deleteStaging() throws IOException {
+    if (Files.exists(staging)) {
+      FileTrees.delete(staging);
+    }
+  }
+
+  private List<String> peerUrls() throws IOException {
+    Optional<List<Member>> known =
+        StoreDirectory.machineState(directory.store()).flatMap(StoreOpener::membersOf);
+    Stream<String> listed =
+        known.isPresent()
+            ? Stream.empty()
+            : config.cluster().initial().entrySet().stream()
+                .filter(member -> !member.getKey().equals(config.name()))
+                .flatMap(member -> member.getValue().stream());
+    Stream<String> stored =
+        known.orElse(genesis.contacts()).stream()
+            .filter(member -> member.id() != genesis.memberId())
+            .flatMap(member -> member.peerUrls().stream());
+    return Stream.concat(stored, listed).distinct().toList();
+  }
+
+  private static Optional<List<Member>> membersOf(byte[] machineState) {
+    try {
+      return Optional.of(
+              List.copyOf(Members.viewOf(MachineState.parseFrom(machineState)).members().values()))
+          .filter(members -> !members.isEmpty());
+    } catch (InvalidProtocolBufferException unreadable) {
+      return Optional.empty();
+    }
+  }
+
+  private List<Member> currentMembers(List<String> urls) {
+    return new GrpcPeerDirectory(channels)
+        .ask(urls, MEMBERS_MILLIS).stream()
+            .filter(response -> response.getClusterId() == genesis.clusterId())
+            .flatMap(response -> response.getMembersList().stream())
+            .filter(member -> member.getId() != genesis.memberId())
+            .map(Member::of)
+            .toList();
+  }
+
+  private static void pause() throws InterruptedIOException {
+    try {
+      Thread.sleep(RETRY_PAUSE);
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("stopped while waiting for another member's checkpoint");
+    }
+  }
+}
