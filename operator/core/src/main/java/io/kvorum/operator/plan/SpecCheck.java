@@ -36,8 +36,10 @@ public final class SpecCheck {
   public static Optional<Refusal> check(Situation situation) {
     KvorumClusterSpec spec = situation.spec();
     String agreed = situation.status().version() == null ? "" : situation.status().version().cluster();
-    Optional<String> path = VersionPath.refusal(agreed == null ? "" : agreed, spec.version());
     boolean changed = !spec.version().equals(situation.cluster().acceptedVersion());
+    // The tag of the releases before 0.4.0 can hold any build, and kvorum up runs its own build for it. Keeping that tag is no rollback.
+    boolean keepsOldTag = !changed && KvorumClusterSpec.isBefore04(spec.version());
+    Optional<String> path = VersionPath.refusal(agreed == null || keepsOldTag ? "" : agreed, spec.version());
     if (path.isEmpty() && changed && agreed != null && situation.status().standby() != null) {
       path = VersionPath.standbyRefusal(agreed, spec.version());
     }

@@ -6,6 +6,7 @@ import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.api.KvorumMemberSpec;
 import io.kvorum.operator.api.StartMode;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.MemberConfig;
 import io.kvorum.operator.desired.MemberPod;
@@ -54,6 +55,12 @@ class OperatorUpgradeTest {
   @MethodSource("io.kvorum.operator.release.Release#all")
   void aMemberThatMountsTheUsersSecretIsRestartedWhenTheSpecLeavesIt(Release release)
       throws IOException {
+    if (!KvorumClusterSpec.isBefore04(release.version())) {
+      assertThat(MemberPod.directMounts(release.members().stream().map(Release.Member::pod).toList()))
+          .as("since 0.4.0, members mount the operator's copy")
+          .isEmpty();
+      return;
+    }
     assertThat(release.members())
         .filteredOn(member -> !MemberPod.directMounts(List.of(member.pod())).isEmpty())
         .isNotEmpty()

@@ -61,6 +61,12 @@ class ReleaseUpgradeTest {
     assertThat(SpecCheck.check(standby(scene("0.4.0", "0.1.0", "0.1.0")).situation())).isEmpty();
   }
 
+  @Test
+  void aClusterKeepsTheOldTagWhateverBuildItHolds() {
+    assertThat(SpecCheck.check(scene("0.5.0", "0.1.0", "0.1.0").situation())).isEmpty();
+    assertThat(SpecCheck.check(scene("0.5.0", "0.5.0", "0.1.0").situation())).isPresent();
+  }
+
   private static Scene standby(Scene scene) {
     scene.storedStandby = Specs.of(Map.of(), StandbyStatus.class);
     return scene;

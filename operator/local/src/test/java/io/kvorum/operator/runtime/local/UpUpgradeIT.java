@@ -65,6 +65,28 @@ class UpUpgradeIT {
     assertThat(cluster().acceptedVersion()).isEqualTo(version);
   }
 
+  @Test
+  void theDirectoryOfThePreviousReleaseMovesToThisVersion() throws Exception {
+    Path launcher = Path.of(System.getProperty("kvorum.store"));
+    LocalKv kv =
+        new LocalKv(
+            List.of(new StoreAdmin.Endpoint("kvorum-0", "http://127.0.0.1:" + ports.basePort())),
+            StoreAccess.PLAIN);
+    run(new Builds(Map.of("0.4.0", launcher)), Optional.empty(), () -> kv.put("key", "kept"));
+    KvorumCluster old = cluster();
+    old.setStatus(
+        KvorumClusterStatusBuilder.builder(old.getStatus())
+            .version(new KvorumClusterStatus.Version("0.4.0", "0.4.0"))
+            .build());
+    clusters().put(old);
+
+    Builds upgraded = Builds.of(List.of(launcher));
+    String version = upgraded.defaultVersion();
+    run(upgraded, Optional.empty(), () -> assertThat(kv.get("key")).isEqualTo("kept"));
+    assertThat(cluster().getStatus().version())
+        .isEqualTo(new KvorumClusterStatus.Version(version, version));
+  }
+
   private ObjectFiles<KvorumCluster> clusters() throws IOException {
     return new ObjectFiles<>(data.resolve("cluster"), KvorumCluster.class);
   }
