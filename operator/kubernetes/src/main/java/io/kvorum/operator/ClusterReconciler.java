@@ -73,7 +73,7 @@ public final class ClusterReconciler implements Reconciler<KvorumCluster>, Clean
       ClusterEngine.Outcome outcome = known.computeIfAbsent(id, units).engine().pass();
       metrics.passed(id.getNamespace().orElse(""), id.getName(), outcome, since(began));
       if (!outcome.failure().isEmpty()) {
-        LOG.log(Level.WARNING, "{0}: action {1} failed: {2}", new Object[] {id, outcome.plan().action().orElseThrow(), outcome.failure()});
+        LOG.log(outcome.waiting() ? Level.FINE : Level.WARNING, "{0}: action {1} failed: {2}", new Object[] {id, outcome.plan().action().orElseThrow(), outcome.failure()});
       }
       Action action = outcome.plan().action().orElse(null);
       if (outcome.failure().isEmpty() && (action instanceof Action.FinishDeletion || action instanceof Action.OrphanMembers)) {

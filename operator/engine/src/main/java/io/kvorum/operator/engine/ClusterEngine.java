@@ -42,6 +42,7 @@ public final class ClusterEngine {
   private final Function<Observation, Plan> planner;
   private final BiFunction<Observation, Plan, KvorumClusterStatus> reporter;
   private final Progress progress;
+  private final ExpectedWait expectedWait = new ExpectedWait();
 
   /** What was told of an action that was then refused, and that is tried again. */
   private Set<PlannedEvent> announced = Set.of();
@@ -62,8 +63,13 @@ public final class ClusterEngine {
    *
    * @param failure why the action did not take effect, empty when it did or when there was none; the next pass sees what came of it
    * @param status as it was written before the action
+   * @param waiting whether the failure only means that the cluster is not ready for the action yet, as happens in every healthy start
    */
-  public record Outcome(Plan plan, String failure, KvorumClusterStatus status) {}
+  public record Outcome(Plan plan, String failure, KvorumClusterStatus status, boolean waiting) {
+    public Outcome(Plan plan, String failure, KvorumClusterStatus status) {
+      this(plan, failure, status, false);
+    }
+  }
 
   /**
    * @param planner decides
@@ -92,14 +98,20 @@ public final class ClusterEngine {
     Plan plan = planner.apply(seen);
     KvorumCluster written = write(seen, plan);
     if (plan.action().isEmpty()) {
+      if (plan.currentAction().isEmpty()) {
+        expectedWait.end();
+      }
       return new Outcome(plan, "", written.getStatus());
     }
     String failure = "";
+    boolean waiting = false;
     announced = Set.of();
     try {
       Requester.run(requester(plan, seen), () -> executor.execute(plan.action().get(), seen));
+      expectedWait.end();
     } catch (StoreAdmin.StoreException e) {
       failure = e.getMessage();
+      waiting = expectedWait.covers(e.reason(), seen.at());
     } catch (RefusedException e) {
       failure = e.getMessage();
       announced = Set.copyOf(plan.events());
@@ -110,7 +122,7 @@ public final class ClusterEngine {
       runtime.writeStatus(with(written, StatusWriter.outcome(written.getStatus(), failure)));
       progress.reached("outcome-written");
     }
-    return new Outcome(plan, failure.equals(CurrentAction.RUNNING) ? "" : failure, written.getStatus());
+    return new Outcome(plan, failure.equals(CurrentAction.RUNNING) ? "" : failure, written.getStatus(), waiting);
   }
 
   /** Returns who requested the operation that the plan works on, or an empty name. */

@@ -51,6 +51,8 @@ final class PeerLink {
   private static final long ACCEPT_MILLIS_MIN = 2_000;
   private static final long ACCEPT_MILLIS_MAX = 8_000;
   private static final long RETURN_PATH_AFTER_NANOS = TimeUnit.SECONDS.toNanos(1);
+  /** How long a member that has never been reached may take to start before that is a warning. */
+  private static final long START_NANOS = TimeUnit.SECONDS.toNanos(15);
   private static final int COMPLAINTS_MAX = 16;
   private static final long PROBE_MILLIS = 5_000;
   private static final int BATCH_MESSAGES = 256;
@@ -66,6 +68,7 @@ final class PeerLink {
   private final PeerMeter meter;
   private final PeerMeter.Peer counts;
   private final Outbox outbox = new Outbox(System::nanoTime);
+  private final long createdNanos = System.nanoTime();
 
   private List<PeerUrls.Endpoint> endpoints = List.of();
   private int dialled;
@@ -249,7 +252,11 @@ final class PeerLink {
 
   private void unreachable(String why) {
     counts.sentFailures.increment();
-    complain("prober detected unhealthy status; remote peer cannot be reached", why);
+    // The members of a cluster do not start at the same time, and a learner starts only after it was added.
+    boolean starting = upSinceNanos == 0 && why.contains("Connection refused") && System.nanoTime() - createdNanos < START_NANOS;
+    if (!starting) {
+      complain("prober detected unhealthy status; remote peer cannot be reached", why);
+    }
     readyNanos = 0;
     if (endpoints.size() > 1) {
       hangUp("trying the next peer URL");

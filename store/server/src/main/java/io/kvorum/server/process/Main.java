@@ -40,6 +40,8 @@ public final class Main {
     Security.setProperty("networkaddress.cache.negative.ttl", ADDRESS_SECONDS);
     Security.setProperty("networkaddress.cache.ttl", ADDRESS_SECONDS);
     System.setProperty("networkaddress.cache.ttl", ADDRESS_SECONDS);
+    // Netty wants it only for the ids of its channels, and warns on a machine that has no network interface.
+    System.setProperty("io.netty.machineId", "02:00:00:00:00:00");
     List<String> arguments;
     Map<String, String> environment;
     try {
@@ -57,8 +59,6 @@ public final class Main {
     CommandDispatcher verbs = new CommandDispatcher(name, new CommandContext(System.in, System.out, System.err, environment, SrvRecords::endpoints));
     List<String> command = verbs.withCommandFirst(arguments);
     if (CommandDispatcher.startsWithCommand(command)) {
-      // Netty wants it only for the ids of its channels, and warns on a machine that has no network interface.
-      System.setProperty("io.netty.machineId", "02:00:00:00:00:00");
       Logging.install(new LogSettings(Level.WARNING, false, List.of("stderr")));
       System.exit(verbs.run(command));
     }

@@ -147,7 +147,7 @@ public final class Up {
       follow(state);
       ClusterEngine.Outcome outcome = engine.pass();
       exits.since(runtime.processes()).forEach(this::say);
-      tellFailure(outcome.failure());
+      tellFailure(outcome.waiting() ? "" : outcome.failure());
       consoleSource.update(state.cluster(), runtime.endpoints());
       show(state, runtime);
       retries.reset();
