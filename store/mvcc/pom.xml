@@ -57,7 +57,7 @@
             </goals>
             <configuration>
               <executable>${java.home}/bin/java</executable>
-              <commandlineArgs>${kvorum.jvm.flags} -cp %classpath "${project.basedir}/src/build/java/GenerateChronicleNatives.java" "${project.build.directory}/generated-sources/chronicle"</commandlineArgs>
+              <commandlineArgs>${kvorum.jvm.flags} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dslf4j.internal.verbosity=ERROR -cp %classpath "${project.basedir}/src/build/java/GenerateChronicleNatives.java" "${project.build.directory}/generated-sources/chronicle"</commandlineArgs>
               <sourceRoot>${project.build.directory}/generated-sources/chronicle</sourceRoot>
               <quietLogs>true</quietLogs>
             </configuration>

@@ -21,6 +21,7 @@ final class GenerateChronicleNatives {
     generate.setAccessible(true);
     String name = type.getSimpleName() + "$$Native";
     String source = (String) generate.invoke(null, acquire.invoke(null, type), name);
+    source = source.replaceFirst("(?m)^public class ", "@SuppressWarnings(\"rawtypes\")\n$0");
     Path target = Path.of(args[0]).resolve(type.getPackageName().replace('.', '/')).resolve(name + ".java");
     Files.createDirectories(target.getParent());
     if (!Files.exists(target) || !Files.readString(target).equals(source)) {

@@ -166,6 +166,7 @@ public final class OperatorProcess {
     return override;
   }
 
+  @SuppressWarnings({"deprecation", "removal"}) // The SDK's newer class renames the metrics, and its builder allows "no exit" only in tests.
   private Operator operator(Settings settings, KubernetesClient client, String identity) {
     metrics.config().meterFilter(new CoreGroup());
     return new Operator(

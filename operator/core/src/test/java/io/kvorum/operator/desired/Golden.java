@@ -19,7 +19,7 @@ public final class Golden {
 
   public static void matches(String name, Object object) {
     Path file = FOLDER.resolve(name + ".yaml");
-    String text = Serialization.asYaml(sorted(Serialization.jsonMapper().convertValue(object, Object.class)));
+    String text = Serialization.asYaml(sorted(KubernetesJson.mapper().convertValue(object, Object.class)));
     try {
       if (System.getProperty("golden.write") != null) {
         Files.createDirectories(FOLDER);

@@ -8,12 +8,13 @@ import io.fabric8.zjsonpatch.JsonPatch;
 import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Examples;
+import io.kvorum.operator.desired.KubernetesJson;
 import java.util.List;
 import java.util.Optional;
 
 /** Pods that ask, and what becomes of them. */
 public final class Pods {
-  private static final ObjectMapper JSON = Serialization.jsonMapper();
+  private static final ObjectMapper JSON = KubernetesJson.mapper();
 
   private Pods() {}
 

@@ -8,8 +8,8 @@ import io.fabric8.kubernetes.api.model.admission.v1.AdmissionResponse;
 import io.fabric8.kubernetes.api.model.admission.v1.AdmissionResponseBuilder;
 import io.fabric8.kubernetes.api.model.admission.v1.AdmissionReviewBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.desired.Defaults;
+import io.kvorum.operator.desired.KubernetesJson;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.inject.Injection;
 import io.kvorum.operator.inject.InjectionContext;
@@ -45,7 +45,7 @@ public final class Admission {
    * @throws IllegalArgumentException for what is no review of a pod
    */
   public byte[] answer(byte[] review) {
-    ObjectMapper json = Serialization.jsonMapper();
+    ObjectMapper json = KubernetesJson.mapper();
     try {
       JsonNode request = json.readTree(review).path("request");
       String uid = request.path("uid").asText();

@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.certificates.Authority;
 import io.kvorum.operator.certificates.Issuer;
 import io.kvorum.operator.certificates.Leaf;
 import io.kvorum.operator.certificates.Pem;
 import io.kvorum.operator.desired.Examples;
+import io.kvorum.operator.desired.KubernetesJson;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.URI;
@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 
 /** Reviews over HTTPS, asked as an API server asks. */
 class WebhookServerTest {
-  private static final ObjectMapper JSON = Serialization.jsonMapper();
+  private static final ObjectMapper JSON = KubernetesJson.mapper();
   private static final Leaf LEAF = new Leaf("kvorum-webhook", List.of("localhost"), List.of("127.0.0.1"));
   private static final Issuer ISSUER = new Issuer(new SecureRandom());
   private static Vertx vertx;

@@ -11,6 +11,7 @@ import io.kvorum.operator.crd.KvorumBackupSpec;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.desired.KubernetesJson;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.status.TextTable;
 import java.io.PrintWriter;
@@ -131,18 +132,18 @@ final class BackupCommands {
 
   /** A new cluster like this one that begins with the backup, as {@code kubectl apply} takes it. */
   static String manifest(KvorumCluster cluster, String name, String backup, BootstrapSpec.Target target) {
-    ObjectNode document = Serialization.jsonMapper().createObjectNode();
+    ObjectNode document = KubernetesJson.mapper().createObjectNode();
     document.put("apiVersion", Api.GROUP + "/" + Api.VERSION).put("kind", "KvorumCluster");
     ObjectNode metadata = document.putObject("metadata").put("name", name);
     if (cluster.getMetadata().getNamespace() != null) {
       metadata.put("namespace", cluster.getMetadata().getNamespace());
     }
-    ObjectNode spec = Serialization.jsonMapper().valueToTree(cluster.getSpec());
+    ObjectNode spec = KubernetesJson.mapper().valueToTree(cluster.getSpec());
     spec.remove(List.of("bootstrap", "standby", "paused", "hibernated"));
     own(cluster.getSpec().backup(), spec, name);
     ObjectNode recovery = spec.putObject("bootstrap").putObject("recovery").put("backupRef", backup);
     if (target != null) {
-      recovery.set("target", Serialization.jsonMapper().valueToTree(target));
+      recovery.set("target", KubernetesJson.mapper().valueToTree(target));
     }
     document.set("spec", spec);
     return Serialization.asYaml(document);

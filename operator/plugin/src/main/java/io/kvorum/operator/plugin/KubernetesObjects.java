@@ -30,6 +30,7 @@ final class KubernetesObjects implements Objects {
    * @param context of the kubeconfig, null for its current one
    * @param namespace null for that of the context
    */
+  @SuppressWarnings("removal") // With this method, an unreadable file gets the message of read().
   KubernetesObjects(Path kubeconfig, String context, String namespace) {
     Config config = kubeconfig == null ? Config.autoConfigure(context) : Config.fromKubeconfig(context, read(kubeconfig), kubeconfig.toString());
     elliptic(config);

@@ -159,6 +159,7 @@ final class ChronicleSegmentFile implements AutoCloseable {
     return -1;
   }
 
+  @SuppressWarnings("restricted") // The launcher enables native access.
   private boolean holds(long main, int sub, MemorySegment expected) {
     ChronicleValue found = map.getUsing(key(main, sub), new ChronicleValue());
     return found != null

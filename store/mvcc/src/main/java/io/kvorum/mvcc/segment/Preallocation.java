@@ -88,6 +88,7 @@ public final class Preallocation {
     private static final StructLayout STATE = Linker.Option.captureStateLayout();
     private static final VarHandle ERRNO = STATE.varHandle(MemoryLayout.PathElement.groupElement("errno"));
 
+    @SuppressWarnings("restricted") // The launcher enables native access.
     static Optional<Native> find() {
       Linker linker = Linker.nativeLinker();
       SymbolLookup lookup = linker.defaultLookup();

@@ -117,6 +117,7 @@ public final class Logging extends Handler {
     return new LogLine(entry.getLevel(), entry.getInstant(), entry.getLoggerName(), message, Log.Fields.NONE.keysAndValues(), entry.getThrown());
   }
 
+  @SuppressWarnings("deprecation") // Its replacement needs a formatter for each record.
   private static String message(LogRecord entry, Object[] parameters) {
     String text = String.valueOf(entry.getMessage());
     if (entry instanceof org.jboss.logmanager.ExtLogRecord extended) {

@@ -42,6 +42,7 @@ public final class OutgoingTls extends SslContext {
   }
 
   @Override
+  @SuppressWarnings("deprecation") // SslContext requires this method.
   public ApplicationProtocolNegotiator applicationProtocolNegotiator() {
     return current.get().applicationProtocolNegotiator();
   }

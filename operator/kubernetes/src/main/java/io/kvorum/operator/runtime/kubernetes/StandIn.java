@@ -2,12 +2,12 @@ package io.kvorum.operator.runtime.kubernetes;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
-import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.backup.BackupObservation;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus.Artefact;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterSpec;
+import io.kvorum.operator.desired.KubernetesJson;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -23,7 +23,7 @@ final class StandIn {
 
   /** The part of a cluster's spec that its Jobs need to be admitted, scheduled and pulled. */
   static ObjectNode jobSettings(KvorumCluster cluster) {
-    ObjectNode spec = Serialization.jsonMapper().valueToTree(cluster.getSpec());
+    ObjectNode spec = KubernetesJson.mapper().valueToTree(cluster.getSpec());
     spec.withObjectProperty("backup").retain("resources", "scratchStorageClassName");
     return spec.retain("image", "podTemplate", "jobTemplate", "resources", "backup");
   }
@@ -46,7 +46,7 @@ final class StandIn {
     settings.withObjectProperty("backup").put("serviceAccountName", backup.known().jobServiceAccount());
     KvorumCluster cluster = new KvorumCluster();
     cluster.setMetadata(new ObjectMetaBuilder().withName(backup.getSpec().clusterRef()).withNamespace(backup.getMetadata().getNamespace()).build());
-    cluster.setSpec(Serialization.jsonMapper().convertValue(settings, KvorumClusterSpec.class));
+    cluster.setSpec(KubernetesJson.mapper().convertValue(settings, KvorumClusterSpec.class));
     return cluster;
   }
 }

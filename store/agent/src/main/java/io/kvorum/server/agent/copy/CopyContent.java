@@ -54,7 +54,7 @@ final class CopyContent implements AutoCloseable {
     this.maxBytes = settings.maxBytes();
     this.indexBytesMax = settings.heapBytes() / 2;
     this.indexBytes = indexBytes;
-    this.step = (int) Math.clamp(settings.historyRevisions() / STEPS, STEP_MIN, Integer.MAX_VALUE);
+    this.step = Math.clamp(settings.historyRevisions() / STEPS, STEP_MIN, Integer.MAX_VALUE);
   }
 
   /**

@@ -91,7 +91,7 @@ public final class LocalCopy implements MetricSource, AutoCloseable {
 
     /** Of one message of the cluster's, which is on the heap twice while its pairs are taken out of it. */
     int messageBytesMax() {
-      return (int) Math.clamp(heapBytes / 2, 1, Integer.MAX_VALUE);
+      return Math.clamp(heapBytes / 2, 1, Integer.MAX_VALUE);
     }
   }
 

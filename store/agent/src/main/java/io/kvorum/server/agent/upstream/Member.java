@@ -39,7 +39,7 @@ final class Member {
             .idleTimeout(IDLE_SECONDS, TimeUnit.SECONDS)
             .keepAliveTime(settings.keepAlive().toNanos(), TimeUnit.NANOSECONDS)
             .keepAliveTimeout(settings.keepAliveTimeout().toNanos(), TimeUnit.NANOSECONDS)
-            .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) Math.clamp(settings.dialTimeout().toMillis(), 1, Integer.MAX_VALUE));
+            .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, Math.clamp(settings.dialTimeout().toMillis(), 1, Integer.MAX_VALUE));
     ManagedChannel channel = settings.limits().applyTo(address.secure() ? builder.useTransportSecurity().sslContext(tls) : builder.usePlaintext()).build();
     return new Member(address, channel, now);
   }

@@ -80,7 +80,7 @@ public final class RateLimit {
 
   private final class Limited extends FilterInputStream {
     /** So that a big read does not become one long pause. */
-    private final int readBytesMax = (int) Math.clamp(bytesPerSecond / 8, 1, 256 << 10);
+    private final int readBytesMax = Math.clamp(bytesPerSecond / 8, 1, 256 << 10);
 
     Limited(InputStream in) {
       super(in);
