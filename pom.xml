@@ -399,6 +399,26 @@
       </build>
     </profile>
     <profile>
+      <!-- The build behind ./kvorum; see .mvn/launcher-build.sh. It has its own build directory, so that it neither disturbs
+           another build nor leaves a partial one where the tests look for a complete one. -->
+      <id>launcher</id>
+      <build>
+        <directory>${project.basedir}/target/launcher</directory>
+        <plugins>
+          <plugin>
+            <!-- Even a skipped execution would download the plugin's dependencies. -->
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-test</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- `mvnw -Pexhaustive` runs the tests that only compute, on the classes of an earlier build. -->
       <id>exhaustive</id>
       <properties>
@@ -493,7 +513,7 @@
           <version>3.15.0</version>
           <configuration>
             <compilerArgs>
-              <arg>-Xlint:all,-processing,-serial,-classfile,-this-escape,-requires-automatic,-options</arg>
+              <arg>-Xlint:all,-processing,-serial,-classfile,-this-escape,-requires-automatic,-options,-try</arg>
             </compilerArgs>
           </configuration>
         </plugin>

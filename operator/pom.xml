@@ -107,6 +107,7 @@
             </goals>
             <configuration>
               <target>
+                <delete file="${kvorum.operator.dist}.sources"/>
                 <delete dir="${kvorum.operator.dist}"/>
                 <copy todir="${kvorum.operator.dist}/lib" preservelastmodified="true">
                   <fileset dir="${project.build.directory}/quarkus-app" excludes="quarkus-run.jar,quarkus-app-dependencies.txt"/>
@@ -122,6 +123,13 @@
                 <symlink link="${kvorum.operator.dist}/bin/kvorum-console" resource="kvorum-operator" overwrite="true"/>
                 <symlink link="${kvorum.operator.dist}/bin/kubectl-kvorum" resource="kvorum-operator" overwrite="true"/>
                 <echo file="${kvorum.operator.dist}/lib/kvorum-operator.jdk" message="${java.home}${line.separator}"/>
+                <!-- Tells ./kvorum and ./dev which sources this was built from. -->
+                <touch file="${kvorum.operator.dist}.sources" datetime="${maven.build.timestamp}" pattern="yyyy-MM-dd'T'HH:mm:ssX"/>
+                <exec executable="sh" failifexecutionfails="false">
+                  <arg file="${project.basedir}/../.mvn/sources"/>
+                  <arg line="record all"/>
+                  <arg file="${kvorum.operator.dist}.sources"/>
+                </exec>
               </target>
             </configuration>
           </execution>

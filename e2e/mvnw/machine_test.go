@@ -1,4 +1,5 @@
 // Package mvnw tests the script mvnw on a simulated machine that has only a JDK, with repositories on loopback and a script in place of Maven.
+// It also tests when ./kvorum and ./dev build, and what they run.
 //
 //	go test ./mvnw
 package mvnw

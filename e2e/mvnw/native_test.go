@@ -1,10 +1,7 @@
 package mvnw
 
 import (
-	"bytes"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -34,24 +31,22 @@ func TestKvorumUsesTheJVMBuildWhenTheNativeExecutableCannotRun(t *testing.T) {
 		{"another system", "Darwin", "\x7fELF\x00\x00", "jvm get a\n", fallback + "it was built for Linux, and this is Darwin\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			root := t.TempDir()
-			script, err := os.ReadFile("../../kvorum")
-			must(t, err)
-			for _, file := range [][2]string{
-				{"kvorum", string(script)},
-				{"bin/uname", "#!/bin/sh\necho " + c.system + "\n"},
-				{"operator/target/kvorum-operator/bin/kvorum-console", ""},
-				{"store/server/target/kvorum/bin/kvorum", "#!/bin/sh\necho jvm \"$@\"\n"},
-				{"store/server/target/kvorum-native/bin/kvorum", c.native},
-			} {
-				must(t, writeScript(filepath.Join(root, file[0]), file[1]))
-			}
-			var stdout, stderr bytes.Buffer
-			cmd := exec.Command(root+"/kvorum", "get", "a")
-			cmd.Env, cmd.Stdout, cmd.Stderr = []string{"PATH=" + root + "/bin:" + os.Getenv("PATH")}, &stdout, &stderr
-			if err := cmd.Run(); err != nil || stdout.String() != c.out || stderr.String() != c.err {
-				t.Errorf("it ended with %v, printed %q and reported %q", err, &stdout, &stderr)
+			tree := newTree(t)
+			tree.write("bin/uname", "#!/bin/sh\necho "+c.system+"\n")
+			tree.packaged("store/server/target/kvorum", "store", "kvorum", "#!/bin/sh\necho jvm \"$@\"\n")
+			tree.packaged("store/server/target/kvorum-native", "store", "kvorum", c.native)
+			if stdout, stderr, err := tree.run("./kvorum", "get", "a"); err != nil || stdout != c.out || stderr != c.err {
+				t.Errorf("it ended with %v, printed %q and reported %q", err, stdout, stderr)
 			}
 		})
 	}
+}
+
+func TestAnOutdatedNativeExecutableIsNotRun(t *testing.T) {
+	tree := newTree(t)
+	tree.packaged("store/server/target/kvorum-native", "store", "kvorum", "#!/bin/sh\necho native\n")
+	tree.write(operatorSource, "an edit of the operator")
+	tree.expect("native\n", 0, "./kvorum", "get")
+	tree.write(storeSource, "two")
+	requireText(t, tree.expect("kvorum two get\n", 1, "./kvorum", "get"), "the native executable was built from other sources")
 }

@@ -56,4 +56,66 @@
       </plugin>
     </plugins>
   </build>
+  <profiles>
+    <profile>
+      <!-- Lays out `kvorum up` and `kvorum console` in kvorum.operator.dist for ./kvorum. They need neither Quarkus nor the Kubernetes runtime. -->
+      <id>launcher</id>
+      <dependencies>
+        <!-- In the operator's distribution, these two come with Quarkus. -->
+        <dependency>
+          <groupId>org.jboss.logmanager</groupId>
+          <artifactId>jboss-logmanager</artifactId>
+          <scope>runtime</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.jboss.slf4j</groupId>
+          <artifactId>slf4j-jboss-logmanager</artifactId>
+          <scope>runtime</scope>
+        </dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <version>3.1.0</version>
+            <executions>
+              <execution>
+                <id>dist</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>run</goal>
+                </goals>
+                <configuration>
+                  <target>
+                    <property name="lib" location="${kvorum.operator.dist}/lib"/>
+                    <copy todir="${lib}" flatten="true" includeEmptyDirs="false">
+                      <path refid="maven.runtime.classpath"/>
+                      <fileset file="${project.build.directory}/${project.build.finalName}.jar"/>
+                      <fileset dir="${project.basedir}/../../store/server/src/main/dist/lib" includes="*.bash"/>
+                    </copy>
+                    <manifestclasspath property="jars" jarfile="${lib}/kvorum-operator.jar">
+                      <classpath>
+                        <fileset dir="${lib}" includes="*.jar"/>
+                      </classpath>
+                    </manifestclasspath>
+                    <!-- These programs print their own messages. The distribution shows no log records either, because Quarkus never starts. -->
+                    <echo file="${project.build.directory}/logging.properties" message="logger.level=OFF"/>
+                    <jar destfile="${lib}/kvorum-operator.jar" basedir="${project.build.directory}" includes="logging.properties">
+                      <manifest>
+                        <attribute name="Class-Path" value="${jars}"/>
+                      </manifest>
+                    </jar>
+                    <echo file="${lib}/kvorum-operator.jdk" message="${java.home}${line.separator}"/>
+                    <copy file="${project.basedir}/../src/main/dist/bin/kvorum-operator" tofile="${kvorum.operator.dist}/bin/kvorum-up"/>
+                    <copy file="${project.basedir}/../src/main/dist/bin/kvorum-operator" tofile="${kvorum.operator.dist}/bin/kvorum-console"/>
+                    <chmod dir="${kvorum.operator.dist}/bin" includes="*" perm="755"/>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -141,6 +141,7 @@
                 </goals>
                 <configuration>
                   <target>
+                    <delete file="${kvorum.native.dist}.sources"/>
                     <delete dir="${kvorum.native.dist}"/>
                     <copy file="${project.build.directory}/kvorum-runner" tofile="${kvorum.native.dist}/bin/kvorum"/>
                     <chmod file="${kvorum.native.dist}/bin/kvorum" perm="755"/>
@@ -156,6 +157,13 @@
                       <patternset includes="linux/${os.arch}/*.so"/>
                       <mapper type="flatten"/>
                     </unzip>
+                    <!-- Tells ./kvorum and ./dev which sources this was built from. -->
+                    <touch file="${kvorum.native.dist}.sources" datetime="${maven.build.timestamp}" pattern="yyyy-MM-dd'T'HH:mm:ssX"/>
+                    <exec executable="sh" failifexecutionfails="false">
+                      <arg file="${project.basedir}/../../.mvn/sources"/>
+                      <arg line="record store"/>
+                      <arg file="${kvorum.native.dist}.sources"/>
+                    </exec>
                   </target>
                 </configuration>
               </execution>

@@ -10,6 +10,10 @@
   <artifactId>kvorum-server</artifactId>
   <name>Kvorum server</name>
   <properties>
+    <!-- The compiler ignores -XDignore.symbol.file, which is set below, when it is given a release. -->
+    <maven.compiler.release/>
+    <maven.compiler.source>25</maven.compiler.source>
+    <maven.compiler.target>25</maven.compiler.target>
     <kvorum.quick.forks>2</kvorum.quick.forks>
     <log.manager>org.jboss.logmanager.LogManager</log.manager>
     <kvorum.dist>${project.build.directory}/kvorum</kvorum.dist>
@@ -59,6 +63,24 @@
   <build>
     <plugins>
       <plugin>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-compile</id>
+            <configuration>
+              <!-- Java has no other API for signals than sun.misc.Signal. Only a compiler in its own process can be told not to warn about it. -->
+              <fork>true</fork>
+              <executable>${java.home}/bin/javac</executable>
+              <compilerArgs combine.children="append">
+                <arg>-XDignore.symbol.file</arg>
+                <arg>-J-XX:TieredStopAtLevel=1</arg>
+                <arg>-J-XX:+UseSerialGC</arg>
+              </compilerArgs>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>io.quarkus</groupId>
         <artifactId>quarkus-maven-plugin</artifactId>
       </plugin>
@@ -84,6 +106,7 @@
             </goals>
             <configuration>
               <target>
+                <delete file="${kvorum.dist}.sources"/>
                 <delete dir="${kvorum.dist}"/>
                 <copy todir="${kvorum.dist}/lib" preservelastmodified="true">
                   <fileset dir="${project.build.directory}/quarkus-app" excludes="quarkus-run.jar,quarkus-app-dependencies.txt"/>
@@ -98,6 +121,13 @@
                 <chmod dir="${kvorum.dist}/bin" includes="*" perm="755"/>
                 <symlink link="${kvorum.dist}/bin/etcd" resource="kvorum" overwrite="true"/>
                 <echo file="${kvorum.dist}/lib/kvorum.jdk" message="${java.home}${line.separator}"/>
+                <!-- Tells ./kvorum and ./dev which sources this was built from. -->
+                <touch file="${kvorum.dist}.sources" datetime="${maven.build.timestamp}" pattern="yyyy-MM-dd'T'HH:mm:ssX"/>
+                <exec executable="sh" failifexecutionfails="false">
+                  <arg file="${project.basedir}/../../.mvn/sources"/>
+                  <arg line="record store"/>
+                  <arg file="${kvorum.dist}.sources"/>
+                </exec>
               </target>
             </configuration>
           </execution>
