@@ -513,7 +513,7 @@
           <version>3.15.0</version>
           <configuration>
             <compilerArgs>
-              <arg>-Xlint:all,-processing,-serial,-classfile,-this-escape,-requires-automatic,-options,-try</arg>
+              <arg>-Xlint:all,-processing,-serial,-classfile,-this-escape,-requires-automatic,-options,-path,-try</arg>
             </compilerArgs>
           </configuration>
         </plugin>
