@@ -59,7 +59,7 @@ var (
 func newPlan(s settings) plan {
 	p := plan{preparations: preparations(s), suites: []suite{
 		{"test", unit, "the README's test command passes", []step{
-			{name: "mvnw-test", run: `if [ -n "$TEST_LOG" ]; then grep -a "Tests run:" "$TEST_LOG"; else ` + seededMaven + " test; fi", cores: 2, skips: skipsWithoutRoot()},
+			{name: "mvnw-test", run: `if [ -n "$TEST_LOG" ]; then grep -a "Tests run:" "$TEST_LOG"; if grep -a '^.WARNING. .*[.]java:' "$TEST_LOG"; then echo "The compiler has warned; see above."; exit 1; fi; else ` + seededMaven + " test; fi", cores: 2, skips: skipsWithoutRoot()},
 		}},
 		{"k8s", kubernetes, "the chart renders, and the operator performs a rolling update on a real node", []step{
 			scenarios(s, "real-node", "essentials"),
