@@ -843,6 +843,13 @@ spec:
         severity: critical
       annotations:
         summary: "The members of cluster {{ $labels.namespace }}/{{ $labels.cluster }} have different data. See its DataConsistent condition."
+    - alert: KvorumClusterDataDamaged
+      expr: kvorum_operator_cluster_condition{condition="DataIntact"} == 0
+      for: 5m
+      labels:
+        severity: warning
+      annotations:
+        summary: "A member of cluster {{ $labels.namespace }}/{{ $labels.cluster }} cannot repair its data, or needs repairs repeatedly. See the DataIntact condition."
     - alert: KvorumClusterDegraded
       expr: kvorum_operator_cluster_condition{condition="Degraded"} == 1
       for: 15m

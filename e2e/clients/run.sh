@@ -54,7 +54,10 @@ permissions-check)
 	python3 clients/permissions.py $tables/permissions.txt "$ETCD" etcd
 	python3 clients/permissions.py $tables/permissions.txt "$ENDPOINTS"
 	;;
-dashboard) on_three_members_with_tls dashboard-check ;;
+dashboard)
+	monitoring/alerts.sh
+	on_three_members_with_tls dashboard-check
+	;;
 dashboard-check)
 	IFS=, read -ra members <<<"$ENDPOINTS"
 	python3 monitoring/check.py ../charts/kvorum/dashboards/kvorum-store.json "$TLS" "${members[@]}"

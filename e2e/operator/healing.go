@@ -66,35 +66,89 @@ func (d deployed) replacedAfter(member, replaceAfter string, limit time.Duration
 	})
 }
 
-// damageAVolume overwrites the start of a member's WAL files. The member is replaced long before healing.replaceAfter.
+// damageAVolume damages a member's WAL three times. The member repairs it and keeps its id. After the third time, the operator
+// replaces the member long before healing.replaceAfter.
 func damageAVolume(w *world) error {
 	d := w.the()
 	member, _, err := d.follower()
 	if err != nil {
 		return err
 	}
+	before, err := d.kube.get("-n", d.namespace, "kvm", member)
+	if err != nil {
+		return err
+	}
+	err = d.underWrites("repair-"+member, 1, func(*ledger) error {
+		for _, reason := range []string{"Repaired", "RepairsRepeat"} {
+			if err := d.damageWAL(member); err != nil {
+				return err
+			}
+			if err := d.awaitRepair(before, reason); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return d.replacedAfter(member, "1h", 3*time.Minute, func() error { return d.damageWAL(member) })
+}
+
+// damageWAL overwrites the start of a member's WAL files, and restarts the member.
+func (d deployed) damageWAL(member string) error {
 	folder, err := d.volumeFolder(member)
 	if err != nil {
 		return err
 	}
-	return d.replacedAfter(member, "1h", 3*time.Minute, func() error {
-		files, _ := filepath.Glob(filepath.Join(folder, "data/member/log/*"))
-		for _, name := range files {
-			file, err := os.OpenFile(name, os.O_WRONLY, 0)
-			if err != nil {
-				return err
-			}
-			_, err = file.Write(bytes.Repeat([]byte{0x5a}, 32<<10))
-			if err := errors.Join(err, file.Close()); err != nil {
-				return err
-			}
+	files, _ := filepath.Glob(filepath.Join(folder, "data/member/log/*"))
+	if len(files) == 0 {
+		return fmt.Errorf("%s has no WAL", folder)
+	}
+	for _, name := range files {
+		file, err := os.OpenFile(name, os.O_WRONLY, 0)
+		if err != nil {
+			return err
 		}
-		if len(files) == 0 {
-			return fmt.Errorf("%s has no WAL", folder)
+		_, err = file.Write(bytes.Repeat([]byte{0x5a}, 32<<10))
+		if err := errors.Join(err, file.Close()); err != nil {
+			return err
 		}
-		_, err := w.ctl("-n", d.namespace, "delete", "pod", member, "--wait=false")
-		return err
+	}
+	_, err = d.kube.ctl("-n", d.namespace, "delete", "pod", member, "--wait=false")
+	return err
+}
+
+// awaitRepair waits until the member's condition Repaired has this reason. The member must then serve with its old id, and an Event and
+// kubectl kvorum status must report the repair.
+func (d deployed) awaitRepair(before object, reason string) error {
+	member := before.text("metadata", "name")
+	err := await(member+" has repaired its data", 3*time.Minute, func() error {
+		now, err := d.kube.get("-n", d.namespace, "kvm", member)
+		if err != nil {
+			return err
+		}
+		if id := now.text("status", "memberID"); id != before.text("status", "memberID") {
+			return fmt.Errorf("its id is now %q", id)
+		}
+		_, repaired := now.condition("Repaired")
+		if ready, _ := now.condition("Ready"); ready != "True" || repaired != reason {
+			return fmt.Errorf("Ready is %q, and the reason of Repaired is %q", ready, repaired)
+		}
+		events, err := d.list("-n", d.namespace, "events", "--field-selector", "reason=DataRepaired,involvedObject.name="+member)
+		if err != nil || len(events) == 0 {
+			return fmt.Errorf("it has no Event DataRepaired: %v", err)
+		}
+		status, err := d.kube.plugin("-n", d.namespace, "status", d.name)
+		if err != nil || !strings.Contains(status, reason+": "+member) {
+			return fmt.Errorf("the status is %q: %v", status, err)
+		}
+		return nil
 	})
+	if err != nil {
+		return err
+	}
+	return d.ready(2 * time.Minute)
 }
 
 // volumeFolder returns the directory on this machine behind a member's local volume.

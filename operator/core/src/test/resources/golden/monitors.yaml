@@ -90,3 +90,21 @@
         for: "10m"
         labels:
           severity: "warning"
+      - alert: "KvorumRepairsRepeat"
+        annotations:
+          summary: "A member of kv has had damaged data more than once in 7 days,\
+            \ so its disk is probably failing."
+        expr: "kvorum_repair_incidents{namespace=\"shop\",service=\"kv-metrics\"}\
+          \ > 1"
+        for: "0m"
+        labels:
+          severity: "warning"
+      - alert: "KvorumRepairStuck"
+        annotations:
+          summary: "A member of kv cannot repair its damaged data. Run kvorum status\
+            \ to see why."
+        expr: "kvorum_unrepaired_files{namespace=\"shop\",service=\"kv-metrics\"}\
+          \ > 0"
+        for: "5m"
+        labels:
+          severity: "critical"

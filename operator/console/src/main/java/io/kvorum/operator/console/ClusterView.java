@@ -11,6 +11,7 @@ import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.observe.RepairReport;
 import io.kvorum.operator.observe.StandbyReport;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
@@ -312,10 +313,19 @@ final class ClusterView {
       return "The member has no leader.";
     }
     return switch (phase) {
-      case PENDING, REGISTERED, STARTING, VOTING -> null;
+      case PENDING, REGISTERED, STARTING, VOTING -> repairMessage(answer.repairs());
       case CATCHING_UP, DRAINING, REMOVING, RECREATING, REPLACING, FAILED -> phaseMessage(phase);
       case null -> null;
     };
+  }
+
+  private static String repairMessage(RepairReport repairs) {
+    return repairs
+        .unrepaired()
+        .map(RepairReport.Damage::describe)
+        .or(repairs::describeHistory)
+        .map(text -> "The member " + text + ".")
+        .orElse(null);
   }
 
   private static String phaseMessage(KvorumMemberStatus.Phase phase) {

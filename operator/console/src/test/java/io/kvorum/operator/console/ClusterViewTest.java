@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
+import io.kvorum.operator.observe.RepairReport;
 import io.kvorum.operator.observe.StandbyReport;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.observe.StoreState.ActiveAlarm;
@@ -83,6 +84,24 @@ class ClusterViewTest {
 
   private static Stream<String> roles(Responses.Cluster cluster) {
     return cluster.memberList().stream().map(Responses.Member::role);
+  }
+
+  @Test
+  void membersShowTheirRepairs() {
+    List<RepairReport.Repair> done =
+        List.of(new RepairReport.Repair(NOW, "1.seg", "fetched from kv-2"));
+    var damage = Optional.of(new RepairReport.Damage("2.seg", ""));
+    Responses.Cluster seen =
+        portrait(
+            STATUS,
+            answer(0, 0, 3, 100).withRepairs(new RepairReport(Optional.empty(), done, 1)),
+            answer(1, 0, 3, 100).withRepairs(new RepairReport(Optional.empty(), done, 2)),
+            answer(2, 0, 3, 100).withRepairs(new RepairReport(damage, done, 1)));
+
+    assertThat(seen.memberList().get(0).message())
+        .isEqualTo("The member repaired 1.seg at " + NOW + ": fetched from kv-2.");
+    assertThat(seen.memberList().get(1).message()).contains("2 times in 7 days");
+    assertThat(seen.memberList().get(2).message()).isEqualTo("The member is repairing 2.seg.");
   }
 
   @Test

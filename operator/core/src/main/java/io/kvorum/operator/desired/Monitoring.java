@@ -54,7 +54,13 @@ public final class Monitoring {
                 "The database of " + name + " has nearly reached its quota."),
             alert(
                 "KvorumSlowLog", "histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket" + jobs + "[5m])) > 0.5", "10m", "warning",
-                "An fsync of the Raft log (WAL) of " + name + " takes more than half a second."));
+                "An fsync of the Raft log (WAL) of " + name + " takes more than half a second."),
+            alert(
+                "KvorumRepairsRepeat", "kvorum_repair_incidents" + jobs + " > 1", "0m", "warning",
+                "A member of " + name + " has had damaged data more than once in 7 days, so its disk is probably failing."),
+            alert(
+                "KvorumRepairStuck", "kvorum_unrepaired_files" + jobs + " > 0", "5m", "critical",
+                "A member of " + name + " cannot repair its damaged data. Run kvorum status to see why."));
     List<Map<String, Object>> all = Stream.concat(rules.stream(), standbyRules(cluster, jobs).stream()).toList();
     return resource(cluster, RULE, Map.of("groups", List.of(ordered("name", "kvorum-" + name, "rules", all))));
   }

@@ -79,11 +79,12 @@ public record StoreState(
    * @param certificateFingerprints all certificates that it uses or trusts, as ROLE:SHA-256, such as PEER_CA:0a1b
    * @param clock how its wall clock stands to the operator's; empty when it does not tell
    * @param capacity how much room it has; empty when its file system reports no size
+   * @param repairs of damage in its own files
    */
   public record MemberAnswer(
       String member, Instant at, long clusterId, long memberId, long leaderId, long term, long lastLogTerm, long raftIndex, long appliedIndex, long revision,
       long databaseBytes, long inUseBytes, boolean learner, boolean ready, String kvorumVersion, String clusterVersion, String configHash,
-      Set<String> certificateFingerprints, List<String> errors, Optional<ClockReading> clock, Optional<Capacity> capacity) {
+      Set<String> certificateFingerprints, List<String> errors, Optional<ClockReading> clock, Optional<Capacity> capacity, RepairReport repairs) {
 
     public MemberAnswer {
       certificateFingerprints = Set.copyOf(certificateFingerprints);
@@ -97,14 +98,21 @@ public record StoreState(
         Set<String> certificateFingerprints, List<String> errors) {
       this(
           member, at, clusterId, memberId, leaderId, term, lastLogTerm, raftIndex, appliedIndex, revision, databaseBytes, inUseBytes, learner, ready,
-          kvorumVersion, clusterVersion, configHash, certificateFingerprints, errors, Optional.empty(), Optional.empty());
+          kvorumVersion, clusterVersion, configHash, certificateFingerprints, errors, Optional.empty(), Optional.empty(), RepairReport.NONE);
     }
 
     /** The same answer with another configuration hash. */
     public MemberAnswer withConfigHash(String hash) {
       return new MemberAnswer(
           member, at, clusterId, memberId, leaderId, term, lastLogTerm, raftIndex, appliedIndex, revision, databaseBytes, inUseBytes, learner, ready,
-          kvorumVersion, clusterVersion, hash, certificateFingerprints, errors, clock, capacity);
+          kvorumVersion, clusterVersion, hash, certificateFingerprints, errors, clock, capacity, repairs);
+    }
+
+    /** The same answer with other repairs. */
+    public MemberAnswer withRepairs(RepairReport other) {
+      return new MemberAnswer(
+          member, at, clusterId, memberId, leaderId, term, lastLogTerm, raftIndex, appliedIndex, revision, databaseBytes, inUseBytes, learner, ready,
+          kvorumVersion, clusterVersion, configHash, certificateFingerprints, errors, clock, capacity, other);
     }
   }
 

@@ -20,6 +20,7 @@ public final class HealthEvents {
     for (MemberView member : situation.members()) {
       outOfMemory(member, draft);
       unreachable(situation, member, draft);
+      MemberRepairs.addEvents(situation, member, draft);
     }
     if (!situation.observation().store().answers().isEmpty()) {
       storage(situation, draft);

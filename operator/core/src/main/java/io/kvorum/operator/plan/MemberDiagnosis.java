@@ -75,6 +75,10 @@ public final class MemberDiagnosis {
     if (!pod.waitingReason().isEmpty()) {
       return name + ": " + pod.waitingReason();
     }
+    Optional<String> damage = MemberRepairs.unrepaired(situation, member);
+    if (damage.isPresent()) {
+      return damage.get();
+    }
     if (member.answer().filter(answer -> answer.leaderId() == 0).isPresent()) {
       return name + " knows no leader";
     }

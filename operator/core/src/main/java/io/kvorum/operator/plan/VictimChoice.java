@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Who goes when there are too many: one that the user deleted, a learner, an unhealthy voter, one of a former storage class, one of an old template, one that no backup is read from, one that shares its zone or
+ * Who goes when there are too many: one that the user deleted, a learner, an unhealthy voter, one with unrepaired damage, one of a former storage class, one of an old template, one that no backup is read from, one that shares its zone or
  * node with another, the newest ordinal; the leader only when nobody else could, or when it is the last of a former storage class.
  */
 public final class VictimChoice {
@@ -30,6 +30,7 @@ public final class VictimChoice {
             .thenComparing(member -> !situation.leads(member) || (oneLeft && member.otherStorageClass()))
             .thenComparing(member -> member.listed().get().learner())
             .thenComparing(member -> member.broken())
+            .thenComparing(member -> MemberRepairs.unrepaired(situation, member).isPresent())
             .thenComparing(member -> member.otherStorageClass())
             .thenComparing(member -> situation.outdated(member))
             .thenComparing(member -> !situation.backupSource(member))

@@ -13,6 +13,7 @@ import io.kvorum.operator.plan.BackupFacts;
 import io.kvorum.operator.plan.ExistingData;
 import io.kvorum.operator.plan.MemberDiagnosis;
 import io.kvorum.operator.plan.MemberProgress;
+import io.kvorum.operator.plan.MemberRepairs;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan;
 import io.kvorum.operator.plan.Plan.Reason;
@@ -63,6 +64,7 @@ final class Conditions {
     all.accepted();
     all.identity();
     all.data();
+    all.repairs();
     all.storage();
     all.certificates();
     all.backup();
@@ -89,6 +91,7 @@ final class Conditions {
         status.conditions(), MemberDiagnosis.REACHABLE, reachable, reachable == Status.TRUE ? "Answers" : "NoAnswer", reachable == Status.TRUE ? "" : cause,
         situation)));
     MemberProgress.condition(situation, member).ifPresent(conditions::add);
+    conditions.addAll(MemberRepairs.conditions(situation, member));
     return KvorumMemberStatusBuilder.builder(status).conditions(conditions).build();
   }
 
@@ -211,12 +214,15 @@ final class Conditions {
     boolean expected = expected();
     Optional<WriteRefusal> refusal = WriteRefusal.of(situation);
     String outOfMemory = recentlyOutOfMemory();
+    MemberRepairs.Health repairs = MemberRepairs.health(situation);
     int healthy = situation.healthyVoters().size();
     List<String> lagging = situation.healthyVoters().stream().filter(voter -> !situation.caughtUp(voter)).map(MemberView::name).toList();
     if (expected && refusal.isPresent()) {
       set("Degraded", Status.TRUE, refusal.get().reason(), joined(refusal.get().message(), unhealthy()));
     } else if (expected && healthy < situation.voterCount()) {
       set("Degraded", Status.TRUE, "MembersUnhealthy", unhealthy());
+    } else if (expected && repairs.reason().equals(MemberRepairs.WAITING)) {
+      set("Degraded", Status.TRUE, repairs.reason(), repairs.message());
     } else if (expected && !outOfMemory.isEmpty()) {
       set("Degraded", Status.TRUE, "MemberOutOfMemory", outOfMemory);
     } else if (expected && situation.spec().replicas() >= 3 && situation.voterCount() < 3) {
@@ -257,6 +263,11 @@ final class Conditions {
     } else {
       set("DataConsistent", Status.TRUE, "NoAlarm", DataComparison.undecided(situation));
     }
+  }
+
+  private void repairs() {
+    MemberRepairs.Health health = MemberRepairs.health(situation);
+    set(MemberRepairs.INTACT, health.status(), health.reason(), health.message());
   }
 
   private void storage() {
@@ -373,8 +384,16 @@ final class Conditions {
     }
     boolean mending = plan.progress().reason() == Reason.RELIEVING_QUOTA || plan.progress().reason() == Reason.RESIZING_VOLUMES;
     String refused = WriteRefusal.of(situation).filter(refusal -> !mending && !refusal.reason().equals(WriteRefusal.CORRUPT)).map(WriteRefusal::message).orElse("");
-    return joined(refused, MemberDiagnosis.of(situation, situation.members().stream()
+    return joined(joined(refused, failedRepairs()), MemberDiagnosis.of(situation, situation.members().stream()
         .filter(member -> MemberDiagnosis.unreachable(situation, member) || crashLoopsForMemory(member)).toList()));
+  }
+
+  /** The repairs that have failed, unless a replacement or other work is under way. */
+  private String failedRepairs() {
+    String failed = situation.voters().stream().filter(voter -> MemberRepairs.hasFailed(situation, voter))
+        .flatMap(voter -> MemberRepairs.unrepaired(situation, voter).stream()).collect(Collectors.joining("; "));
+    return failed.isEmpty() || !expected() || plan.currentAction().isPresent()
+        ? "" : failed + "; the operator cannot safely replace a member now, so bring back any member that is down, replace the member yourself, or restore a backup";
   }
 
   private boolean crashLoopsForMemory(MemberView member) {

@@ -62,14 +62,14 @@ final class Change {
     return new MemberAnswer(answer.member(), answer.at(), answer.clusterId(), answer.memberId(), answer.leaderId(), answer.term(), answer.term(),
         answer.raftIndex(), answer.appliedIndex(), answer.revision(), answer.databaseBytes(), answer.inUseBytes(), answer.learner(), answer.ready(),
         answer.kvorumVersion(), answer.clusterVersion(), answer.configHash(), answer.certificateFingerprints(), answer.errors(),
-        Optional.of(new ClockReading(aheadMillis, uncertaintyMillis)), answer.capacity());
+        Optional.of(new ClockReading(aheadMillis, uncertaintyMillis)), answer.capacity(), answer.repairs());
   }
 
   static MemberAnswer capacity(MemberAnswer answer, Capacity capacity) {
     return new MemberAnswer(answer.member(), answer.at(), answer.clusterId(), answer.memberId(), answer.leaderId(), answer.term(), answer.term(),
         answer.raftIndex(), answer.appliedIndex(), answer.revision(), answer.databaseBytes(), answer.inUseBytes(), answer.learner(), answer.ready(),
         answer.kvorumVersion(), answer.clusterVersion(), answer.configHash(), answer.certificateFingerprints(), answer.errors(), answer.clock(),
-        Optional.of(capacity));
+        Optional.of(capacity), answer.repairs());
   }
 
   static PodState terminated(PodState pod, Termination termination, int restarts, long memoryLimitBytes) {

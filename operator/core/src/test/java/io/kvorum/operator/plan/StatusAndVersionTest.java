@@ -65,7 +65,7 @@ class StatusAndVersionTest {
     assertThat(status.quorum().faultTolerance()).isEqualTo(1);
     assertThat(status.condition("Ready").orElseThrow().status()).isEqualTo(Condition.Status.TRUE);
     assertThat(status.conditions()).extracting(Condition::type).containsExactly(
-        "Ready", "QuorumAvailable", "Progressing", "Degraded", "SpecAccepted", "ClusterIdentityConsistent", "DataConsistent", "StorageHealthy",
+        "Ready", "QuorumAvailable", "Progressing", "Degraded", "SpecAccepted", "ClusterIdentityConsistent", "DataConsistent", "DataIntact", "StorageHealthy",
         "CertificatesValid", "BackupHealthy", "FaultDomainsSpread", "WorkloadsServed",
         "OperatorAttention");
   }

@@ -145,7 +145,8 @@ public final class ClusterEngine {
     Observation seen = new Observation(
         around.at(), around.cluster(), around.members(), around.pods(), around.claims(), around.nodes(), around.operations(), around.data(), around.backups(),
         runtime.recognise(store.observe(runtime.endpoints())), around.facts(), around.inventory());
-    return seen.withWork(new LongWork(tracker.update(new Situation(seen), runtime::metricsUrls), runtime.inspectionProblems()));
+    Map<String, LongWork.Advance> advances = tracker.update(new Situation(seen), runtime::metricsUrls);
+    return seen.withWork(new LongWork(advances, runtime.inspectionProblems(), tracker.unrepaired()));
   }
 
   private KvorumCluster write(Observation seen, Plan plan) {

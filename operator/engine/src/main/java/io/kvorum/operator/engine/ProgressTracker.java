@@ -2,6 +2,7 @@ package io.kvorum.operator.engine;
 
 import io.kvorum.operator.observe.LongWork.Advance;
 import io.kvorum.operator.observe.Observation.PodState;
+import io.kvorum.operator.observe.RepairReport.Damage;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Situation;
@@ -72,11 +73,20 @@ final class ProgressTracker {
     return advances;
   }
 
+  /** Returns the damage in the latest report of each member that {@link #update} follows. */
+  Map<String, Damage> unrepaired() {
+    Map<String, Damage> damage = new HashMap<>();
+    outages.forEach(
+        (name, outage) -> outage.unrepaired.ifPresent(found -> damage.put(name, found)));
+    return damage;
+  }
+
   /** What one member has done since it last served. */
   private static final class Outage {
     private static final long UNKNOWN = Long.MAX_VALUE;
 
     private Optional<Advance> latest = Optional.empty();
+    private Optional<Damage> unrepaired = Optional.empty();
     private String template = "";
     private long process = UNKNOWN;
     private int starts;
@@ -87,6 +97,7 @@ final class ProgressTracker {
     private long lowestLag = UNKNOWN;
 
     void update(Situation situation, MemberView member, Optional<ProgressReport> report) {
+      unrepaired = report.flatMap(ProgressReport::unrepaired);
       String now = member.pod().map(PodState::templateHash).orElse(template);
       if (!now.equals(template)) {
         template = now;

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kvorum.operator.api.Sizes;
 import io.kvorum.operator.event.Text;
+import io.kvorum.operator.observe.RepairReport.Damage;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -55,7 +56,7 @@ final class ProgressClient {
         .exceptionally(_ -> Optional.empty());
   }
 
-  private static Optional<ProgressReport> parse(String body) {
+  static Optional<ProgressReport> parse(String body) {
     JsonNode json;
     try {
       json = JSON.readTree(body);
@@ -79,6 +80,11 @@ final class ProgressClient {
             Text.bytes(Text.shown(json.path("step").asText()), STEP_BYTES) + amount,
             json.path("workBytes").asLong(),
             Duration.ofMillis(Math.max(0, json.path("idleMillis").asLong())),
-            json.path("appliedIndex").asLong()));
+            json.path("appliedIndex").asLong(),
+            Optional.ofNullable(json.get("unrepaired"))
+                .map(
+                    damage ->
+                        new Damage(
+                            damage.path("file").asText(), damage.path("waitingReason").asText()))));
   }
 }

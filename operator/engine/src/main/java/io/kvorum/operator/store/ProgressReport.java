@@ -1,6 +1,8 @@
 package io.kvorum.operator.store;
 
+import io.kvorum.operator.observe.RepairReport.Damage;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * A member's response to {@code /progress}.
@@ -10,6 +12,7 @@ import java.time.Duration;
  * @param detail the step and how far it is
  * @param workBytes grows whenever the process advances
  * @param idle the time since it last grew
+ * @param unrepaired the most urgent damage in its files
  */
 public record ProgressReport(
     long startedMillis,
@@ -17,4 +20,17 @@ public record ProgressReport(
     String detail,
     long workBytes,
     Duration idle,
-    long appliedIndex) {}
+    long appliedIndex,
+    Optional<Damage> unrepaired) {
+
+  /** Creates the report of a member without damage. */
+  public ProgressReport(
+      long startedMillis,
+      String activity,
+      String detail,
+      long workBytes,
+      Duration idle,
+      long appliedIndex) {
+    this(startedMillis, activity, detail, workBytes, idle, appliedIndex, Optional.empty());
+  }
+}

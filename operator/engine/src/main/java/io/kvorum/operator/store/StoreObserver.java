@@ -141,7 +141,8 @@ final class StoreObserver {
             described.getCertificatesList().stream().map(one -> one.getRole() + ":" + one.getSha256()).collect(Collectors.toSet()),
             List.copyOf(status.getErrorsList()),
             reading(described.getClockMillis(), asked, answered),
-            CapacityReader.of(described));
+            CapacityReader.of(described),
+            RepairReader.of(described.getRepairs()));
     return new Answer(
         endpoint, answer, described.getAlarmsList().stream().flatMap(StoreObserver::alarm).toList(), StandbyCalls.report(described.getStandby()),
         identity(answer, members, described));

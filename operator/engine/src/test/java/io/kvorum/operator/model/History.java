@@ -33,7 +33,7 @@ public final class History {
 
   final ModelWorld world;
   private final Random random;
-  private final ClusterEngine engine;
+  private ClusterEngine engine;
   private final List<String> log = new ArrayList<>();
   private boolean crashes;
   private int serial;
@@ -49,6 +49,11 @@ public final class History {
   History(long seed, int replicas) {
     random = new Random(seed);
     world = new ModelWorld(random, Specs.with(Specs.base(), "replicas", replicas == 0 ? List.of(1, 3, 3, 5).get(random.nextInt(4)) : replicas));
+    restartOperator();
+  }
+
+  /** Forgets all that the operator keeps in memory. */
+  final void restartOperator() {
     engine = new ClusterEngine(world, world.store, new Planner()::plan, StatusWriter::status, this::reached);
   }
 

@@ -3,6 +3,7 @@ package io.kvorum.operator.model;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.operator.api.CurrentAction;
+import io.kvorum.operator.observe.RepairReport;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.observe.StoreState.ActiveAlarm;
 import io.kvorum.operator.observe.StoreState.ListedMember;
@@ -171,7 +172,8 @@ final class ModelStore implements StoreAdmin {
         answers.add(new MemberAnswer(
             endpoint.member(), world.now(), clusterId, entry.id, quorum() ? leader : 0, term, term, entry.applied, entry.applied, entry.applied, 1000, 900,
             entry.learner, true, world.version(endpoint.member()), "3.6.0", world.configOf(endpoint.member()),
-            world.trust.map(model -> model.fingerprints(endpoint.member())).orElse(Set.of()), List.of()));
+            world.trust.map(model -> model.fingerprints(endpoint.member())).orElse(Set.of()), List.of())
+            .withRepairs(world.repairs.getOrDefault(endpoint.member(), RepairReport.NONE)));
       }
     }
     boolean readable = quorum() && leader != 0 && !answers.isEmpty();

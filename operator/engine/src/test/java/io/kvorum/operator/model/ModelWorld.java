@@ -27,6 +27,7 @@ import io.kvorum.operator.observe.Observation.ClaimState;
 import io.kvorum.operator.observe.Observation.DataReport;
 import io.kvorum.operator.observe.Observation.NodeState;
 import io.kvorum.operator.observe.Observation.PodState;
+import io.kvorum.operator.observe.RepairReport;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.runtime.ClusterRuntime;
@@ -116,6 +117,8 @@ final class ModelWorld implements ClusterRuntime {
 
   /** What the members report on their metrics ports. */
   final Map<String, ProgressReport> progress = new HashMap<>();
+
+  final Map<String, RepairReport> repairs = new HashMap<>();
 
   /** Members whose inspection cannot run, with the reason. */
   final Map<String, String> uninspectable = new HashMap<>();

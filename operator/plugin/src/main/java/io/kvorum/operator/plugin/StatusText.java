@@ -8,6 +8,7 @@ import io.kvorum.operator.api.StandbyStatus;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.plan.MemberProgress;
+import io.kvorum.operator.plan.MemberRepairs;
 import io.kvorum.operator.plan.WriteRefusal;
 import io.kvorum.operator.status.TextTable;
 import java.util.ArrayList;
@@ -79,9 +80,9 @@ final class StatusText {
     };
   }
 
-  /** The cluster is not at rest although Progressing is false, or a promotion changes something for clients. */
+  /** The cluster is not at rest although Progressing is false, a promotion changes something for clients, or a member has repaired its data. */
   private static boolean hasNotice(Condition condition) {
-    return Set.of("Progressing", CredentialsReport.TYPE).contains(condition.type()) && !condition.message().isEmpty();
+    return Set.of("Progressing", CredentialsReport.TYPE, MemberRepairs.INTACT).contains(condition.type()) && !condition.message().isEmpty();
   }
 
   private static String target(KvorumClusterStatus.Version version) {

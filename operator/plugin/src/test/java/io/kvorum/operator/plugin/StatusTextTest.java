@@ -25,6 +25,19 @@ class StatusTextTest {
   }
 
   @Test
+  void aFinishedRepairIsShownAlthoughTheClusterIsHealthy() {
+    KvorumCluster cluster = Examples.cluster("");
+    cluster.setStatus(
+        Serialization.unmarshal(
+            "conditions: [{type: DataIntact, status: 'True', reason: Repaired, message: kv-1"
+                + " repaired 1.seg}]",
+            KvorumClusterStatus.class));
+
+    assertThat(StatusText.render(cluster))
+        .contains("DataIntact: True, Repaired: kv-1 repaired 1.seg");
+  }
+
+  @Test
   void refusedWritesComeFirstAndTheirCauseIsPrintedOnce() {
     KvorumCluster cluster = Examples.cluster("");
     cluster.setStatus(

@@ -15,10 +15,11 @@ public final class Guards {
   private static final Guard LEASE = new HoldsLease();
   private static final Guard REST = new Rested();
   private static final List<Guard> STATE =
-      List.of(LEASE, new LeaderAgreed(), new SameCluster(), new NothingInFlight(), new EveryoneAnswered(), new QuorumWithout(), new SmallLag());
+      List.of(LEASE, new LeaderAgreed(), new SameCluster(), new NothingInFlight(), new EveryoneAnswered(), new QuorumWithout(), new IntactCopyRemains(),
+          new SmallLag());
   private static final List<Guard> ALL =
-      List.of(LEASE, new LeaderAgreed(), new SameCluster(), new NothingInFlight(), new EveryoneAnswered(), new QuorumWithout(), new SmallLag(),
-          new NotBackupSource(), REST);
+      List.of(LEASE, new LeaderAgreed(), new SameCluster(), new NothingInFlight(), new EveryoneAnswered(), new QuorumWithout(), new IntactCopyRemains(),
+          new SmallLag(), new NotBackupSource(), REST);
 
   private Guards() {}
 

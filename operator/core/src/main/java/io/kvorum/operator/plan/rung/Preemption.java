@@ -105,9 +105,9 @@ final class Preemption {
         && new Unfinished().decide(idle, draft);
   }
 
-  /** A healthy member whose KvorumMember was deleted can wait. */
+  /** The replacement of a member that still serves can wait. */
   private static boolean isMoreUrgent(Situation situation, CurrentAction next) {
-    return next.cause() != Cause.DELETED_BY_USER
+    return (next.cause() != Cause.DELETED_BY_USER && next.cause() != Cause.CORRUPT)
         || situation.member(next.member()).filter(MemberView::broken).isPresent();
   }
 

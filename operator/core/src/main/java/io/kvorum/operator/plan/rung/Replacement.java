@@ -9,6 +9,7 @@ import io.kvorum.operator.plan.ExistingData;
 import io.kvorum.operator.plan.Guard;
 import io.kvorum.operator.plan.Guard.Blocked;
 import io.kvorum.operator.plan.MemberProgress;
+import io.kvorum.operator.plan.MemberRepairs;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.guard.Guards;
@@ -20,10 +21,13 @@ import java.util.Set;
  * Removes a voter that must be replaced, if the others have a quorum without it. {@link ScaleUp}
  * then adds the new member.
  *
- * <p>A voter is replaced at once if its volume is gone, its data is damaged or the user deleted its
- * KvorumMember, and otherwise when it has been unhealthy without progress for {@code
- * healing.replaceAfter}. That includes a voter on a node that does not respond. Its process may
- * still run, but the other members reject a member that has been removed.
+ * <p>A voter is replaced at once if its volume is gone, it has exited because of damaged data or
+ * the user deleted its KvorumMember, and otherwise when it has been unhealthy without progress for
+ * {@code healing.replaceAfter}. That includes a voter on a node that does not respond. Its process
+ * may still run, but the other members reject a member that has been removed.
+ *
+ * <p>A voter that repairs its own files is replaced only when a repair fails, or when repairs
+ * repeat (see {@link MemberRepairs}).
  *
  * <p>A new volume does not help a pod that fails because of its template, so such a member stays.
  */
@@ -73,6 +77,19 @@ final class Replacement implements Rung {
       return Optional.of(new Need(Cause.CORRUPT, "its data is damaged"));
     }
     HealingSpec healing = situation.spec().healing();
+    if (MemberRepairs.repeatTooOften(voter) && situation.voterCount() > 1) {
+      return Optional.of(
+          new Need(
+              Cause.CORRUPT,
+              "its data is damaged again and again, so its disk is probably failing"));
+    }
+    if (MemberRepairs.unrepaired(situation, voter).isPresent()) {
+      return MemberRepairs.hasFailed(situation, voter) && !hasTemplateFault(voter)
+          ? Optional.of(
+              new Need(
+                  Cause.CORRUPT, "it could not repair its data within " + healing.replaceAfter()))
+          : Optional.empty();
+    }
     boolean due =
         voter.broken()
             && !status.unhealthySince().isEmpty()

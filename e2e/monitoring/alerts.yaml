@@ -1,0 +1,31 @@
+# The tests that alerts.sh runs. A series has one value for each minute.
+rule_files: [cluster.yaml, chart.yaml]
+tests:
+- name: the second incident fires an alert, but only for this cluster
+  interval: 1m
+  input_series:
+  - {series: 'kvorum_repair_incidents{namespace="shop",service="kv-metrics",pod="kv-0"}', values: 0 1x9 2x9}
+  - {series: 'kvorum_repair_incidents{namespace="shop",service="other-metrics",pod="other-0"}', values: 2x20}
+  promql_expr_test:
+  - {expr: 'ALERTS{alertname=~"KvorumRepair.*"}', eval_time: 10m, exp_samples: []}
+  - expr: sum by (alertname, pod) (ALERTS{alertname=~"KvorumRepair.*",alertstate="firing"})
+    eval_time: 11m
+    exp_samples: [{labels: '{alertname="KvorumRepairsRepeat",pod="kv-0"}', value: 1}]
+- name: only a repair that takes five minutes fires an alert
+  interval: 1m
+  input_series:
+  - {series: 'kvorum_unrepaired_files{namespace="shop",service="kv-metrics",pod="kv-0"}', values: 1 1 1 0 1 1 1}
+  - {series: 'kvorum_unrepaired_files{namespace="shop",service="kv-metrics",pod="kv-1"}', values: 1 2 2 1 1 1 1}
+  promql_expr_test:
+  - expr: sum by (alertname, pod) (ALERTS{alertname=~"KvorumRepair.*",alertstate="firing"})
+    eval_time: 6m
+    exp_samples: [{labels: '{alertname="KvorumRepairStuck",pod="kv-1"}', value: 1}]
+- name: the operator's condition fires an alert when it stays false
+  interval: 1m
+  input_series:
+  - {series: 'kvorum_operator_cluster_condition{namespace="shop",cluster="kv",condition="DataIntact"}', values: 0x6}
+  - {series: 'kvorum_operator_cluster_condition{namespace="shop",cluster="other",condition="DataIntact"}', values: 1 1 1 1 1 0 0}
+  promql_expr_test:
+  - expr: sum by (alertname, cluster) (ALERTS{alertname=~"KvorumCluster.*",alertstate="firing"})
+    eval_time: 6m
+    exp_samples: [{labels: '{alertname="KvorumClusterDataDamaged",cluster="kv"}', value: 1}]
