@@ -24,12 +24,17 @@ public interface LogView {
    * Entries {@code [from, to)}, cut so that their sizes add up to at most {@code maxBytes}, but always at least one.
    *
    * @throws CompactedException if {@code from < firstIndex}
-   * @throws DamagedException if they cannot be read back from the disk as they were written
+   * @throws DamagedException if the first one cannot be read back from the disk as it was written; the list ends before any later such entry
    * @throws IndexOutOfBoundsException if {@code to > lastIndex + 1}
    */
   List<Entry> entries(long from, long to, long maxBytes);
 
-  /** Stored entries no longer match their checksum. */
+  /** The term of which acknowledged entries beyond {@link #lastIndex} may have been lost without a trace, or 0. */
+  default long lostTerm() {
+    return 0;
+  }
+
+  /** The content of a stored entry is lost. Its term is still known. */
   final class DamagedException extends UncheckedIOException {
     private static final long serialVersionUID = 1L;
 

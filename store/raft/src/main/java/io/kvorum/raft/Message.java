@@ -8,7 +8,7 @@ import java.util.List;
  * @param type which message
  * @param from sender's member id
  * @param to receiver's member id
- * @param term sender's term (PRE_VOTE and a granting answer to it: the term that the candidate would campaign for); 0 in PROPOSE, READ_INDEX, its response and TRANSFER_LEADER
+ * @param term sender's term (PRE_VOTE and a granting answer to it: the term that the candidate would campaign for); 0 in PROPOSE, READ_INDEX, its response, TRANSFER_LEADER and the REPAIR messages
  * @param logTerm APPEND: term of the entry before the first; votes: term of the candidate's last entry, in their answers term at {@code commit}; a rejected APPEND_RESPONSE:
  *     term of the hint; READ_INDEX: the sender's term, or 0 from a release that does not send it; HEARTBEAT: term at {@code commit}, or 0 if unknown
  * @param index APPEND: index before the first entry; APPEND_RESPONSE: last index now matched, or the rejected index; votes: candidate's last index; READ_INDEX_RESPONSE: the read index
@@ -17,7 +17,7 @@ import java.util.List;
  * @param rejectHint APPEND_RESPONSE: where the leader should try next (thesis' term-skipping hint)
  * @param context READ_INDEX, its response, HEARTBEAT and its response: identifies the read round; VOTE: 1 when the leader asked for this election (transfer)
  * @param entries APPEND: the entries; PROPOSE: forwarded proposals (term and index 0)
- * @param snapshot SNAPSHOT: what is being installed, else null
+ * @param snapshot SNAPSHOT and REPAIR_SNAPSHOT: what is being installed, else null
  */
 public record Message(
     Type type,
@@ -55,6 +55,17 @@ public record Message(
     /** The leader tells a caught-up follower to campaign at once. */
     TIMEOUT_NOW,
     /** A follower forwards a transfer request to the leader ({@code context} = transferee). */
-    TRANSFER_LEADER
+    TRANSFER_LEADER,
+    /** Asks for entry {@code index} of term {@code logTerm} and its successors. With {@code context} 1, a snapshot that covers it is welcome too. */
+    REPAIR_REQUEST,
+    /** Has those entries, or none. {@code logTerm} is the term at {@code commit}, and {@code rejectHint} is the index of the sender's snapshot. */
+    REPAIR_RESPONSE,
+    /** A snapshot that a REPAIR_REQUEST has asked for. Its sender need not be the leader. */
+    REPAIR_SNAPSHOT;
+
+    /** Whether the transport carries the files of a snapshot with the message. */
+    public boolean isSnapshot() {
+      return this == SNAPSHOT || this == REPAIR_SNAPSHOT;
+    }
   }
 }

@@ -70,7 +70,7 @@ final class InboundStreams implements Members.Listener {
       if (message.from() != from) {
         continue;
       }
-      if (message.type() == Message.Type.SNAPSHOT) {
+      if (message.type().isSnapshot()) {
         transport.fetchSnapshot(from);
       } else {
         node.receive(message);

@@ -107,7 +107,7 @@ public final class PeerTransport implements Transport, Connectivity, Members.Lis
   @Override
   public void send(List<Message> messages) {
     for (Message message : messages) {
-      if (message.type() == Message.Type.SNAPSHOT) {
+      if (message.type().isSnapshot()) {
         snapshots.accept(message);
         continue;
       }

@@ -87,7 +87,7 @@ public final class SnapshotReceiver implements AutoCloseable {
     this.node = node;
     this.failPoint = failPoint;
     try (Stream<Path> entries = Files.list(memberDirectory)) {
-      for (Path leftover : entries.filter(path -> path.getFileName().toString().startsWith(DIRECTORY_PREFIX)).toList()) {
+      for (Path leftover : entries.filter(path -> path.getFileName().toString().matches(DIRECTORY_PREFIX + "[0-9]+")).toList()) {
         FileTrees.delete(leftover);
       }
     }
@@ -230,7 +230,7 @@ public final class SnapshotReceiver implements AutoCloseable {
         current.end(Status.ABORTED.withDescription("the sender has started another snapshot"));
       }
       message = MessageCodec.decode(offer.getMessage());
-      if (message.type() != Message.Type.SNAPSHOT || message.snapshot() == null || message.from() != from) {
+      if (!message.type().isSnapshot() || message.snapshot() == null || message.from() != from) {
         throw new IOException("the offer contains no snapshot");
       }
       failPoint.reached("peer.snapshot.offer-received");

@@ -108,7 +108,9 @@ public final class DataDirectory implements AutoCloseable {
     boolean opened = false;
     try {
       boolean created = mark(root, member, log);
-      checkLog(root, member, log);
+      if (!canRepairLog(member, log)) {
+        checkLog(root, member, log);
+      }
       make(log);
       make(member.resolve("store"));
       FilePermissionFixer owners = new FilePermissionFixer();
@@ -152,6 +154,13 @@ public final class DataDirectory implements AutoCloseable {
       String place = known.equals(INSIDE) ? member.resolve("log").toString() : known;
       throw new RefusedException(root + " has its log in " + place + ", but " + log + found + "; mount the missing volume, or set --wal-dir as before");
     }
+  }
+
+  /** Whether a log that is missing here is lost, rather than on a volume that is not mounted, and the member knows what it held. */
+  private static boolean canRepairLog(Path member, Path log) throws IOException, RefusedException {
+    Path known = logOf(member);
+    boolean mounted = known == null ? log.equals(member.resolve("log")) : Files.exists(log.resolve(EtcdDirectoryGuard.WAL_GUARD));
+    return mounted && Files.exists(member.resolve(WalDamage.STATE_COPY));
   }
 
   private static boolean hasLog(Path directory) throws IOException {

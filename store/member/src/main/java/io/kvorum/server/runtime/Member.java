@@ -6,6 +6,7 @@ import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreCorruptException;
 import io.kvorum.mvcc.WorkStep;
+import io.kvorum.raft.LogView;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.raft.SnapshotMeta;
 import io.kvorum.raft.core.RaftConfig;
@@ -49,6 +50,7 @@ import io.kvorum.server.maintenance.CorruptionCheck;
 import io.kvorum.server.maintenance.PeerHashes;
 import io.kvorum.server.maintenance.RepairLog;
 import io.kvorum.server.maintenance.Scrubber;
+import io.kvorum.server.maintenance.WalRepairMonitor;
 import io.kvorum.server.peer.FirstCalls;
 import io.kvorum.server.peer.PeerIdentity;
 import io.kvorum.server.peer.PeerService;
@@ -103,6 +105,7 @@ final class Member implements AutoCloseable {
   private final Telemetry telemetry;
   private final WorkProgress progress;
   private final RepairLog repairs;
+  private final WalRepairMonitor walRepair;
   private final Replica replica;
   private final PeerIdentity identity;
   private final PeerTransport transport;
@@ -147,6 +150,7 @@ final class Member implements AutoCloseable {
     this.telemetry = opened.telemetry;
     this.progress = opened.progress;
     this.repairs = opened.repairs;
+    this.walRepair = new WalRepairMonitor(opened.log, WalDamage.STATE_COPY, repairs);
     SimpleTokens simple = new SimpleTokens(opened.ledger, System::nanoTime, config.auth().tokenTtlSeconds(), new SecureRandom(), opened.log.last().index());
     Tokens tokens = tokens(config, simple);
     this.replica = Replica.open(genesis, opened.store, opened.ledger, simple, limits, config.maintenance().warningApplyDuration(), threads, random, telemetry.listeners());
@@ -209,7 +213,7 @@ final class Member implements AutoCloseable {
       progress.begin(WorkStep.APPLY, 0);
       ServerConfig.Maintenance maintenance = current.get().maintenance();
       LogOptions logOptions = LogOptions.defaults().withRetention(maintenance.maxLogFiles(), maintenance.keepEntries());
-      log = WalBudget.open(directory.log(), logOptions.withFailPoint(failPoint).withObserver(disk), directory.store(), store);
+      log = WalBudget.open(directory.log(), logOptions.withFailPoint(failPoint).withObserver(disk), directory.store(), store, WalDamage.stateCopy(directory.member()));
       begun(directory);
       Ledger ledger = new Ledger();
       telemetry = Telemetry.open(current.get(), ledger, threads.timer());
@@ -219,6 +223,8 @@ final class Member implements AutoCloseable {
       return member;
     } catch (StoreCorruptException | LogCorruptException damaged) {
       throw damaged(damaged);
+    } catch (LogView.DamagedException lost) {
+      throw damaged(lost.getCause());
     } finally {
       if (!opened) {
         closeQuietly(telemetry);
@@ -275,11 +281,16 @@ final class Member implements AutoCloseable {
     lostData.checkStart(force);
     if (force) {
       SnapshotMeta alone = ForcedCluster.force(genesis.memberId(), replica.machine(), replica.members(), opened.log, checkpointTerm, HistoryId.forNewHistory(new SecureRandom()));
+      opened.log.acceptLostEntries();
       lostData.forced();
       return alone;
     }
     long checkpoint = replica.machine().appliedIndex();
-    if (config.featureGates().get(CONTENT_COMPARED_FIRST)) {
+    if (replica.members().view().members().size() == 1) {
+      WalDamage.requireEntriesOrPeers(opened.log, checkpoint);
+    }
+    // A damaged log may need its peers before it can be replayed.
+    if (config.featureGates().get(CONTENT_COMPARED_FIRST) && opened.log.damage().isEmpty()) {
       Replay.run(replica.machine(), replica.members(), opened.log, Math.min(opened.log.hardState().commit(), opened.log.lastIndex()));
     }
     long index = replica.machine().appliedIndex();
@@ -406,6 +417,7 @@ final class Member implements AutoCloseable {
     transport.start(node, genesis.contacts(), snapshots);
     replica.members().listen(transport);
     node.start();
+    walRepair.start(node::repairStatus, threads.timer(), threads.scrubber());
     scrubber.start(threads.scrubber());
     etcdPeers.watch(threads.timer(), failure::complete);
     duties = new LeaderDuties(replica.members(), node::status, proposals, Version.CLUSTER, config.batchLeaseExpiries());

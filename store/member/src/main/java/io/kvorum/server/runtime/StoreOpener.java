@@ -97,12 +97,13 @@ final class StoreOpener {
     }
   }
 
-  /** Returns 1 for a damaged WAL, whose own repair closes a gap after the checkpoint. */
+  /** The repair of a damaged WAL closes a gap after the checkpoint if it knows the terms there. */
   private long firstLogIndex() {
+    long known = LogReader.firstKnownIndex(WalDamage.stateCopy(directory.member()));
     try {
-      return LogReader.summary(directory.log()).firstIndex();
+      return Math.max(known, LogReader.summary(directory.log()).firstIndex());
     } catch (IOException damaged) {
-      return 1;
+      return known;
     }
   }
 

@@ -7,6 +7,7 @@ import io.kvorum.raft.log.FileDisk;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.log.LogVolume;
 import io.kvorum.raft.log.SegmentedLog;
+import io.kvorum.raft.log.StateCopyOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.LongSupplier;
@@ -26,7 +27,8 @@ final class WalBudget {
 
   private WalBudget() {}
 
-  static SegmentedLog open(Path walDir, LogOptions options, Path storeDir, MvccStore store)
+  static SegmentedLog open(
+      Path walDir, LogOptions options, Path storeDir, MvccStore store, StateCopyOptions copy)
       throws IOException {
     options.disk().createDirectory(walDir);
     VolumeBudget volume = VolumeBudget.of(walDir);
@@ -53,6 +55,7 @@ final class WalBudget {
             () -> freeBytes.getAsLong() < headroom,
             store::checkpointIndex,
             heldBytesMax,
-            store::isCompacting));
+            store::isCompacting),
+        copy);
   }
 }

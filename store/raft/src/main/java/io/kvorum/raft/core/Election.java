@@ -11,7 +11,7 @@ import java.util.Map;
  * <ol>
  *   <li>A voter that heard no leader for its election timeout, or whose leader's connection closed, asks all voters whether they would vote
  *       for it in the next term. Nobody's term changes. Refused: learners, members outside the membership, members that install a snapshot
- *       or have a committed membership change to apply, and members whose WAL has stalled. A member whose state machine has stalled waits
+ *       or have a committed membership change to apply, and members whose WAL has stalled or misses entries. A member whose state machine has stalled waits
  *       for one more election timeout.
  *   <li>A majority said yes: it raises its term, votes for itself and asks for votes. The request goes out once term and vote are durable.
  *   <li>A majority voted: it leads.
@@ -22,7 +22,7 @@ import java.util.Map;
  *
  * <ol>
  *   <li>A member that heard its leader within the shortest election timeout does not answer, unless that leader asked for the election.
- *   <li>A log that is less up to date than ours is refused.
+ *   <li>A log that is less up to date than ours is refused. So is one that ends in a term of which we may have lost entries.
  *   <li>One vote in a term; none once a leader of the term is known. Pre-votes are not recorded.
  *   <li>Each answer names the answering member's commit index and the term there. A candidate whose log has that entry takes the index
  *       over, so that a member that must apply a membership change before it can win learns that it is committed, even from those who are
@@ -42,7 +42,12 @@ final class Election {
   }
 
   boolean mayCampaign() {
-    return parts.memberships.current().isVoter(parts.id) && !parts.log.isInstalling() && !parts.memberships.commitAwaitsApply();
+    boolean logIsWhole = parts.log.missing() == 0 && parts.rules.coversLostEntries(parts.log.lastTerm(), parts.log.lostTerm());
+    return parts.memberships.current().isVoter(parts.id) && !parts.log.isInstalling() && !parts.memberships.commitAwaitsApply() && logIsWhole;
+  }
+
+  private boolean isUpToDate(Message request) {
+    return parts.log.isUpToDate(request.index(), request.logTerm()) && parts.rules.coversLostEntries(request.logTerm(), parts.log.lostTerm());
   }
 
   void tick() {
@@ -115,7 +120,7 @@ final class Election {
   }
 
   void onPreVote(Message m) {
-    boolean upToDate = parts.log.isUpToDate(m.index(), m.logTerm());
+    boolean upToDate = isUpToDate(m);
     boolean fresh = m.term() > parts.roles.term() || parts.rules.grantsVote(parts.roles.vote(), parts.roles.leader(), m.from(), true);
     boolean bothAsk = parts.roles.role() == Role.PRE_CANDIDATE && m.term() == parts.roles.term() + 1;
     boolean equal = m.index() == parts.log.lastIndex() && m.logTerm() == parts.log.lastTerm();
@@ -130,7 +135,7 @@ final class Election {
   }
 
   void onVote(Message m) {
-    boolean upToDate = parts.log.isUpToDate(m.index(), m.logTerm());
+    boolean upToDate = isUpToDate(m);
     boolean granted = parts.rules.grantsVote(parts.roles.vote(), parts.roles.leader(), m.from(), upToDate);
     if (granted) {
       parts.roles.voteFor(m.from());

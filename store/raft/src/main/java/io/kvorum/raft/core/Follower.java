@@ -99,7 +99,7 @@ final class Follower {
       }
       parts.log.commitTo(m.commit());
     }
-    parts.outbox.send(parts.outbox.heartbeatResponse(m.from(), parts.roles.term(), parts.log.commit(), m.context(), parts.health != Health.GOOD));
+    parts.outbox.send(parts.outbox.heartbeatResponse(m.from(), parts.roles.term(), parts.log.commit(), m.context(), parts.health != Health.GOOD || parts.log.missing() != 0));
   }
 
   /** Returns whether the snapshot is to be installed. */
@@ -122,8 +122,11 @@ final class Follower {
 
   /** The snapshot is durable. */
   void acknowledge() {
-    if (parts.roles.leader() == acknowledgeTo && !parts.roles.isLeader()) {
-      promise(parts.outbox.matched(acknowledgeTo, parts.roles.term(), parts.log.lastIndex(), parts.log.commit()));
+    long leader = acknowledgeTo;
+    acknowledgeTo = 0;
+    // A snapshot for a repair is acknowledged to nobody.
+    if (leader != 0 && parts.roles.leader() == leader && !parts.roles.isLeader()) {
+      promise(parts.outbox.matched(leader, parts.roles.term(), parts.log.lastIndex(), parts.log.commit()));
     }
   }
 

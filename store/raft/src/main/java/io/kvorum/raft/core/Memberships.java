@@ -2,6 +2,7 @@ package io.kvorum.raft.core;
 
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryType;
+import io.kvorum.raft.LogView;
 import io.kvorum.raft.Membership;
 import io.kvorum.raft.MembershipChange;
 import io.kvorum.raft.core.RaftCore.MembershipProposal;
@@ -35,10 +36,14 @@ final class Memberships {
   private int unappliedCount;
   private long mayHoldChange;
 
+  /** The entries from this index on have not been searched for changes, because it cannot be read. It is 0 if all have been. */
+  private long unscanned;
+
   Memberships(Membership initial, RaftLog log, Rules rules) {
     this.current = initial;
     this.log = log;
     this.rules = rules;
+    this.unscanned = log.applied() + 1;
     scan();
   }
 
@@ -76,6 +81,12 @@ final class Memberships {
   }
 
   void appended(Entry entry) {
+    if (unscanned == 0) {
+      note(entry);
+    }
+  }
+
+  private void note(Entry entry) {
     if (entry.type() != EntryType.MEMBERSHIP) {
       return;
     }
@@ -89,6 +100,9 @@ final class Memberships {
   }
 
   void merged(long firstChanged, List<Entry> entries) {
+    if (firstChanged <= unscanned) {
+      unscanned = 0;
+    }
     while (unappliedCount > 0 && unapplied[unappliedCount - 1] >= firstChanged) {
       unappliedCount--;
     }
@@ -121,14 +135,21 @@ final class Memberships {
   void installed(Membership membership) {
     current = membership;
     unappliedCount = 0;
+    unscanned = log.applied() + 1;
+    scan();
   }
 
-  private void scan() {
-    long from = log.applied() + 1;
-    while (from <= log.lastIndex()) {
-      List<Entry> entries = log.entries(from, log.lastIndex() + 1, SCAN_BYTES);
-      entries.forEach(this::appended);
-      from += entries.size();
+  /** Searches the stored entries for changes, up to the first one that cannot be read. */
+  void scan() {
+    try {
+      while (unscanned != 0 && unscanned <= log.lastIndex()) {
+        List<Entry> entries = log.entries(unscanned, log.lastIndex() + 1, SCAN_BYTES);
+        entries.forEach(this::note);
+        unscanned += entries.size();
+      }
+      unscanned = 0;
+    } catch (LogView.DamagedException damaged) {
+      log.misses(unscanned);
     }
   }
 }

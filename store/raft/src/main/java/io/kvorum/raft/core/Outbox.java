@@ -87,6 +87,18 @@ final class Outbox {
     return new Message(Message.Type.SNAPSHOT, self, to, term, meta.term(), meta.index(), commit, false, 0, 0, List.of(), meta);
   }
 
+  Message repairRequest(long to, long index, long term, boolean snapshot) {
+    return new Message(Message.Type.REPAIR_REQUEST, self, to, 0, term, index, 0, false, 0, snapshot ? 1 : 0, List.of(), null);
+  }
+
+  Message repairResponse(long to, long index, List<Entry> entries, long commit, long commitTerm, long snapshotIndex) {
+    return new Message(Message.Type.REPAIR_RESPONSE, self, to, 0, commitTerm, index, commit, false, snapshotIndex, 0, entries, null);
+  }
+
+  Message repairSnapshot(long to, SnapshotMeta meta) {
+    return new Message(Message.Type.REPAIR_SNAPSHOT, self, to, 0, meta.term(), meta.index(), 0, false, 0, 0, List.of(), meta);
+  }
+
   Message readRequest(long to, long term, long context) {
     return new Message(Message.Type.READ_INDEX, self, to, 0, term, 0, 0, false, 0, context, List.of(), null);
   }

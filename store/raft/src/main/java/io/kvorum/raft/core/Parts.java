@@ -25,6 +25,7 @@ final class Parts {
   final Follower follower;
   final Proposing proposing;
   final StepDown stepDown;
+  final EntryRepair repair;
   Health health = Health.GOOD;
 
   Parts(
@@ -51,6 +52,7 @@ final class Parts {
     this.follower = new Follower(this);
     this.proposing = new Proposing(this);
     this.stepDown = new StepDown(this);
+    this.repair = new EntryRepair(this);
   }
 
   /** An election was won: opens the term by an empty entry. */

@@ -48,6 +48,14 @@ final class Progress {
   /** For this many more ticks the follower's last heartbeat response counts as recent. */
   int recentTicks;
 
+  /** For this many more ticks the leader does not try again to read the entry {@link #unreadable}. */
+  int readPauseTicks;
+
+  /** The last entry that the leader could not read for this follower, and how often it has tried. */
+  private long unreadable;
+
+  private int failedReads;
+
   Progress(long id, long next, int maxMessages, long maxBytes) {
     this.id = id;
     this.next = next;
@@ -68,6 +76,9 @@ final class Progress {
 
   /** Nothing may be sent now. */
   boolean isPaused() {
+    if (readPauseTicks > 0 && unreadable == next) {
+      return true;
+    }
     return switch (state) {
       case PROBE -> probeSent;
       case REPLICATE -> window.isFull();
@@ -140,6 +151,14 @@ final class Progress {
   void heartbeatAnswered(long lastIndex) {
     probeSent = false;
     poke = match < lastIndex;
+  }
+
+  /** The leader cannot read the next entry. Returns how often that has happened in a row. */
+  int readFailed() {
+    failedReads = unreadable == next ? failedReads + 1 : 1;
+    unreadable = next;
+    readPauseTicks = EntryRepair.RETRY_TICKS;
+    return failedReads;
   }
 
   void unreachable() {

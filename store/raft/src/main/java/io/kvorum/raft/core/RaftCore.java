@@ -7,6 +7,7 @@ import io.kvorum.raft.Membership;
 import io.kvorum.raft.MembershipChange;
 import io.kvorum.raft.Message;
 import io.kvorum.raft.RaftStatus;
+import io.kvorum.raft.RepairStatus;
 import io.kvorum.raft.Role;
 import io.kvorum.raft.SnapshotMeta;
 import java.util.List;
@@ -20,7 +21,7 @@ import java.util.function.Supplier;
  * <p>A message is handled thus:
  *
  * <ol>
- *   <li>Forwarded requests and their answers (PROPOSE, READ_INDEX, READ_INDEX_RESPONSE, TRANSFER_LEADER) carry term 0 and are valid in any term.
+ *   <li>Forwarded requests and their answers (PROPOSE, READ_INDEX, READ_INDEX_RESPONSE, TRANSFER_LEADER) and the messages of {@link EntryRepair} carry term 0 and are valid in any term.
  *   <li>Higher term: a request for a (pre-)vote is not even answered while a leader is heard, unless that leader asked for the election;
  *       pre-votes never change the term; any other message makes this member a follower of that term.
  *   <li>Lower term: a leader of old is told the present term, so that it steps down; so is a pre-candidate. The rest is ignored.
@@ -79,6 +80,8 @@ public final class RaftCore {
   public void tick() {
     parts.roles.electionElapsed++;
     commitDue |= stored.commit() != parts.log.commit();
+    parts.log.forgetFetched();
+    parts.repair.tick();
     if (!parts.roles.isLeader()) {
       parts.election.tick();
       return;
@@ -112,6 +115,7 @@ public final class RaftCore {
     if (m.to() != parts.id || m.from() == parts.id) {
       return;
     }
+    parts.repair.heard(m.from());
     long term = parts.roles.term();
     if (m.term() > term) {
       if (!adoptTerm(m)) {
@@ -178,6 +182,13 @@ public final class RaftCore {
       case READ_INDEX -> parts.reads.onReadIndex(m);
       case READ_INDEX_RESPONSE -> parts.reads.onReadIndexResponse(m);
       case TRANSFER_LEADER -> parts.transfer.request(m.context());
+      case REPAIR_REQUEST -> parts.repair.onRequest(m);
+      case REPAIR_RESPONSE -> parts.repair.onResponse(m);
+      case REPAIR_SNAPSHOT -> {
+        if (parts.repair.onSnapshot(m)) {
+          install = m.snapshot();
+        }
+      }
     }
   }
 
@@ -268,6 +279,16 @@ public final class RaftCore {
     return parts.replication.firstNeeded();
   }
 
+  /** What this member needs from its peers because its log is damaged. */
+  public RepairStatus repairStatus() {
+    return new RepairStatus(parts.log.missing(), parts.log.lostTerm(), parts.log.fetchedBytes());
+  }
+
+  /** Whether the snapshot that is being installed replaces only the state machine. The log must then stay as it is. */
+  public boolean installKeepsLog() {
+    return parts.log.installKeepsLog();
+  }
+
   public boolean hasReady() {
     flush();
     return install != null
@@ -321,6 +342,7 @@ public final class RaftCore {
   private void flush() {
     parts.reads.flush();
     parts.replication.flush();
+    parts.repair.flush();
   }
 
   private boolean termOrVoteChanged() {
@@ -337,7 +359,7 @@ public final class RaftCore {
     }
   }
 
-  /** The snapshot of the last Ready is installed: the log is empty and begins after it. */
+  /** The snapshot of the last Ready is installed. Unless {@link #installKeepsLog}, the log is empty and begins after it. */
   public void installed(SnapshotMeta snapshot) {
     if (parts.log.installed(snapshot)) {
       parts.follower.acknowledge();

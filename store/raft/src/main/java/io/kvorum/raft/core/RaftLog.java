@@ -40,7 +40,13 @@ final class RaftLog {
   private final LogView stored;
   private final EntryTail tail;
   private final ArrayDeque<HandOut> handOuts = new ArrayDeque<>();
+  private final FetchedEntries fetched = new FetchedEntries();
   private SnapshotMeta installing;
+
+  /** The lowest entry beyond {@code emitted} that is known to be unreadable, or 0. */
+  private long missing;
+
+  private long lostTerm;
   private long installedIndex;
   private long installedTerm;
   private long lastTerm;
@@ -61,6 +67,7 @@ final class RaftLog {
     this.handed = last;
     this.persisted = last;
     this.lastTerm = stored.term(last);
+    this.lostTerm = lastTerm > stored.lostTerm() ? 0 : stored.lostTerm();
     this.commit = Math.max(applied, Math.min(commit, last));
     this.applied = applied;
     this.emitted = applied;
@@ -88,6 +95,46 @@ final class RaftLog {
 
   long persisted() {
     return persisted;
+  }
+
+  long missing() {
+    return missing;
+  }
+
+  /** See {@link LogView#lostTerm}. An entry of a later term ends the doubt, because its leader had all committed entries. */
+  long lostTerm() {
+    return lostTerm;
+  }
+
+  /** Notes that an entry cannot be read. That holds nothing up if it was already handed out to be applied. */
+  void misses(long index) {
+    if (index > emitted && (missing == 0 || index < missing)) {
+      missing = index;
+    }
+  }
+
+  /** The missing entry can be read again. */
+  void found() {
+    missing = 0;
+  }
+
+  /** Takes a peer's copies of entries of this log. */
+  void fetched(List<Entry> entries) {
+    fetched.add(entries, applied);
+  }
+
+  /** Uncommitted entries cannot be applied to make room. The leader has bounded their size. */
+  boolean hasRoomForFetched() {
+    return fetched.hasRoom(applied) || applied >= lastToApply();
+  }
+
+  /** Frees the copies of entries that have been cut from the log. */
+  void forgetFetched() {
+    fetched.removeBefore(firstIndex());
+  }
+
+  long fetchedBytes() {
+    return fetched.totalBytes();
   }
 
   boolean isInstalling() {
@@ -133,6 +180,7 @@ final class RaftLog {
   void append(Entry entry) {
     tail.add(entry);
     lastTerm = entry.term();
+    lostTerm = lastTerm > lostTerm ? 0 : lostTerm;
   }
 
   /**
@@ -153,6 +201,8 @@ final class RaftLog {
     }
     if (from <= lastIndex()) {
       tail.cutFrom(from);
+      fetched.removeFrom(from);
+      missing = from <= missing ? 0 : missing;
       handed = Math.min(handed, from - 1);
       persisted = Math.min(persisted, from - 1);
       handOuts.forEach(h -> h.upTo = Math.min(h.upTo, from - 1));
@@ -179,6 +229,9 @@ final class RaftLog {
     long offset = tail.offset();
     if (from >= offset) {
       return tail.slice(from, to, maxBytes);
+    }
+    if (fetched.contains(from)) {
+      return fetched.slice(from, to, maxBytes);
     }
     List<Entry> old = stored.entries(from, Math.min(to, offset), maxBytes);
     if (to <= offset || from + old.size() < offset) {
@@ -238,7 +291,11 @@ final class RaftLog {
   }
 
   boolean hasCommitted(long maxBytes) {
-    return installing == null && emitted < Math.min(commit, persisted) && (emittedBytes < maxBytes || emitted == applied);
+    return installing == null && emitted < lastToApply() && (emittedBytes < maxBytes || emitted == applied);
+  }
+
+  private long lastToApply() {
+    return Math.min(Math.min(commit, persisted), missing == 0 ? Long.MAX_VALUE : missing - 1);
   }
 
   /** Next committed and durable entries; nothing while {@code maxBytes} of earlier ones wait to be applied. */
@@ -246,7 +303,13 @@ final class RaftLog {
     if (!hasCommitted(maxBytes)) {
       return List.of();
     }
-    List<Entry> entries = entries(emitted + 1, Math.min(commit, persisted) + 1, maxBytes);
+    List<Entry> entries;
+    try {
+      entries = entries(emitted + 1, lastToApply() + 1, maxBytes);
+    } catch (LogView.DamagedException damaged) {
+      misses(emitted + 1);
+      return List.of();
+    }
     emitted += entries.size();
     for (Entry entry : entries) {
       emittedBytes += entry.sizeBytes();
@@ -267,18 +330,31 @@ final class RaftLog {
 
   /** The log is to be replaced by a snapshot; what is in flight to the disk counts for nothing any more. */
   void install(SnapshotMeta meta) {
-    installing = meta;
     installedIndex = meta.index();
     installedTerm = meta.term();
     lastTerm = meta.term();
+    lostTerm = lastTerm > lostTerm ? 0 : lostTerm;
+    fetched.removeFrom(0);
     tail.clear(meta.index() + 1);
     handOuts.forEach(h -> h.upTo = 0);
     handed = meta.index();
     persisted = meta.index();
     commit = meta.index();
+    installBelow(meta);
+  }
+
+  /** The state machine is to be replaced by a snapshot whose last entry is durable in this log. The log stays. */
+  void installBelow(SnapshotMeta meta) {
+    installing = meta;
+    missing = 0;
+    commit = Math.max(commit, meta.index());
     emitted = meta.index();
     emittedBytes = 0;
     applied = meta.index();
+  }
+
+  boolean installKeepsLog() {
+    return installing != null && installing.index() != installedIndex;
   }
 
   /** Returns whether {@code meta} is what was being installed. */

@@ -24,7 +24,7 @@ import java.util.List;
  *
  * @param hardState to be written, or null when unchanged; when it differs from the last one in {@code commit} alone it needs no sync of its own
  * @param append entries to be written; the first may overwrite an existing suffix of the log
- * @param install snapshot that replaces log and state machine, or null
+ * @param install snapshot that replaces the state machine and, unless {@link RaftCore#installKeepsLog}, the log; or null
  * @param send messages that depend on nothing that is not durable yet
  * @param sendAfterPersist messages that promise what this Ready makes durable
  * @param committed entries that are committed and durable here, next in order for the state machine

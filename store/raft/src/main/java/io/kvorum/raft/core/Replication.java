@@ -31,6 +31,8 @@ import java.util.function.Predicate;
  * under the same term after a crash.
  */
 final class Replication {
+  private static final int FETCH_ATTEMPTS = 2;
+
   private final Parts parts;
   private final Map<Long, Progress> byId = new HashMap<>();
   private Progress[] followers = new Progress[0];
@@ -120,6 +122,15 @@ final class Replication {
   void tick() {
     for (Progress p : followers) {
       p.recentTicks = Math.max(0, p.recentTicks - 1);
+      p.readPauseTicks = Math.max(0, p.readPauseTicks - 1);
+    }
+  }
+
+  /** Entries that could not be read for a follower may have arrived from a peer. */
+  void entriesFetched() {
+    for (Progress p : followers) {
+      p.readPauseTicks = 0;
+      due = true;
     }
   }
 
@@ -168,9 +179,12 @@ final class Replication {
     try {
       entries = withEntries && p.next() <= log.lastIndex() ? entriesFrom(p.next()) : List.of();
     } catch (LogView.DamagedException damaged) {
-      // The log has noted it, and its owner moves leadership away. Until then only a snapshot can bring the follower past these entries.
-      if (parts.snapshots.get().index() >= p.next()) {
+      log.misses(p.next());
+      // A peer's copy of the entry is much cheaper than a snapshot.
+      if (p.readFailed() > FETCH_ATTEMPTS && parts.snapshots.get().index() >= p.next()) {
         sendSnapshot(p);
+      } else {
+        parts.repair.ask(p.next());
       }
       return false;
     }

@@ -40,6 +40,21 @@ class Rules {
     return true;
   }
 
+  /** Whether two entries at one index are the same entry (paper, 5.3). */
+  boolean isSameEntry(long term, long otherTerm) {
+    return term == otherTerm;
+  }
+
+  /** Whether a member keeps the entries that follow a snapshot with which it repairs its log. */
+  boolean repairKeepsLaterEntries() {
+    return true;
+  }
+
+  /** Whether a log that ends in {@code lastTerm} has all committed entries that a member may have lost of {@code lostTerm}, which is 0 for none. */
+  boolean coversLostEntries(long lastTerm, long lostTerm) {
+    return lostTerm == 0 || lastTerm > lostTerm;
+  }
+
   /** Whether only entries of the leader's own term are committed by counting (paper, 5.4.2). */
   boolean countsOwnTermOnly() {
     return true;

@@ -56,13 +56,19 @@ final class CommitMark implements Closeable {
       Entry first = slot(file, 0);
       Entry second = slot(file, 1);
       return first.index > second.index ? first : second;
+    } catch (IOException unreadable) {
+      return Entry.NONE;
     }
   }
 
-  private static Entry slot(DiskFile file, int number) throws IOException {
+  private static Entry slot(DiskFile file, int number) {
     ByteBuffer bytes = ByteBuffer.allocate(USED_BYTES);
     long start = (long) number * SLOT_BYTES;
-    if (file.size() < start + USED_BYTES || file.read(bytes, start) < USED_BYTES) {
+    try {
+      if (file.size() < start + USED_BYTES || file.read(bytes, start) < USED_BYTES) {
+        return Entry.NONE;
+      }
+    } catch (IOException unreadable) {
       return Entry.NONE;
     }
     CRC32C sum = new CRC32C();
@@ -90,10 +96,12 @@ final class CommitMark implements Closeable {
 
   private void open() throws IOException {
     Path path = directory.resolve(NAME);
-    if (disk.list(directory).contains(NAME)) {
+    if (!read(disk, directory).equals(Entry.NONE)) {
       file = disk.open(path, true);
       next = slot(file, 0).index > slot(file, 1).index ? 1 : 0;
     } else {
+      // This also replaces a file that is damaged, or that the disk cannot read.
+      disk.createDirectory(directory);
       file = disk.create(path);
     }
   }

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /**
  * Where written entries are: a sample about every 32 KiB, and one wherever the order of the file stops being the order of the log (a new file, an
@@ -80,24 +81,43 @@ final class DiskIndex {
     /** Reads the entries; at least one, else as long as they fit in {@code maxBytes}. */
     List<Entry> run(Disk disk, long maxBytes) throws IOException {
       List<Entry> out = new ArrayList<>();
+      run(disk, maxBytes, out, _ -> {});
+      return out;
+    }
+
+    /**
+     * Adds the entries to {@code out}, which keeps those before a damaged one.
+     *
+     * @param skipped is told of damaged records, whether or not they held a wanted entry
+     */
+    void run(Disk disk, long maxBytes, List<Entry> out, Consumer<LogCorruptException> skipped) throws LogCorruptException {
       long left = maxBytes;
       for (Stretch stretch : stretches) {
-        left = read(disk, stretch, left, out);
+        try {
+          left = read(disk, stretch, left, out, skipped);
+        } catch (IOException e) {
+          throw LogCorruptException.of(stretch.segment.path, e);
+        }
         if (left <= 0) {
           break;
         }
       }
-      return out;
     }
 
-    private static long read(Disk disk, Stretch stretch, long budget, List<Entry> out) throws IOException {
+    private static long read(Disk disk, Stretch stretch, long budget, List<Entry> out, Consumer<LogCorruptException> skipped) throws IOException {
       long left = budget;
-      try (SegmentReader reader = SegmentReader.open(disk, stretch.segment.path)) {
+      try (SegmentReader reader = SegmentReader.open(disk, stretch.segment)) {
         long offset = stretch.offset;
         long want = stretch.from;
         while (want < stretch.to) {
-          if (!reader.read(offset)) {
-            throw new LogCorruptException(stretch.segment.path, offset, "a record can no longer be read");
+          long at = reader.readFrom(offset);
+          boolean passed = at < 0 || reader.type() == RecordFormat.Type.END || (reader.type() == RecordFormat.Type.ENTRIES && reader.payload().getLong(0) > want);
+          if (passed || at > offset) {
+            LogCorruptException damage = new LogCorruptException(stretch.segment.path, offset, "a record can no longer be read");
+            if (passed) {
+              throw damage;
+            }
+            skipped.accept(damage);
           }
           if (reader.type() == RecordFormat.Type.ENTRIES) {
             ByteBuffer in = reader.payload();
@@ -124,14 +144,14 @@ final class DiskIndex {
     }
   }
 
-  /** Where entries {@code [from, to)} are; all of them must be written. */
+  /** Where entries {@code [from, to)} are; all of them must be written. The plan is empty if the file of the first one is missing. */
   Plan plan(long from, long to) {
     List<Plan.Stretch> stretches = new ArrayList<>();
     long at = from;
     while (at < to) {
       Map.Entry<Long, Sample> sample = samples.floorEntry(at);
       if (sample == null) {
-        throw new IllegalStateException("entry " + at + " is in no file");
+        break;
       }
       long end = end(sample, to);
       stretches.add(new Plan.Stretch(sample.getValue().segment, sample.getValue().offset, at, end));

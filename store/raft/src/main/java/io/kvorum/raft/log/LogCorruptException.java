@@ -1,9 +1,10 @@
 package io.kvorum.raft.log;
 
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
-/** Bytes that were durable are damaged or missing. Nothing is cut or repaired: the member must not start and is to be replaced. */
+/** Bytes that were durable are damaged or missing. Opening a log throws this only if the member could not take part safely. */
 public final class LogCorruptException extends IOException {
   private static final long serialVersionUID = 1L;
   private final transient Path file;
@@ -13,6 +14,15 @@ public final class LogCorruptException extends IOException {
     super("the log is damaged: file " + file + ", offset " + offset + ": " + what);
     this.file = file;
     this.offset = offset;
+  }
+
+  /** Describes any failure to read a file of the log as damage. */
+  static LogCorruptException of(Path file, IOException failure) {
+    return switch (failure) {
+      case LogCorruptException corrupt -> corrupt;
+      case NoSuchFileException _ -> new LogCorruptException(file, 0, "the file is missing");
+      default -> new LogCorruptException(file, 0, "it cannot be read: " + failure);
+    };
   }
 
   /** The damaged or missing file. */

@@ -30,6 +30,11 @@ public final class LogReader {
     return read(directory, entry -> {});
   }
 
+  /** The first entry whose term the second copy of a log's state knows, or 1 if there is no intact copy. */
+  public static long firstKnownIndex(StateCopyOptions copy) {
+    return new StateCopy(new FileDisk(), copy).read().map(content -> content.state().terms().getFirst().index() + 1).orElse(1L);
+  }
+
   /**
    * Hands all entries that count to {@code sink}, once each and in log order, in one pass for the positions and one for the content, so that memory
    * does not grow with the log.

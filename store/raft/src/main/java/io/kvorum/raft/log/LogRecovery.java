@@ -82,7 +82,7 @@ final class LogRecovery {
 
   /** From the newest file back to the one that begins the log anew, or to the oldest. */
   private List<Segment> segments(List<Path> obsolete) throws IOException {
-    List<Long> numbers = disk.list(directory).stream().map(SegmentHeader::sequenceOf).filter(n -> n >= 0).sorted().toList();
+    List<Long> numbers = SegmentHeader.sequences(disk, directory);
     LinkedList<Segment> used = new LinkedList<>();
     for (long number : numbers.reversed()) {
       Path path = directory.resolve(SegmentHeader.fileName(number));
@@ -137,6 +137,9 @@ final class LogRecovery {
     SegmentReader.Rest rest = reader.lookBehind(offset);
     if (rest.provesDurable()) {
       throw new LogCorruptException(segment.path(), offset, "a record is damaged, and a later one says that it was durable");
+    }
+    if (reader.unreadableEnd() > offset) {
+      throw new LogCorruptException(segment.path(), offset, "the disk cannot read the rest of the file");
     }
     if (rest.staleEnd() > offset) {
       LOG.log(Level.WARNING, "the log ends in an unfinished write, which is cut: file {0}, offset {1}", segment.path(), String.valueOf(offset));

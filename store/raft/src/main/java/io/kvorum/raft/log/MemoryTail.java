@@ -4,6 +4,7 @@ import io.kvorum.raft.Entry;
 import io.kvorum.raft.LogView.CompactedException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * The log as it has been handed over: its bounds, the terms of all its entries and, in memory, the newest entries. Entries that are written may be
@@ -30,6 +31,24 @@ final class MemoryTail {
   MemoryTail(long maxBytes, long baseIndex, long baseTerm) {
     this.maxBytes = maxBytes;
     reset(baseIndex, baseTerm);
+  }
+
+  /** Creates a log whose entries are all in files, from the result of {@link #termStarts}. */
+  static MemoryTail of(long maxBytes, List<SegmentedLog.Position> starts, long lastIndex) {
+    MemoryTail tail = new MemoryTail(maxBytes, starts.getFirst().index(), starts.getFirst().term());
+    for (int i = 0; i < starts.size(); i++) {
+      tail.extendWritten(i + 1 < starts.size() ? starts.get(i + 1).index() - 1 : lastIndex, starts.get(i).term());
+    }
+    return tail;
+  }
+
+  /** Returns the base, and then the first entry of each later term. */
+  List<SegmentedLog.Position> termStarts() {
+    return IntStream.range(0, termRuns).mapToObj(run -> new SegmentedLog.Position(terms[run], termStarts[run])).toList();
+  }
+
+  long lastTerm() {
+    return terms[termRuns - 1];
   }
 
   /** Empties the log: its next entry is {@code index + 1}. */
@@ -90,8 +109,13 @@ final class MemoryTail {
     if (index != lastIndex + 1 || cachedFrom != index) {
       throw new IllegalArgumentException("entry " + index + " does not follow " + lastIndex + ", or entries from " + cachedFrom + " on are in memory");
     }
+    extendWritten(index, term);
+  }
+
+  /** Takes note of all entries behind the last up to {@code index}, which are of one term; only while nothing is in memory. */
+  void extendWritten(long index, long term) {
     if (terms[termRuns - 1] != term) {
-      startRun(index, term);
+      startRun(lastIndex + 1, term);
     }
     lastIndex = index;
     writtenIndex = index;

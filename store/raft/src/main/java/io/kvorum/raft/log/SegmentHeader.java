@@ -1,8 +1,10 @@
 package io.kvorum.raft.log;
 
 import io.kvorum.raft.HardState;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
@@ -66,6 +68,11 @@ record SegmentHeader(
 
   static String fileName(long sequence) {
     return String.format("%016x.log", sequence);
+  }
+
+  /** The numbers of the segment files in a directory, in ascending order. */
+  static List<Long> sequences(Disk disk, Path directory) throws IOException {
+    return disk.list(directory).stream().map(SegmentHeader::sequenceOf).filter(n -> n >= 0).sorted().toList();
   }
 
   /** The number in a file's name, or -1 if the name is not a segment's. */

@@ -3,12 +3,16 @@ package io.kvorum.raft.log;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 
 /** Reads the records of one segment file through a sliding window. A cursor: the accessors speak of the record that {@link #read} found last. */
 final class SegmentReader implements Closeable {
   private static final int FIRST_WINDOW_BYTES = 64 << 10;
   private static final int WINDOW_BYTES = 1 << 20;
+
+  private static final int BLOCK_BYTES = 4096;
 
   private final Path path;
   private final DiskFile file;
@@ -18,6 +22,7 @@ final class SegmentReader implements Closeable {
   private ByteBuffer window = ByteBuffer.allocate(FIRST_WINDOW_BYTES);
   private long windowStart;
   private int windowBytes;
+  private long unreadableEnd;
 
   private RecordFormat.Type type;
   private int crc;
@@ -36,15 +41,56 @@ final class SegmentReader implements Closeable {
 
   /** Opens the file read-only and checks its header. */
   static SegmentReader open(Disk disk, Path path) throws IOException {
-    DiskFile file = disk.open(path, false);
+    DiskFile file;
+    try {
+      file = disk.open(path, false);
+    } catch (AccessDeniedException noDamage) {
+      throw noDamage;
+    } catch (IOException unreadable) {
+      throw LogCorruptException.of(path, unreadable);
+    }
     try {
       ByteBuffer bytes = ByteBuffer.allocate(SegmentHeader.BYTES);
-      file.read(bytes, 0);
+      try {
+        file.read(bytes, 0);
+      } catch (IOException unreadable) {
+        throw LogCorruptException.of(path, unreadable);
+      }
       return new SegmentReader(path, file, SegmentHeader.decode(bytes.flip(), path));
     } catch (IOException | RuntimeException e) {
       file.close();
       throw e;
     }
+  }
+
+  /** Opens a file whose header is known, so that its records can be read even if the header is damaged. */
+  static SegmentReader open(Disk disk, DiskIndex.Segment segment) throws IOException {
+    DiskFile file = disk.open(segment.path(), false);
+    try {
+      return new SegmentReader(segment.path(), file, segment.header());
+    } catch (IOException | RuntimeException e) {
+      file.close();
+      throw e;
+    }
+  }
+
+  long size() {
+    return size;
+  }
+
+  /** The end of the last block that the disk has failed to read, or 0. Such blocks read as zeros. */
+  long unreadableEnd() {
+    return unreadableEnd;
+  }
+
+  /** Reads the first intact record at or after this offset. Returns its offset, or -1 if there is none. */
+  long readFrom(long offset) throws IOException {
+    for (long at = offset; load(at, RecordFormat.HEADER_BYTES); at += 8) {
+      if (RecordFormat.tag(window, (int) (at - windowStart)) == tag && read(at)) {
+        return at;
+      }
+    }
+    return -1;
   }
 
   SegmentHeader header() {
@@ -142,8 +188,30 @@ final class SegmentReader implements Closeable {
     }
     window.clear();
     windowStart = offset;
-    windowBytes = file.read(window, offset);
+    try {
+      windowBytes = file.read(window, offset);
+    } catch (ClosedChannelException interrupted) {
+      throw interrupted;
+    } catch (IOException readError) {
+      loadByBlocks();
+    }
     return windowBytes >= bytes;
+  }
+
+  /** One bad sector must not hide the records around it. */
+  private void loadByBlocks() {
+    window.clear();
+    windowBytes = (int) Math.min(window.capacity(), size - windowStart);
+    for (int at = 0; at < windowBytes; ) {
+      int length = (int) Math.min(windowBytes - at, BLOCK_BYTES - (windowStart + at) % BLOCK_BYTES);
+      try {
+        file.read(window.slice(at, length), windowStart + at);
+      } catch (IOException readError) {
+        window.put(at, new byte[length]);
+        unreadableEnd = Math.max(unreadableEnd, windowStart + at + length);
+      }
+      at += length;
+    }
   }
 
   @Override

@@ -52,7 +52,7 @@ final class SegmentWriter implements Closeable {
   private HardState state;
   private long lastIndex;
   private long lastTerm;
-  private boolean stateIsLast;
+  private boolean markIsLast;
 
   private ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES_MIN);
   private long bufferOffset;
@@ -77,7 +77,7 @@ final class SegmentWriter implements Closeable {
     state = position.state;
     lastIndex = position.lastIndex;
     lastTerm = position.lastTerm;
-    stateIsLast = false;
+    markIsLast = false;
     bufferOffset = offset;
     buffer.clear();
     requestSpare();
@@ -94,6 +94,19 @@ final class SegmentWriter implements Closeable {
 
   Segment segment() {
     return segment;
+  }
+
+  int fileBytes() {
+    return fileBytes;
+  }
+
+  long lastTerm() {
+    return lastTerm;
+  }
+
+  /** The offset up to which the current file is durable. */
+  long forced() {
+    return forced;
   }
 
   /** Writes entries that follow the last one, in as many records as they need. */
@@ -141,7 +154,6 @@ final class SegmentWriter implements Closeable {
     RecordFormat.putState(buffer, newState);
     finish(start, RecordFormat.Type.STATE);
     state = newState;
-    stateIsLast = true;
   }
 
   /**
@@ -150,9 +162,10 @@ final class SegmentWriter implements Closeable {
    * each moment of rest.
    */
   void mark(HardState newState) throws IOException {
-    boolean due = stateIsLast ? !newState.equals(state) : offset == forced;
+    boolean due = markIsLast ? !newState.equals(state) : offset == forced;
     if (due) {
       state(newState);
+      markIsLast = true;
       flush();
     }
   }
@@ -247,7 +260,7 @@ final class SegmentWriter implements Closeable {
   private void finish(int start, RecordFormat.Type type) {
     chain = RecordFormat.finish(buffer, start, type, segment.header().tag(), chain, (int) forced);
     offset += buffer.position() - start;
-    stateIsLast = false;
+    markIsLast = false;
   }
 
   private void flush() throws IOException {

@@ -6,11 +6,14 @@ import io.kvorum.raft.LogView;
 import io.kvorum.raft.log.DiskIndex.Segment;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
@@ -21,9 +24,14 @@ import java.util.concurrent.locks.ReentrantLock;
  * may be called by different threads, each by one: the <em>owner</em> calls {@link #append}, {@link #cut} and {@link #reset}, the last one only
  * while nothing is being synced. {@link #sync} and {@link #mark} exclude each other. Reads may come from anywhere.
  *
+ * <p>A damaged entry keeps its place and its term, and only reading it fails. Writing moves on to a new file, and {@link #dropDamaged} deletes the
+ * older ones once a checkpoint covers them.
+ *
  * <p>A failed write or force is final: the page cache can no longer be trusted, so every later call fails too, and the process must end.
  */
 public final class SegmentedLog implements LogView, AutoCloseable {
+  private static final Logger LOG = System.getLogger(SegmentedLog.class.getName());
+
   /** On a nearly full volume, the newest file behind a checkpoint stays for this many ticks: a follower may be just behind. */
   private static final int LAST_FILE_TICKS = 10;
 
@@ -33,6 +41,7 @@ public final class SegmentedLog implements LogView, AutoCloseable {
   private final SpareFiles spares;
   private final SegmentWriter writer;
   private final CommitMark mark;
+  private final Optional<StateCopy> copy;
   private final AtomicBoolean closed = new AtomicBoolean();
 
   /** Held while writing to the files. Taken before the monitor. */
@@ -53,10 +62,26 @@ public final class SegmentedLog implements LogView, AutoCloseable {
   private volatile long durableIndex;
   private volatile LogCorruptException damage;
 
+  /** The newest file that is damaged, or 0. Changed under the monitor. */
+  private volatile long damagedSequence;
+
+  /** Whether an entry of a new term or a truncation waits to be written. Guarded by this. */
+  private boolean termsChanged;
+
+  // Changed only while writing is held.
+  private List<Position> writtenTerms;
+  private StateCopy.Mark writtenMark;
+  private volatile Extent durableExtent;
+  private volatile long lostTerm;
+  private final AtomicInteger copyRepairs = new AtomicInteger();
+
+  /** A file, and the offset up to which its records are durable. */
+  record Extent(Segment segment, long end) {}
+
   /** An entry's place: the term that it was proposed in, and its index. */
   public record Position(long term, long index) {}
 
-  SegmentedLog(Path directory, LogOptions options, LogVolume volume, SpareFiles spares, LogOpener.Opened opened) {
+  SegmentedLog(Path directory, LogOptions options, LogVolume volume, SpareFiles spares, LogOpener.Opened opened, Optional<StateCopy> copy) throws IOException {
     this.directory = directory;
     this.options = options;
     this.volume = volume;
@@ -68,6 +93,15 @@ public final class SegmentedLog implements LogView, AutoCloseable {
     this.mark = new CommitMark(options.disk(), directory, state.commit());
     this.durableIndex = tail.lastIndex();
     this.writer = new SegmentWriter(directory, options, spares, new Placement(), opened.position());
+    this.copy = copy;
+    this.lostTerm = opened.lostTerm();
+    this.writtenTerms = tail.termStarts();
+    this.damage = opened.damage().orElse(null);
+    this.damagedSequence = damage == null ? 0 : writer.segment().sequence() - 1;
+    noteDurable();
+    if (copy.isPresent() && !copy.get().isOpen()) {
+      rewriteCopy(copy.get(), copy.get().exists() && copy.get().read().isEmpty());
+    }
   }
 
   /**
@@ -82,7 +116,15 @@ public final class SegmentedLog implements LogView, AutoCloseable {
 
   /** As the other method, for a log that keeps no more files than its volume affords. */
   public static SegmentedLog open(Path directory, LogOptions options, LogVolume volume) throws IOException {
-    return LogOpener.open(directory, options, volume);
+    return LogOpener.open(directory, options, volume, Optional.empty());
+  }
+
+  /**
+   * Opens the log of a member, which keeps a second copy of its state. It opens in spite of {@link #damage} whenever its term, its vote and the terms of
+   * its entries are known.
+   */
+  public static SegmentedLog open(Path directory, LogOptions options, LogVolume volume, StateCopyOptions copy) throws IOException {
+    return LogOpener.open(directory, options, volume, Optional.of(new StateCopy(options.disk(), copy)));
   }
 
   /** Whether a file of this name in a log's directory is the log's own. */
@@ -111,6 +153,7 @@ public final class SegmentedLog implements LogView, AutoCloseable {
       return;
     }
     long first = entries.getFirst().index();
+    termsChanged |= first <= tail.lastIndex() || entries.getLast().term() != tail.lastTerm();
     if (first <= tail.lastIndex()) {
       long term = tail.term(first - 1);
       tail.truncate(first - 1, term);
@@ -155,10 +198,16 @@ public final class SegmentedLog implements LogView, AutoCloseable {
       work = pending;
       pending = new PendingWrites();
       mustForce = false;
+      if (termsChanged) {
+        writtenTerms = tail.termStarts();
+        termsChanged = false;
+      }
     }
     try {
+      leaveDamagedFile();
       work.writeTo(writer, newest, this::truncated);
       writer.force();
+      noteDurable();
     } catch (IOException | RuntimeException e) {
       throw failed(e);
     }
@@ -194,9 +243,89 @@ public final class SegmentedLog implements LogView, AutoCloseable {
       newest = state;
     }
     try {
+      leaveDamagedFile();
       writer.mark(newest);
+      if (writer.segment().sequence() != durableExtent.segment().sequence()) {
+        noteDurable();
+      }
     } catch (IOException | RuntimeException e) {
       throw failed(e);
+    }
+  }
+
+  private void leaveDamagedFile() throws IOException {
+    if (damagedSequence >= writer.segment().sequence() && !spares.spaceLow()) {
+      writer.roll(false, writer.lastIndex(), writer.lastTerm(), writer.state(), options.firstSegmentBytes());
+    }
+  }
+
+  /** Brings the second copy up to date. All entries that the writer has must be durable. */
+  private void noteDurable() throws IOException {
+    if (lostTerm != 0 && writer.lastTerm() > lostTerm) {
+      lostTerm = 0;
+    }
+    durableExtent = new Extent(writer.segment(), writer.forced());
+    writtenMark = new StateCopy.Mark(writer.forced(), writer.lastIndex(), writer.state().commit());
+    if (copy.isPresent() && copy.get().isOpen()) {
+      copy.get().write(writtenState(), writtenMark);
+    }
+  }
+
+  private StateCopy.State writtenState() {
+    SegmentHeader header = writer.segment().header();
+    return new StateCopy.State(writer.state().term(), writer.state().vote(), lostTerm, header.sequence(), header.tag(), writer.fileBytes(), writtenTerms);
+  }
+
+  /** A full disk must not keep a member from starting. The log then runs without the copy until the scrubber can write it. */
+  private void rewriteCopy(StateCopy target, boolean damaged) throws IOException {
+    try {
+      target.close();
+      target.write(writtenState(), writtenMark);
+      copyRepairs.addAndGet(damaged ? 1 : 0);
+    } catch (IOException e) {
+      if (lostTerm != 0) {
+        throw e;
+      }
+      LOG.log(Level.WARNING, "cannot write {0}, so some damage in the WAL cannot be repaired for now: {1}", target.path(), e.toString());
+      target.delete();
+    }
+  }
+
+  /** Writes the second copy again if it is damaged or missing. If that makes the log fail, its next write says so. */
+  void verifyCopy() {
+    writing.lock();
+    try {
+      synchronized (this) {
+        failIfFailed();
+      }
+      if (!closed.get() && copy.isPresent() && !copy.get().isIntact(writtenMark)) {
+        rewriteCopy(copy.get(), copy.get().isOpen());
+      }
+    } catch (IOException e) {
+      failed(e);
+    } finally {
+      writing.unlock();
+    }
+  }
+
+  /** How often the second copy of the state was damaged and has been written again. */
+  public int copyRepairs() {
+    return copyRepairs.get();
+  }
+
+  @Override
+  public long lostTerm() {
+    return lostTerm;
+  }
+
+  /** Gives up the entries that may be lost, because this member is forced to go on alone. */
+  public void acceptLostEntries() throws IOException {
+    writing.lock();
+    try {
+      lostTerm = 0;
+      noteDurable();
+    } finally {
+      writing.unlock();
     }
   }
 
@@ -344,8 +473,61 @@ public final class SegmentedLog implements LogView, AutoCloseable {
     Segment oldest = segments.removeFirst();
     tail.cut(index.lastIndexUpTo(oldest.sequence(), tail.lastIndex()));
     index.dropUpTo(oldest.sequence());
-    spares.retire(List.of(oldest.path()));
+    dispose(List.of(oldest.path()), oldest.sequence() <= damagedSequence);
     lastFileTicks = 0;
+  }
+
+  private void dispose(List<Path> files, boolean damaged) {
+    if (damaged) {
+      spares.discard(files);
+    } else {
+      spares.retire(files);
+    }
+  }
+
+  /** The last index that {@link #dropDamaged} would drop. */
+  public synchronized long lastDamagedIndex() {
+    return index.lastIndexUpTo(damagedSequence, tail.lastIndex());
+  }
+
+  /** Deletes the damaged files and all older ones if this checkpoint covers them, whatever the options and holds would keep. That ends the {@link #damage}. */
+  public synchronized void dropDamaged(long checkpointIndex) {
+    long last = lastDamagedIndex();
+    if (damage == null || lostTerm != 0 || durableExtent.segment().sequence() <= damagedSequence || last > checkpointIndex) {
+      return;
+    }
+    while (segments.getFirst().sequence() <= damagedSequence) {
+      retireOldest();
+    }
+    tail.cut(last);
+    damage = null;
+    damagedSequence = 0;
+  }
+
+  /** Notes damage in a file, unless that file has been retired meanwhile. */
+  synchronized void damaged(LogCorruptException found) {
+    for (Segment segment : segments) {
+      if (segment.path().equals(found.file())) {
+        damagedSequence = Math.max(damagedSequence, segment.sequence());
+        damage = damage == null ? found : damage;
+      }
+    }
+  }
+
+  /** Returns the first file from this number on that is not known to be damaged. */
+  synchronized Optional<Extent> extentFrom(long sequence) {
+    Extent durable = durableExtent;
+    for (int i = 0; i < segments.size(); i++) {
+      Segment segment = segments.get(i);
+      if (segment.sequence() >= sequence && segment.sequence() > damagedSequence && segment.sequence() <= durable.segment().sequence()) {
+        return Optional.of(i + 1 < segments.size() ? new Extent(segment, segments.get(i + 1).header().previousEnd()) : durable);
+      }
+    }
+    return Optional.empty();
+  }
+
+  public LogScrubber newScrubber() {
+    return new LogScrubber(this, options.disk());
   }
 
   /**
@@ -366,6 +548,7 @@ public final class SegmentedLog implements LogView, AutoCloseable {
   private void resetLocked(long newBase, long term) throws IOException {
     HardState kept;
     List<Path> old;
+    boolean wasDamaged;
     synchronized (this) {
       failIfFailed();
       kept = new HardState(state.term(), state.vote(), Math.max(state.commit(), newBase));
@@ -375,6 +558,8 @@ public final class SegmentedLog implements LogView, AutoCloseable {
     }
     try {
       writer.roll(true, newBase, term, kept, options.firstSegmentBytes());
+      writtenTerms = List.of(new Position(term, newBase));
+      noteDurable();
     } catch (IOException | RuntimeException e) {
       throw failed(e);
     }
@@ -385,9 +570,12 @@ public final class SegmentedLog implements LogView, AutoCloseable {
       segments.removeIf(segment -> segment != writer.segment());
       appendedBytes = 0;
       durableIndex = newBase;
+      wasDamaged = damage != null;
+      damage = null;
+      damagedSequence = 0;
     }
     options.failPoint().reached("raft.log.after-reset");
-    spares.retire(old);
+    dispose(old, wasDamaged);
   }
 
   @Override
@@ -429,21 +617,33 @@ public final class SegmentedLog implements LogView, AutoCloseable {
       plan = index.plan(from, Math.min(to, cached));
     }
     // What is in memory behind it is left to the next call.
+    List<Entry> out = new ArrayList<>();
+    LogCorruptException found = null;
     try {
-      return plan.run(options.disk(), maxBytes);
-    } catch (IOException e) {
-      if (from < firstIndex()) {
-        throw new CompactedException(from, firstIndex());
+      plan.run(options.disk(), maxBytes, out, this::damaged);
+    } catch (LogCorruptException e) {
+      if (Thread.currentThread().isInterrupted()) {
+        throw new UncheckedIOException("reading the log at " + directory + " was interrupted", e);
       }
-      if (e instanceof LogCorruptException corrupt) {
-        damage = corrupt;
-        throw new DamagedException(corrupt);
-      }
-      throw new UncheckedIOException("cannot read the log at " + directory, e);
+      found = e;
+      damaged(e);
     }
+    List<Entry> own = damage == null ? out : withOwnTerms(out);
+    if (!own.isEmpty()) {
+      return own;
+    }
+    if (from < firstIndex()) {
+      throw new CompactedException(from, firstIndex());
+    }
+    throw new DamagedException(found != null ? found : new LogCorruptException(directory, 0, "entry " + from + " is lost"));
   }
 
-  /** The damage that {@link #entries} has found in the files since they were opened. Any thread. */
+  /** Damage can hide the truncation that has replaced an entry. */
+  private synchronized List<Entry> withOwnTerms(List<Entry> read) {
+    return read.stream().takeWhile(e -> e.index() > tail.baseIndex() && e.index() <= tail.lastIndex() && tail.term(e.index()) == e.term()).toList();
+  }
+
+  /** The first damage that was found in the files and is not dropped yet. Any thread. */
   public Optional<LogCorruptException> damage() {
     return Optional.ofNullable(damage);
   }
@@ -465,6 +665,7 @@ public final class SegmentedLog implements LogView, AutoCloseable {
     if (!closed.compareAndSet(false, true)) {
       return;
     }
+    writing.lock();
     try {
       synchronized (this) {
         if (failure != null) {
@@ -474,7 +675,15 @@ public final class SegmentedLog implements LogView, AutoCloseable {
       sync();
       mark();
       writer.force();
+      noteDurable();
+      if (copy.isPresent() && copy.get().isOpen()) {
+        copy.get().writeClosed(writtenMark);
+      }
     } finally {
+      writing.unlock();
+      if (copy.isPresent()) {
+        copy.get().close();
+      }
       spares.close();
       mark.close();
       writer.close();

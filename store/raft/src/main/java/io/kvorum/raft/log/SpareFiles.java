@@ -6,9 +6,12 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -43,6 +46,9 @@ final class SpareFiles implements Closeable {
 
   /** Worker only. */
   private final ArrayDeque<Path> retiring = new ArrayDeque<>();
+
+  /** Worker only. Those retiring files that must not be recycled. */
+  private final Set<Path> discarded = new HashSet<>();
 
   /** Worker only. A retired file that waits to become the spare after the present one, which saves writing a whole file of zeros. Null for none. */
   private Spare surplus;
@@ -83,7 +89,8 @@ final class SpareFiles implements Closeable {
    */
   Spare take(int wanted, int needed) throws IOException {
     Spare spare = awaitReady();
-    if (spare != null && spare.bytes >= needed) {
+    // The file is gone if the directory was emptied under the running member.
+    if (spare != null && spare.bytes >= needed && disk.list(directory).contains(spare.path.getFileName().toString())) {
       return spare;
     }
     if (spare != null) {
@@ -130,6 +137,12 @@ final class SpareFiles implements Closeable {
         });
   }
 
+  /** As {@link #retire}, for files that may be damaged or missing. They are deleted, so that their blocks are not used again. */
+  void discard(List<Path> files) {
+    worker.execute(() -> discarded.addAll(files));
+    retire(files);
+  }
+
   /** Sets whether the volume affords a second spare file, and deletes that file if it does not. */
   synchronized void keepSurplus(boolean keeps) {
     boolean kept = keepsSurplus;
@@ -156,11 +169,11 @@ final class SpareFiles implements Closeable {
     try {
       while (!retiring.isEmpty()) {
         failPoint.reached("raft.log.before-delete");
-        if (!recycle(retiring.peek())) {
+        if (discarded.contains(retiring.peek()) || !recycle(retiring.peek())) {
           disk.delete(retiring.peek());
         }
         disk.syncDirectory(directory);
-        retiring.remove();
+        discarded.remove(retiring.remove());
       }
     } catch (IOException e) {
       LOG.log(Level.WARNING, "cannot delete the old log file " + retiring.peek(), e);
@@ -201,7 +214,12 @@ final class SpareFiles implements Closeable {
 
   /** Renames a retired file for its next use; null if it is not of the full size. */
   private Spare reopen(Path file) throws IOException {
-    DiskFile opened = disk.open(file, true);
+    DiskFile opened;
+    try {
+      opened = disk.open(file, true);
+    } catch (NoSuchFileException missing) {
+      return null;
+    }
     if (opened.size() != recycledBytes) {
       opened.close();
       return null;
@@ -241,6 +259,7 @@ final class SpareFiles implements Closeable {
 
   private Spare create(int bytes) throws IOException {
     Path path = newPath();
+    disk.createDirectory(directory);
     DiskFile file = disk.create(path);
     try {
       if (disk.allocate(path, bytes)) {

@@ -41,6 +41,7 @@ final class Applier {
   private final CoreLock lock;
   private final OperationTracker activity;
   private final LogHolds.Hold catchUp;
+  private final DamagedFileCleanup damage;
   private List<Entry> queued = List.of();
 
   /** The queue is a copy that may be added to; usually it is the core's own list. */
@@ -79,6 +80,7 @@ final class Applier {
     this.core = core;
     this.log = log;
     this.catchUp = log.holds().hold(Long.MAX_VALUE);
+    this.damage = new DamagedFileCleanup(log, core::status);
     this.machine = machine;
     this.time = time;
     this.failPoint = failPoint;
@@ -208,6 +210,10 @@ final class Applier {
   /** Called once a tick. Such a checkpoint does not cut the log: those who lag go on getting entries for as long as before. */
   void rest() throws IOException {
     log.yieldSpace(snapshots.newest.index());
+    if (damage.tick()) {
+      take();
+      damage.checkpointed(snapshots.newest.index());
+    }
     if (timer.tick(time.nanoTime()) && wantsCheckpoint(Long.MAX_VALUE)) {
       take();
     } else if (applied > 0 && applied == snapshots.newest.index() && wantsCheckpoint(0)) {
@@ -262,14 +268,16 @@ final class Applier {
     snapshots.newest = taken;
   }
 
-  /** Replaces state machine and log by received files; nothing may be under way in the log, so the lock is kept. */
+  /** Replaces the state machine by received files, and the log too unless they repair it; nothing may be under way in the log, so the lock is kept. */
   void install(SnapshotMeta meta, Path directory) throws IOException {
     activity.begin(Operation.INSTALL);
     queued = List.of();
     queuedIsOwn = false;
     machine.install(meta, directory);
     failPoint.reached("raft.node.after-install");
-    log.reset(meta.index(), meta.term());
+    if (!core.installKeepsLog()) {
+      log.reset(meta.index(), meta.term());
+    }
     activity.end();
     applied = meta.index();
     appliedTerm = meta.term();

@@ -6,6 +6,7 @@ import io.kvorum.raft.HardState;
 import io.kvorum.raft.MembershipChange;
 import io.kvorum.raft.Message;
 import io.kvorum.raft.RaftStatus;
+import io.kvorum.raft.RepairStatus;
 import io.kvorum.raft.SnapshotMeta;
 import io.kvorum.raft.Stall;
 import io.kvorum.raft.core.RaftConfig;
@@ -54,6 +55,7 @@ public final class RaftDriver implements RaftNode {
   private final Thread thread;
   private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
   private volatile RaftStatus status;
+  private volatile RepairStatus repairStatus;
 
   /** This member alone decides, and everything acknowledged is published here. */
   private volatile boolean aloneAndCurrent;
@@ -93,6 +95,7 @@ public final class RaftDriver implements RaftNode {
     this.loop = new RaftLoop(this, options, core, stage, applier, log, machine, transport, time, inbox, transfers, lock, stalls);
     this.watchdog = new Watchdog(loop, lock, stalls, time, tickNanos, this::fail);
     this.status = core.status();
+    this.repairStatus = core.repairStatus();
     this.thread = Thread.ofPlatform().name("raft").unstarted(this::run);
   }
 
@@ -193,6 +196,15 @@ public final class RaftDriver implements RaftNode {
     aloneAndCurrent = alone && !stopping;
   }
 
+  void publish(RepairStatus newStatus) {
+    repairStatus = newStatus;
+  }
+
+  @Override
+  public RepairStatus repairStatus() {
+    return repairStatus;
+  }
+
   /** Raft thread: others count from now on, or the leadership is in doubt. */
   void notAlone() {
     aloneAndCurrent = false;
@@ -285,7 +297,7 @@ public final class RaftDriver implements RaftNode {
 
   @Override
   public boolean receive(Message message) {
-    if (stopping || message.type() == Message.Type.SNAPSHOT) {
+    if (stopping || message.type().isSnapshot()) {
       return false;
     }
     long bytes = sizeOf(message);

@@ -229,6 +229,7 @@ final class RaftLoop {
     }
     core.health(stalls.health());
     core.tick();
+    driver.publish(core.repairStatus());
     nextTick = (now - nextTick < tickNanos ? nextTick : now) + tickNanos;
     return true;
   }

@@ -4,6 +4,7 @@ import io.kvorum.raft.Entry;
 import io.kvorum.raft.MembershipChange;
 import io.kvorum.raft.Message;
 import io.kvorum.raft.RaftStatus;
+import io.kvorum.raft.RepairStatus;
 import io.kvorum.raft.SnapshotMeta;
 import io.kvorum.raft.Stall;
 import java.nio.file.Path;
@@ -97,6 +98,11 @@ public interface RaftNode extends AutoCloseable {
   /** The operation that keeps this member from making progress, if there is one. */
   default Optional<Stall> stall() {
     return Optional.empty();
+  }
+
+  /** What this member needs from its peers because its log is damaged, as of the last tick. */
+  default RepairStatus repairStatus() {
+    return RepairStatus.NONE;
   }
 
   /** What went wrong when the node stopped by itself (a failed fsync, a removed member), else never completes. */

@@ -3,8 +3,10 @@ package io.kvorum.raft.core;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.LogView;
 import io.kvorum.raft.SnapshotMeta;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeSet;
 
 /** A log in memory. A test member keeps two: what was handed to the log, and what of it is durable. */
 final class MemoryLog implements LogView {
@@ -12,11 +14,18 @@ final class MemoryLog implements LogView {
   private long baseIndex;
   private long baseTerm;
 
+  /** The entries whose content cannot be read. */
+  final TreeSet<Long> damaged = new TreeSet<>();
+
+  private long lostTerm;
+
   MemoryLog copy() {
     MemoryLog copy = new MemoryLog();
     copy.entries = new ArrayList<>(entries);
     copy.baseIndex = baseIndex;
     copy.baseTerm = baseTerm;
+    copy.damaged.addAll(damaged);
+    copy.lostTerm = lostTerm;
     return copy;
   }
 
@@ -33,6 +42,20 @@ final class MemoryLog implements LogView {
       entries.subList(keep, entries.size()).clear();
     }
     entries.addAll(more);
+    damaged.tailSet(from).clear();
+    lostTerm = more.getLast().term() > lostTerm ? 0 : lostTerm;
+  }
+
+  /** Loses the entries after this index, which are all of its term, without a trace of their number. */
+  void loseAfter(long index) {
+    entries.subList((int) (index - baseIndex), entries.size()).clear();
+    damaged.tailSet(index + 1).clear();
+    lostTerm = Math.max(lostTerm, term(index));
+  }
+
+  @Override
+  public long lostTerm() {
+    return lostTerm;
   }
 
   void cutTo(long index) {
@@ -43,12 +66,15 @@ final class MemoryLog implements LogView {
     entries = new ArrayList<>(entries.subList((int) (index - baseIndex), entries.size()));
     baseIndex = index;
     baseTerm = term;
+    damaged.headSet(index + 1).clear();
   }
 
   void reset(SnapshotMeta meta) {
     entries = new ArrayList<>();
     baseIndex = meta.index();
     baseTerm = meta.term();
+    damaged.clear();
+    lostTerm = baseTerm > lostTerm ? 0 : lostTerm;
   }
 
   @Override
@@ -87,6 +113,12 @@ final class MemoryLog implements LogView {
     List<Entry> result = new ArrayList<>();
     long bytes = 0;
     for (long i = from; i < to; i++) {
+      if (damaged.contains(i)) {
+        if (result.isEmpty()) {
+          throw new DamagedException(new IOException("entry " + i + " is damaged"));
+        }
+        break;
+      }
       Entry entry = get(i);
       bytes += entry.sizeBytes();
       if (bytes > maxBytes && !result.isEmpty()) {

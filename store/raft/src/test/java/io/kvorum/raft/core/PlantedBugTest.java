@@ -117,11 +117,63 @@ class PlantedBugTest {
     assertThat(diverges("figure-8.txt", Rules.RAFT)).isFalse();
   }
 
-  /** What the simulator reports within so many seeds. */
+  @Test
+  void aRepairWithAnEntryOfAnotherTermIsCaught() {
+    Rules trustsTheIndex =
+        new Rules() {
+          @Override
+          boolean isSameEntry(long term, long otherTerm) {
+            return true;
+          }
+        };
+    assertThat(violation(trustsTheIndex, 200, true)).containsAnyOf("state machine safety", "log matching");
+  }
+
+  @Test
+  void aRepairThatDropsAcknowledgedEntriesIsCaught() {
+    Rules dropsLaterEntries =
+        new Rules() {
+          @Override
+          boolean repairKeepsLaterEntries() {
+            return false;
+          }
+        };
+    assertThat(violation(dropsLaterEntries, 200, true)).containsAnyOf("leader completeness", "no longer has it");
+  }
+
+  @Test
+  void aVoteThatForgetsTheLostEndOfTheLogIsCaught() {
+    Rules forgets =
+        new Rules() {
+          @Override
+          boolean coversLostEntries(long lastTerm, long lostTerm) {
+            return true;
+          }
+        };
+    assertThat(violation(forgets, 200, true)).contains("leader completeness");
+  }
+
+  @Test
+  void aRepairThatNeverFinishesIsCaught() {
+    Rules findsNoCopy =
+        new Rules() {
+          @Override
+          boolean isSameEntry(long term, long otherTerm) {
+            return false;
+          }
+        };
+    assertThat(violation(findsNoCopy, 200, true)).contains("liveness");
+  }
+
   private static String violation(Rules rules, int seeds) {
+    return violation(rules, seeds, false);
+  }
+
+  /** What the simulator reports within so many seeds. */
+  private static String violation(Rules rules, int seeds, boolean damages) {
     for (long seed = 1; seed <= seeds; seed++) {
       try {
-        new Simulation(seed, EVENTS_PER_SEED, rules).run();
+        new Simulation(seed, EVENTS_PER_SEED, rules, damages).run();
       } catch (Checker.Violation | IllegalStateException e) {
         return e.getMessage();
       }

@@ -251,10 +251,11 @@ final class ScriptCluster {
           case HEARTBEAT, HEARTBEAT_RESPONSE -> " commit=" + m.commit() + (m.context() == 0 ? "" : " round=" + m.context());
           case PRE_VOTE, VOTE -> " last=" + m.index() + "/" + m.logTerm() + (m.context() == 1 ? " transfer" : "");
           case PRE_VOTE_RESPONSE, VOTE_RESPONSE -> m.reject() ? " no" : " yes";
-          case SNAPSHOT -> " " + m.snapshot().index() + "/" + m.snapshot().term() + " " + show(m.snapshot().membership());
+          case SNAPSHOT, REPAIR_SNAPSHOT -> " " + m.snapshot().index() + "/" + m.snapshot().term() + " " + show(m.snapshot().membership());
           case PROPOSE, TIMEOUT_NOW -> "";
           case READ_INDEX -> " context=" + m.context();
           case READ_INDEX_RESPONSE -> " context=" + m.context() + (m.reject() ? " lost" : " index=" + m.index());
+          case REPAIR_REQUEST, REPAIR_RESPONSE -> " index=" + m.index();
           case TRANSFER_LEADER -> " to=" + m.context();
         };
     return m.entries().isEmpty() ? text : text + " " + m.entries().stream().map(ScriptCluster::show).toList();

@@ -49,6 +49,8 @@ final class Simulation {
   private final List<SimMember> members = new ArrayList<>();
   private final SimNetwork network;
   private final SimChurn churn;
+  private final boolean damages;
+  final SimDamage damage;
   private final Membership initial;
   private final long maxEvents;
   private final Weather weather;
@@ -63,7 +65,14 @@ final class Simulation {
   long healTicks;
 
   Simulation(long seed, long maxEvents, Rules rules) {
+    this(seed, maxEvents, rules, false);
+  }
+
+  /** With {@code damages}, disks also lose stored entries; see {@link SimDamage}. */
+  Simulation(long seed, long maxEvents, Rules rules, boolean damages) {
     this.random = new SplittableRandom(seed);
+    this.damages = damages;
+    this.damage = new SimDamage(this, random, members);
     this.maxEvents = maxEvents;
     this.rules = rules;
     this.weather = Weather.values()[random.nextInt(Weather.values().length)];
@@ -219,6 +228,7 @@ final class Simulation {
 
   private void step(SimMember to, Message m) {
     to.core.step(m);
+    damage.delivered(m, to);
     if (m.type() == Message.Type.SNAPSHOT) {
       if (to.core.parts.log.isInstalling()) {
         network.installing(m.to(), m.from());
@@ -287,6 +297,9 @@ final class Simulation {
       churn.change(target());
       return;
     }
+    if (damages && random.nextInt(3) == 0) {
+      damage.strike(weather == Weather.STORM);
+    }
     SimMember member = members.get(random.nextInt(members.size()));
     switch (random.nextInt(12)) {
       case 0 -> crash(member);
@@ -317,7 +330,7 @@ final class Simulation {
     }
   }
 
-  private void restart(SimMember member) {
+  void restart(SimMember member) {
     member.pausedUntil = 0;
     member.restart();
     long incarnation = member.incarnation;
@@ -356,9 +369,14 @@ final class Simulation {
     long begin = now;
     long limit = now + HEAL_TICKS * TICK;
     long proposed = now;
+    long restored = now;
     while (!converged()) {
       Checker.require(now < limit, "liveness: not converged " + HEAL_TICKS + " ticks after all faults healed: " + picture());
       next();
+      if (damages && now - restored > 10 * TICK) {
+        restored = now;
+        damage.restoreLastCopies();
+      }
       SimMember leader = leader();
       if (leader != null && now - proposed > 5 * TICK) {
         proposed = now;
@@ -373,6 +391,7 @@ final class Simulation {
     for (SimMember m : members) {
       text.append("\n  ").append(m.id).append(m.retired ? " retired" : m.isUp() ? " " + m.core.status() : " down");
       text.append(m.isUp() ? " log " + m.view.firstIndex() + ".." + m.view.lastIndex() + " checkpoint " + m.checkpoint.index() : "");
+      text.append(m.isUp() ? " " + m.core.repairStatus() + " damaged " + m.view.damaged : "");
     }
     return text.toString();
   }

@@ -18,8 +18,21 @@ class SimulatorTest {
 
   @Test
   void nothingThatMustHoldIsEverBroken() {
+    simulate(false, EVENTS);
+  }
+
+  @Test
+  void damagedLogsAreRepairedAndBreakNothing() {
+    long[] repairs = simulate(true, EVENTS / 2);
+    if (Long.getLong("raft.sim.seed") == null) {
+      assertThat(repairs).as("responses with entries, snapshots for repairs, lost log ends").doesNotContain(0);
+    }
+  }
+
+  private static long[] simulate(boolean damages, long defaultEvents) {
+    long[] repairs = new long[3];
     Long only = Long.getLong("raft.sim.seed");
-    long wanted = only == null ? Long.getLong("raft.sim.events", EVENTS) : 1;
+    long wanted = only == null ? Long.getLong("raft.sim.events", defaultEvents) : 1;
     long seed = only == null ? Long.getLong("raft.sim.first", 1) : only;
     long events = 0;
     long reads = 0;
@@ -27,7 +40,7 @@ class SimulatorTest {
     long[] coverage = new long[4];
     long begin = System.nanoTime();
     for (; events < wanted; seed++) {
-      Simulation simulation = new Simulation(seed, EVENTS_PER_SEED, Rules.RAFT);
+      Simulation simulation = new Simulation(seed, EVENTS_PER_SEED, Rules.RAFT, damages);
       try {
         simulation.run();
       } catch (RuntimeException | AssertionError e) {
@@ -37,12 +50,15 @@ class SimulatorTest {
       reads += simulation.reads();
       long[] run = simulation.checker.coverage();
       Arrays.setAll(coverage, i -> coverage[i] + run[i]);
+      long[] repaired = simulation.damage.coverage();
+      Arrays.setAll(repairs, i -> repairs[i] + repaired[i]);
       longestHeal = Math.max(longestHeal, simulation.healTicks);
     }
     long millis = (System.nanoTime() - begin) / 1_000_000;
     String passed = coverage[0] + " leaders, " + coverage[1] + " commits, " + coverage[2] + " membership changes, " + coverage[3] + " snapshots";
     String report = events + " events, " + passed + ", " + reads + " reads in " + millis + " ms, longest recovery " + longestHeal + " ticks";
-    LOG.log(System.Logger.Level.INFO, report);
+    LOG.log(System.Logger.Level.INFO, report + ", repairs " + Arrays.toString(repairs));
     assertThat(reads).as(report).isPositive();
+    return repairs;
   }
 }

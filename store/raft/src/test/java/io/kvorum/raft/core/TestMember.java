@@ -18,7 +18,7 @@ import java.util.function.IntUnaryOperator;
  */
 class TestMember {
   /** What one Ready wants on the disk, and what waits for it. */
-  record Write(SnapshotMeta install, HardState hardState, List<Entry> append, List<Message> promises) {
+  record Write(SnapshotMeta install, boolean keepsLog, HardState hardState, List<Entry> append, List<Message> promises) {
     boolean isEmpty() {
       return install == null && hardState == null && append.isEmpty();
     }
@@ -94,13 +94,15 @@ class TestMember {
     ready.send().forEach(network);
     if (ready.install() != null) {
       toApply.clear();
-      view.reset(ready.install());
+      if (!core.installKeepsLog()) {
+        view.reset(ready.install());
+      }
       applied = ready.install().index();
       appliedTerm = ready.install().term();
       onInstall(ready.install());
     }
     view.append(ready.append());
-    writes.add(new Write(ready.install(), ready.hardState(), ready.append(), ready.sendAfterPersist()));
+    writes.add(new Write(ready.install(), core.installKeepsLog(), ready.hardState(), ready.append(), ready.sendAfterPersist()));
     while (!writes.isEmpty() && writes.peek().isEmpty()) {
       writes.remove().promises().forEach(network);
     }
@@ -115,7 +117,9 @@ class TestMember {
       return false;
     }
     if (write.install() != null) {
-      durable.reset(write.install());
+      if (!write.keepsLog()) {
+        durable.reset(write.install());
+      }
       checkpoint = write.install();
       core.installed(write.install());
     }

@@ -1,0 +1,134 @@
+package io.kvorum.server.maintenance;
+
+import static io.kvorum.server.maintenance.RepairLog.Part.WAL;
+
+import io.kvorum.raft.RepairStatus;
+import io.kvorum.raft.log.LogCorruptException;
+import io.kvorum.raft.log.LogScrubber;
+import io.kvorum.raft.log.SegmentedLog;
+import java.util.Optional;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * Scrubs the WAL of a running member, and reports its damage. Raft itself does the repair.
+ *
+ * <p>A pass reads at most 8 MiB a second. The pause after it grows with the size of the WAL, so
+ * that scrubbing averages at most 64 KiB a second.
+ */
+public final class WalRepairMonitor {
+  private static final long CHECK_MILLIS = 250;
+  private static final long STEP_BYTES = 1 << 20;
+  private static final long STEP_PAUSE_MILLIS = 125;
+  private static final long PASS_PAUSE_MILLIS_MIN = 5_000;
+  private static final long AVERAGE_BYTES_PER_MILLI = 64;
+
+  /** A repair that has not advanced for this many checks counts as waiting. */
+  private static final int WAITING_CHECKS = 8;
+
+  private final SegmentedLog log;
+  private final LogScrubber scrubber;
+  private final RepairLog repairs;
+  private final String copyName;
+
+  // After the constructor, only the timer's thread uses these fields.
+  private Optional<LogCorruptException> reported = Optional.empty();
+  private RepairStatus previous = RepairStatus.NONE;
+  private int unchangedChecks;
+  private long reportedBytes;
+  private int reportedCopyRepairs;
+
+  /**
+   * Reports the damage with which the log was opened.
+   *
+   * @param copyName the name of the file with the second copy of the log's state
+   */
+  public WalRepairMonitor(SegmentedLog log, String copyName, RepairLog repairs) {
+    this.log = log;
+    this.scrubber = log.newScrubber();
+    this.repairs = repairs;
+    this.copyName = copyName;
+    reportDamage(RepairStatus.NONE);
+  }
+
+  /**
+   * Runs until the threads are shut down.
+   *
+   * @param scrubbing may wait for the disk
+   */
+  public void start(
+      Supplier<RepairStatus> status,
+      ScheduledExecutorService timer,
+      ScheduledExecutorService scrubbing) {
+    var _ =
+        timer.scheduleWithFixedDelay(
+            () -> check(status.get()), CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+    scrubAfter(PASS_PAUSE_MILLIS_MIN, scrubbing, 0);
+  }
+
+  private void scrubAfter(long millis, ScheduledExecutorService thread, long passBytes) {
+    try {
+      var _ = thread.schedule(() -> scrub(thread, passBytes), millis, TimeUnit.MILLISECONDS);
+    } catch (RejectedExecutionException stopping) {
+      // The member is shutting down.
+    }
+  }
+
+  private void scrub(ScheduledExecutorService thread, long passBytes) {
+    long bytes = scrubber.step(STEP_BYTES);
+    if (bytes < 0) {
+      scrubAfter(Math.max(PASS_PAUSE_MILLIS_MIN, passBytes / AVERAGE_BYTES_PER_MILLI), thread, 0);
+    } else {
+      scrubAfter(STEP_PAUSE_MILLIS, thread, passBytes + bytes);
+    }
+  }
+
+  private void check(RepairStatus status) {
+    reportDamage(status);
+    unchangedChecks = status.equals(previous) ? unchangedChecks + 1 : 0;
+    previous = status;
+    if (reported.isPresent() && unchangedChecks >= WAITING_CHECKS) {
+      reasonToWait(status).ifPresent(why -> repairs.waiting(WAL, name(reported.get()), why));
+    }
+    for (; reportedCopyRepairs < log.copyRepairs(); reportedCopyRepairs++) {
+      repairs.repaired(WAL, copyName, "rewritten from the WAL", 0);
+    }
+  }
+
+  private void reportDamage(RepairStatus status) {
+    Optional<LogCorruptException> damage = log.damage();
+    if (damage.equals(reported)) {
+      return;
+    }
+    if (reported.isPresent()) {
+      String how = "dropped the damaged files after a checkpoint covered them";
+      repairs.repaired(WAL, name(reported.get()), how, status.fetchedBytes() - reportedBytes);
+      reportedBytes = status.fetchedBytes();
+    }
+    damage.ifPresent(found -> repairs.found(WAL, name(found), found.getMessage()));
+    reported = damage;
+  }
+
+  private static Optional<String> reasonToWait(RepairStatus status) {
+    if (status.missingIndex() != 0) {
+      return Optional.of(
+          "no peer has supplied entry "
+              + status.missingIndex()
+              + ", so this member cannot apply it or lead. Start the other members, and upgrade"
+              + " those that are older than 0.5.0");
+    }
+    if (status.lostTerm() != 0) {
+      return Optional.of(
+          "this member may have lost acknowledged entries of term "
+              + status.lostTerm()
+              + ", so it does not vote until the other members have elected a leader. Start them");
+    }
+    return Optional.empty();
+  }
+
+  private static String name(LogCorruptException damage) {
+    return damage.file().getFileName().toString();
+  }
+}

@@ -1,0 +1,191 @@
+package io.kvorum.raft.core;
+
+import io.kvorum.raft.Entry;
+import io.kvorum.raft.LogView;
+import io.kvorum.raft.Membership;
+import io.kvorum.raft.Message;
+import io.kvorum.raft.Role;
+import io.kvorum.raft.SnapshotMeta;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Fetches entries that this member's disk cannot read back. The log still knows the term of each
+ * such entry, so the member votes, matches and acknowledges as if nothing had happened. An index
+ * and a term identify one entry, so any peer may supply it, with or without a leader.
+ *
+ * <ol>
+ *   <li>The member asks all peers for the lowest entry that it misses, and repeats that every
+ *       {@value #RETRY_TICKS} ticks. It does not campaign meanwhile, because the entry may change
+ *       the membership. A leader steps down if no peer helps within two election timeouts.
+ *   <li>A peer responds with that entry and its successors, as far as it can read them. The member
+ *       keeps those whose terms match its own log in memory. A checkpoint makes them durable.
+ *   <li>If no peer has the entry, but the checkpoint of one covers it, the member asks that peer
+ *       for a snapshot. It keeps its later entries, because it may have acknowledged them.
+ * </ol>
+ *
+ * <p>Releases before 0.5.0 drop these messages.
+ */
+final class EntryRepair {
+  static final int RETRY_TICKS = 5;
+
+  private final Parts parts;
+
+  /** The missing entry that the peers were asked for, or 0. */
+  private long asked;
+
+  private long waitedTicks;
+
+  /** The peer whose checkpoint covers that entry, or 0. */
+  private long snapshotSource;
+
+  private long sourceRespondedAtTick;
+
+  /** The last sender of any message. The entry that added it to the cluster may be missing. */
+  private long lastSender;
+
+  EntryRepair(Parts parts) {
+    this.parts = parts;
+  }
+
+  void heard(long sender) {
+    lastSender = sender;
+  }
+
+  /** Asks for a newly missing entry, unless too many fetched ones still wait to be applied. */
+  void flush() {
+    long missing = parts.log.missing();
+    if (missing == asked || (missing != 0 && !parts.log.hasRoomForFetched())) {
+      return;
+    }
+    asked = missing;
+    waitedTicks = 0;
+    snapshotSource = 0;
+    if (missing != 0) {
+      ask(missing);
+    }
+  }
+
+  void tick() {
+    if (asked == 0 || asked != parts.log.missing()) {
+      return;
+    }
+    int patienceTicks = 2 * parts.config.electionTicks();
+    if (++waitedTicks >= patienceTicks && parts.roles.isLeader()) {
+      parts.roles.becomeFollower(parts.roles.term(), 0);
+    }
+    if (waitedTicks - sourceRespondedAtTick > patienceTicks) {
+      snapshotSource = 0;
+    }
+    // A read error may be transient.
+    if (waitedTicks % RETRY_TICKS == 0 && !resume()) {
+      ask(asked);
+    }
+  }
+
+  /** Asks all peers for the entries from this index on. */
+  void ask(long index) {
+    Membership membership = parts.memberships.current();
+    Set<Long> peers = new TreeSet<>(membership.voters());
+    peers.addAll(membership.learners());
+    peers.addAll(List.of(parts.roles.leader(), lastSender, snapshotSource));
+    for (long peer : peers) {
+      if (peer != 0 && peer != parts.id) {
+        boolean snapshot = peer == snapshotSource && index == asked;
+        parts.outbox.send(parts.outbox.repairRequest(peer, index, parts.log.term(index), snapshot));
+      }
+    }
+  }
+
+  void onRequest(Message m) {
+    RaftLog log = parts.log;
+    if (log.isInstalling()) {
+      return;
+    }
+    boolean held = m.index() >= log.firstIndex() && m.index() <= log.lastIndex();
+    List<Entry> entries =
+        held && parts.rules.isSameEntry(log.term(m.index()), m.logTerm())
+            ? read(m.index(), parts.config.maxMessageBytes())
+            : List.of();
+    SnapshotMeta snapshot = parts.snapshots.get();
+    parts.outbox.send(
+        parts.outbox.repairResponse(
+            m.from(), m.index(), entries, log.commit(), log.term(log.commit()), snapshot.index()));
+    if (entries.isEmpty() && m.context() == 1 && snapshot.index() >= m.index()) {
+      parts.outbox.send(parts.outbox.repairSnapshot(m.from(), snapshot));
+    }
+  }
+
+  private List<Entry> read(long from, long maxBytes) {
+    try {
+      return parts.log.entries(from, parts.log.lastIndex() + 1, maxBytes);
+    } catch (LogView.DamagedException damaged) {
+      return List.of();
+    }
+  }
+
+  void onResponse(Message m) {
+    RaftLog log = parts.log;
+    if (log.isInstalling() || (log.missing() == 0 && !parts.roles.isLeader())) {
+      return;
+    }
+    if (!parts.roles.isLeader() && log.matches(m.commit(), m.logTerm())) {
+      log.commitTo(m.commit());
+    }
+    List<Entry> own = m.entries().stream().takeWhile(this::isOwn).toList();
+    if (!own.isEmpty()) {
+      log.fetched(own);
+      resume();
+      parts.replication.entriesFetched();
+    } else if (m.index() == asked && m.rejectHint() >= asked && isPreferredSource(m.from())) {
+      snapshotSource = m.from();
+      sourceRespondedAtTick = waitedTicks;
+    }
+  }
+
+  private boolean isOwn(Entry entry) {
+    return entry.index() >= parts.log.firstIndex()
+        && entry.index() <= parts.log.lastIndex()
+        && parts.rules.isSameEntry(parts.log.term(entry.index()), entry.term());
+  }
+
+  /** The leader comes first, because it may be sending a snapshot anyway. */
+  private boolean isPreferredSource(long peer) {
+    return snapshotSource == 0 || snapshotSource == peer || peer == parts.roles.leader();
+  }
+
+  /** Goes on if the missing entry can be read now, and returns whether it can. */
+  private boolean resume() {
+    long missing = parts.log.missing();
+    if (missing == 0 || read(missing, 1).isEmpty()) {
+      return false;
+    }
+    parts.log.found();
+    parts.memberships.scan();
+    return true;
+  }
+
+  /** Returns whether the snapshot is to be installed. */
+  boolean onSnapshot(Message m) {
+    RaftLog log = parts.log;
+    SnapshotMeta meta = m.snapshot();
+    boolean keepsLog = log.matches(meta.index(), meta.term());
+    if (log.isInstalling()
+        || log.missing() == 0
+        || meta.index() < log.missing()
+        || (keepsLog && meta.index() > log.persisted())) {
+      return false;
+    }
+    if (parts.roles.role() != Role.FOLLOWER || meta.term() > parts.roles.term()) {
+      parts.roles.becomeFollower(Math.max(meta.term(), parts.roles.term()), 0);
+    }
+    if (keepsLog && parts.rules.repairKeepsLaterEntries()) {
+      log.installBelow(meta);
+    } else {
+      log.install(meta);
+    }
+    parts.memberships.installed(meta.membership());
+    return true;
+  }
+}

@@ -1,0 +1,54 @@
+package io.kvorum.raft.log;
+
+import io.kvorum.raft.log.DiskIndex.Segment;
+import java.io.IOException;
+import java.util.Optional;
+
+/**
+ * Verifies the durable records of an open log in steps. What it finds shows in {@link
+ * SegmentedLog#damage}. One thread at a time may use it.
+ */
+public final class LogScrubber {
+  private final SegmentedLog log;
+  private final Disk disk;
+  private long sequence;
+  private long offset;
+
+  LogScrubber(SegmentedLog log, Disk disk) {
+    this.log = log;
+    this.disk = disk;
+  }
+
+  /**
+   * Verifies about this many bytes of one file, and returns how many it has verified. It returns -1
+   * at the end of a pass, and the next step begins another one.
+   */
+  public long step(long maxBytes) {
+    Optional<SegmentedLog.Extent> next = log.extentFrom(sequence);
+    if (next.isEmpty()) {
+      sequence = 0;
+      log.verifyCopy();
+      return -1;
+    }
+    Segment segment = next.get().segment();
+    long from =
+        segment.sequence() == sequence
+            ? Math.max(offset, SegmentHeader.BYTES)
+            : SegmentHeader.BYTES;
+    long end = next.get().end();
+    long at = from;
+    try (SegmentReader reader = SegmentReader.open(disk, segment.path())) {
+      for (; at < Math.min(end, from + maxBytes); at = reader.next()) {
+        if (!reader.header().equals(segment.header()) || !reader.read(at)) {
+          throw new LogCorruptException(segment.path(), at, "a record can no longer be read");
+        }
+      }
+    } catch (IOException failure) {
+      log.damaged(LogCorruptException.of(segment.path(), failure));
+      end = 0;
+    }
+    sequence = at < end ? segment.sequence() : segment.sequence() + 1;
+    offset = at < end ? at : 0;
+    return at - from;
+  }
+}

@@ -1,0 +1,204 @@
+package io.kvorum.raft.log;
+
+import io.kvorum.raft.HardState;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.zip.CRC32C;
+
+/**
+ * A second copy of what no peer can tell a member: its term, its vote, and the term of each entry
+ * that it has acknowledged. The WAL is written first and this file second, before any response is
+ * sent. One thread at a time may use it.
+ *
+ * <ul>
+ *   <li>The <em>state</em> is fsynced. It changes with a term, a vote, a truncation or a WAL file.
+ *   <li>The <em>mark</em> says how far the WAL is durable. It is written after each fsync of the
+ *       WAL, but is not fsynced itself. It names the boot of the machine, because it is known to be
+ *       current only if the page cache has survived.
+ * </ul>
+ *
+ * <p>Both are overwritten in place. An older state must never stand in for a damaged one, because
+ * it could lack a vote. A torn state is harmless, because the WAL is intact then.
+ */
+final class StateCopy implements Closeable {
+  private static final long MAGIC = 0x4b564f52554d5331L; // "KVORUMS1"
+  private static final int MARK_BYTES = 40;
+  private static final int STATE_AT = 4096;
+  private static final int STATE_FIXED_BYTES = 80;
+
+  /** This leaves room for 250 terms, so that a full disk does not keep a member from voting. */
+  private static final int FILE_BYTES_MIN = 8192;
+
+  private static final int FILE_BYTES_MAX = 64 << 20;
+
+  /** Stands for the boot id in the mark of a log that was closed. That mark is fsynced. */
+  private static final long CLOSED = -1;
+
+  /**
+   * @param lostTerm see {@link io.kvorum.raft.LogView#lostTerm}
+   * @param sequence the number of the current WAL file
+   * @param tag the tag of that file's records
+   * @param terms the base of the log, and then the first entry of each later term
+   */
+  record State(
+      long term,
+      long vote,
+      long lostTerm,
+      long sequence,
+      int tag,
+      int fileBytes,
+      List<SegmentedLog.Position> terms) {}
+
+  /** The current WAL file is durable up to {@code offset}, where the log has these indexes. */
+  record Mark(long offset, long lastIndex, long commit) {}
+
+  /** {@code current} says that nothing beyond the mark was acknowledged. */
+  record Content(State state, Mark mark, boolean current) {
+    HardState hardState() {
+      return new HardState(state.term, state.vote, mark.commit);
+    }
+  }
+
+  private final Disk disk;
+  private final Path path;
+  private final long bootId;
+  private final ByteBuffer markBytes = ByteBuffer.allocateDirect(MARK_BYTES);
+  private final CRC32C sum = new CRC32C();
+  private DiskFile file;
+  private State written;
+  private int writtenCrc;
+
+  StateCopy(Disk disk, StateCopyOptions options) {
+    this.disk = disk;
+    this.path = options.file().toAbsolutePath();
+    this.bootId = options.bootId();
+  }
+
+  Path path() {
+    return path;
+  }
+
+  boolean exists() throws IOException {
+    return disk.list(path.getParent()).contains(path.getFileName().toString());
+  }
+
+  /** Whether {@link #write} has succeeded, so that the file must be kept up to date. */
+  boolean isOpen() {
+    return file != null;
+  }
+
+  /** Returns nothing if the file is missing, damaged or unreadable. */
+  Optional<Content> read() {
+    ByteBuffer in;
+    try (DiskFile opened = disk.open(path, false)) {
+      in = ByteBuffer.allocate(Math.clamp(opened.size(), FILE_BYTES_MIN, FILE_BYTES_MAX));
+      opened.read(in, 0);
+    } catch (IOException unreadable) {
+      return Optional.empty();
+    }
+    int crc = in.position(STATE_AT).getInt();
+    int count = in.getInt();
+    long end = STATE_AT + STATE_FIXED_BYTES + 16L * count;
+    if (count < 1 || end > in.limit() || crc != crc(in, STATE_AT + 4, (int) end)) {
+      return Optional.empty();
+    }
+    if (in.getLong() != MAGIC) {
+      return Optional.empty();
+    }
+    State state = getState(in, count);
+    Mark atState = getMark(in);
+    Mark mark = getMark(in.position(0));
+    long boot = in.getLong();
+    boolean intact = in.getInt() == crc && in.getInt() == crc(in, 0, MARK_BYTES - 4);
+    boolean current = intact && (boot == CLOSED || (boot == bootId && boot != 0));
+    return Optional.of(new Content(state, intact ? mark : atState, current));
+  }
+
+  private static State getState(ByteBuffer in, int count) {
+    List<SegmentedLog.Position> terms = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      terms.add(new SegmentedLog.Position(in.getLong(), in.getLong()));
+    }
+    return new State(
+        in.getLong(), in.getLong(), in.getLong(), in.getLong(), in.getInt(), in.getInt(), terms);
+  }
+
+  private static Mark getMark(ByteBuffer in) {
+    return new Mark(in.getLong(), in.getLong(), in.getLong());
+  }
+
+  /** Writes the mark. If the state has changed, this also writes and fsyncs it. */
+  void write(State state, Mark mark) throws IOException {
+    if (state.equals(written)) {
+      file.write(encode(mark, bootId), 0);
+      return;
+    }
+    int end = STATE_AT + STATE_FIXED_BYTES + 16 * state.terms.size();
+    ByteBuffer out = ByteBuffer.allocate(Math.max(end, FILE_BYTES_MIN));
+    out.position(STATE_AT + 4).putInt(state.terms.size()).putLong(MAGIC);
+    state.terms.forEach(start -> out.putLong(start.term()).putLong(start.index()));
+    out.putLong(state.term).putLong(state.vote).putLong(state.lostTerm).putLong(state.sequence);
+    out.putInt(state.tag).putInt(state.fileBytes);
+    out.putLong(mark.offset).putLong(mark.lastIndex).putLong(mark.commit);
+    writtenCrc = crc(out, STATE_AT + 4, end);
+    out.putInt(STATE_AT, writtenCrc).position(0).put(encode(mark, bootId)).position(0);
+    boolean opens = file == null;
+    if (opens) {
+      file = exists() ? disk.open(path, true) : disk.create(path);
+    }
+    file.write(out, 0);
+    file.force();
+    if (opens) {
+      disk.syncDirectory(path.getParent());
+    }
+    written = state;
+  }
+
+  /** Writes the last mark, which stays current whatever happens to the machine. */
+  void writeClosed(Mark mark) throws IOException {
+    file.write(encode(mark, CLOSED), 0);
+    file.force();
+  }
+
+  /** Whether the file still has what was last written. */
+  boolean isIntact(Mark mark) {
+    return read()
+        .filter(found -> found.state.equals(written) && found.mark.equals(mark))
+        .isPresent();
+  }
+
+  /** Deletes a file that cannot be kept up to date. */
+  void delete() throws IOException {
+    close();
+    disk.delete(path);
+    disk.syncDirectory(path.getParent());
+  }
+
+  private ByteBuffer encode(Mark mark, long boot) {
+    markBytes.clear().putLong(mark.offset).putLong(mark.lastIndex).putLong(mark.commit);
+    markBytes.putLong(boot).putInt(writtenCrc);
+    return markBytes.putInt(crc(markBytes, 0, MARK_BYTES - 4)).flip();
+  }
+
+  private int crc(ByteBuffer bytes, int from, int to) {
+    sum.reset();
+    sum.update(bytes.slice(from, to - from));
+    return (int) sum.getValue();
+  }
+
+  /** The next {@link #write} opens the file again. */
+  @Override
+  public void close() throws IOException {
+    DiskFile opened = file;
+    file = null;
+    written = null;
+    if (opened != null) {
+      opened.close();
+    }
+  }
+}
