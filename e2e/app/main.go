@@ -5,6 +5,7 @@
 //	app get|put [-at URL] KEY …    one request to the agent of this pod, or to another address
 //	app stale KEY                  a serializable read
 //	app probed PORT PROBE-PORT     answers HTTPS probes as slowly as it is told to, and records them
+//	app ask HOST:PORT              calls it once, and prints the name of the pod that answers
 //	app wait                       does nothing
 package main
 
@@ -16,6 +17,7 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -49,13 +51,15 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	if len(args) == 0 {
-		return errors.New("serve, call, get, put, stale, probed or wait")
+		return errors.New("serve, call, ask, get, put, stale, probed or wait")
 	}
 	switch {
 	case args[0] == "serve" && len(args) == 2:
 		return serve(ctx, args[1])
 	case args[0] == "call" && len(args) == 2:
 		return call(ctx, args[1])
+	case args[0] == "ask" && len(args) == 2:
+		return ask(ctx, args[1])
 	case args[0] == "probed" && len(args) == 3:
 		return probed(ctx, args[1], args[2])
 	case args[0] == "get" || args[0] == "put" || args[0] == "stale":
@@ -97,6 +101,23 @@ func serve(ctx context.Context, port string) error {
 	return server.Serve(listener)
 }
 
+// ask leaves the name to the pod's own DNS resolver.
+func ask(ctx context.Context, address string) error {
+	conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithTransportCredentials(insecure.NewCredentials()))
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	var header metadata.MD
+	if _, err := health.NewHealthClient(conn).Check(ctx, &health.HealthCheckRequest{}, grpc.Header(&header)); err != nil {
+		return err
+	}
+	_, err = fmt.Println(header.Get(podHeader)[0])
+	return err
+}
+
 func store(at string) (*clientv3.Client, error) {
 	if at == "" {
 		at = os.Getenv("KVORUM_ENDPOINTS")
@@ -108,7 +129,7 @@ func store(at string) (*clientv3.Client, error) {
 func request(ctx context.Context, args []string) error {
 	at := ""
 	if len(args) > 2 && args[1] == "-at" {
-		at, args = args[2], append(args[:1], args[3:]...)
+		at, args = args[2], slices.Concat(args[:1], args[3:])
 	}
 	c, err := store(at)
 	if err != nil {

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# base.sh OUT.tar   a base image without any registry: the C library of this machine and nothing else (no shell). For the tests' images:
+# base.sh OUT.tar   a base image without any registry: the C, C++ and zlib libraries of this machine and nothing else (no shell). For the tests' images:
 #   mvnw -Pimage package -Dkvorum.image.base=tar://OUT.tar
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
@@ -13,9 +13,8 @@ echo 'root:x:0:0::/:/none
 kvorum:x:1001:1001::/:/none' >"$r/etc/passwd"
 echo 'hosts: files dns' >"$r/etc/nsswitch.conf"
 cp -L /lib64/ld-linux-x86-64.so.2 "$r/lib64/"
-for l in c dl m pthread resolv rt nss_dns nss_files; do
-	set -- /"$lib"/lib$l.so.*
-	cp -L "$@" "$r/$lib/"
+for l in c dl gcc_s m pthread resolv rt stdc++ z nss_dns nss_files; do
+	cp -L /"$lib"/lib$l.so.? "$r/$lib/"
 done
 # The images set LANG=C.UTF-8, and their usual base has that locale.
 mkdir -p "$r/usr/lib/locale"

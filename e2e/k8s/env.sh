@@ -11,6 +11,7 @@ PORT=${K8S_PORT:-6443}
 ETCD_PORT=${K8S_ETCD_PORT:-12381}
 ETCD=${K8S_ETCD:-}                      # URL of an etcd-compatible store to use instead of our own etcd
 CG=${K8S_CG:-k8se2e}                    # cgroup of all nodes
+DEFAULT_TIMING=${K8S_DEFAULT_TIMING:-}  # not empty: the kubelet's periods and the DNS TTL are kind's, instead of short ones
 PAUSE=localhost/pause:1
 if [ "$NODES" -gt 0 ]; then HOST=$NET.1; else HOST=127.0.0.1; fi
 # The nodes route only IPv4. Without them, Services can be dual-stack.

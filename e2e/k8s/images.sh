@@ -2,10 +2,11 @@
 # images.sh [quick] [native] [resolvers]
 # Packs what `./mvnw -DskipTests package` has built as images/pom.xml describes, on this machine's C library. Except with native, it
 # compiles no Java and writes only to images/target and $BIN/images. It keeps archives that are newer than the distributions.
-#   store.tar, operator.tar   each with two tags: the version of pom.xml, and the next minor version (see next_version.py)
+#   kvorum-store.tar, kvorum-operator.tar   the archives of the README, as Maven has written them
+#   next-store.tar, next-operator.tar       the next minor version (see next_version.py); the operator's is in a repository of the user's choice
 #   etcdctl.tar, app.tar      a client and an application for pods
 # quick    saves CPU time: every JVM uses only the C1 compiler, and the operator has no AOT cache. It writes to $BIN/images/quick.
-# native   adds native.tar. It first compiles the native executable if that is missing or outdated, which needs GraalVM.
+# native   adds kvorum-native.tar. It first compiles the native executable if that is missing or outdated, which needs GraalVM.
 # resolvers   adds resolvers.tar, with busybox and programs that resolve a name with glibc, musl and Go. It needs busybox-static and musl-tools.
 set -euo pipefail
 # shellcheck source=/dev/null
@@ -43,20 +44,19 @@ outdated() { # OUTPUT INPUT...
 }
 
 pack_distributions() {
-	# shellcheck disable=SC2016 # Maven expands it.
-	local start=$SECONDS tag='${project.version}'
+	local start=$SECONDS
 	IMAGE_ENV=$image_env "$HERE/base.sh" "$temporary/base.tar"
-	JAVA_TOOL_OPTIONS=$java_options "$root/mvnw" -B --no-transfer-progress -f "$root/images/pom.xml" package -Dmaven.test.skip "${options[@]}" \
-		-Dkvorum.image.{base,native.base}="tar://$temporary/base.tar" -Dkvorum.image.store="localhost/kvorum:$tag" \
-		-Dkvorum.image.operator="localhost/kvorum-operator:$tag" -Dkvorum.image.native="localhost/kvorum-native:$tag" \
+	JAVA_TOOL_OPTIONS=$java_options "$root/mvnw" -B --no-transfer-progress -Pimage -DskipTests package -pl images "${options[@]}" \
+		-Dkvorum.image.{base,native.base}="tar://$temporary/base.tar" \
 		-Djib.useOnlyProjectCache -Djib.disableUpdateChecks >"$out/maven.log" 2>&1 || {
 		tail -n 30 "$out/maven.log" >&2
 		exit 1
 	}
-	"$HERE/next_version.py" "$target/kvorum-operator.tar" "$out/operator.tar"
-	"$HERE/next_version.py" "$target/kvorum-store.tar" "$out/store.tar" --stamp "$target/store"
-	rm "$target"/kvorum-{operator,store}.tar
-	[ -z "$native" ] || mv "$target/kvorum-native.tar" "$out/native.tar"
+	"$HERE/next_version.py" "$target/kvorum-operator.tar" "$out/next-operator.tar" --repository localhost/kvorum-operator
+	"$HERE/next_version.py" "$target/kvorum-store.tar" "$out/next-store.tar" --stamp "$target/store"
+	# They must not stay where the README loads them from, because they have the tests' base image.
+	mv "$target"/kvorum-{operator,store}.tar "$out/"
+	[ -z "$native" ] || mv "$target/kvorum-native.tar" "$out/"
 	echo "images of the built distributions: $((SECONDS - start)) s"
 }
 
@@ -92,7 +92,7 @@ if [ -n "$native" ]; then
 	fi
 	inputs+=("$executable")
 fi
-if outdated "$out/${native:-store}.tar" "${inputs[@]}" "$root/images/pom.xml" "$HERE"/{images.sh,base.sh,next_version.py}; then
+if outdated "$out/kvorum-${native:-store}.tar" "${inputs[@]}" "$root"/images/{pom.xml,tools} "$HERE"/{images.sh,base.sh,next_version.py}; then
 	pack_distributions
 fi
 if outdated "$out/etcdctl.tar" "$BIN/etcdctl"; then

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Copies an OCI archive of one image, and adds that image under the tag of the next minor version.
+"""Copies an OCI archive of one image, with the tag of the next minor version, for containerd only.
 
-With --stamp, the added image has one more layer, in which the store's version.txt names that
+With --stamp, the copy has one more layer, in which the store's version.txt names that
 version and the next feature level. A build with those two values differs in nothing else.
 """
 
@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 STAMP = "io/kvorum/server/version.txt"
-NAME = "org.opencontainers.image.ref.name"
+NAME = "io.containerd.image.name"
 
 Json = dict[str, Any]
 Files = dict[str, bytes]
@@ -83,6 +83,7 @@ def main() -> None:
     parser.add_argument("source", type=Path)
     parser.add_argument("target", type=Path)
     parser.add_argument("--stamp", type=Path, metavar="ROOT", help="the image's staged files")
+    parser.add_argument("--repository", help="the copy's repository, with its registry")
     args = parser.parse_args()
 
     with tarfile.open(args.source) as tar:
@@ -94,7 +95,8 @@ def main() -> None:
     version = f"{major}.{int(minor) + 1}.0"
     if args.stamp:
         image = with_layer(files, image, stamp_layer(args.stamp, version))
-    index["manifests"].append(image | {"annotations": {NAME: f"{repository}:{version}"}})
+    index["manifests"] = [image | {"annotations": {NAME: f"{args.repository or repository}:{version}"}}]
+    del files["manifest.json"]
     files["index.json"] = json.dumps(index).encode()
     partial = args.target.with_suffix(".partial")
     partial.write_bytes(archive(files))

@@ -88,11 +88,13 @@ fi
 p=$RUN/pki
 endpoints=() # pods find the API server by them; without nodes there are none, and Kubernetes refuses loopback there
 [ "$NODES" -gt 0 ] || endpoints=(--endpoint-reconciler-type none)
+# OpenShift enables these in addition to the default ones.
+admission=NodeRestriction,OwnerReferencesPermissionEnforcement,PodNodeSelector,PodTolerationRestriction
 start apiserver kube-apiserver --etcd-servers "$ETCD" --bind-address "$HOST" --advertise-address "$HOST" --secure-port "$PORT" \
   --client-ca-file $p/ca.crt --tls-cert-file $p/apiserver.crt --tls-private-key-file $p/apiserver.key \
   --service-account-issuer https://kubernetes.default.svc.cluster.local \
   --service-account-key-file $p/sa.pub --service-account-signing-key-file $p/sa.key \
-  --service-cluster-ip-range "$SERVICE_RANGES" --authorization-mode Node,RBAC --enable-admission-plugins NodeRestriction \
+  --service-cluster-ip-range "$SERVICE_RANGES" --authorization-mode Node,RBAC --enable-admission-plugins $admission \
   --allow-privileged --kubelet-certificate-authority $p/ca.crt --kubelet-preferred-address-types InternalIP \
   --kubelet-client-certificate $p/admin.crt --kubelet-client-key $p/admin.key ${endpoints[@]+"${endpoints[@]}"} ${K8S_APISERVER_ARGS:-}
 until_ok apiserver 180 kubectl get --raw /readyz
@@ -107,6 +109,7 @@ echo "control plane ready after $(since)"
 
 # --- nodes
 if [ "$NODES" -gt 0 ]; then
+  if [ -n "$DEFAULT_TIMING" ]; then ttl=30; else ttl=1; fi
   cat >"$RUN/conf/Corefile" <<C
 .:53 {
   bind $HOST
@@ -116,7 +119,7 @@ if [ "$NODES" -gt 0 ]; then
   kubernetes cluster.local in-addr.arpa {
     kubeconfig $KUBECONFIG
     pods insecure
-    ttl 1
+    ttl $ttl
   }
 }
 C

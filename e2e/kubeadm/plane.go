@@ -28,7 +28,7 @@ const (
 
 func storeImage() string {
 	version, _ := project.Versions()
-	return "localhost/kvorum:" + version
+	return "kvorum/kvorum:" + version
 }
 
 // node is one machine of the control plane, counted from 1.
@@ -78,7 +78,7 @@ func newPlane() (*plane, error) {
 	bin, pki := cmp.Or(os.Getenv("K8S_BIN"), here+"/k8s/bin"), p.file(1, "etc/kubernetes/pki")
 	path := []string{bin, cmp.Or(os.Getenv("PEERS_BIN"), here+"/peers/bin"), filepath.Dir(here) + "/store/server/target/kvorum/bin", os.Getenv("PATH")}
 	p.env = append(os.Environ(), "K8S_RUN="+run, "K8S_NODES=3", "K8S_ETCD="+joined(nodes, node.client), "PATH="+strings.Join(path, ":"),
-		"K8S_IMAGES="+bin+"/etcd.tar "+bin+"/images/store.tar",
+		"K8S_IMAGES="+bin+"/etcd.tar "+bin+"/images/kvorum-store.tar",
 		fmt.Sprintf("K8S_APISERVER_ARGS=--etcd-cafile=%[1]s/etcd/ca.crt --etcd-certfile=%[1]s/apiserver-etcd-client.crt --etcd-keyfile=%[1]s/apiserver-etcd-client.key "+
 			"--etcd-compaction-interval=20s --shutdown-watch-termination-grace-period=2s", pki))
 	return p, nil

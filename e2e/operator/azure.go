@@ -22,10 +22,6 @@ func (w *world) azurite(args ...string) error {
 // backupAzure restores a backup from Azurite into a new cluster, and deletes it after its own cluster is gone.
 // It uses an account key, because the nodes have no webhook for a workload identity.
 func backupAzure(w *world) error {
-	// A Job without a cluster runs the chart's default image, which the node must not have to pull.
-	if err := w.helm("store.repository=" + storeImage); err != nil {
-		return err
-	}
 	dir := filepath.Join(w.run, "azurite")
 	defer w.azurite("stop", dir)
 	if err := inTurn(func() error { return w.azurite("build") }, func() error { return w.azurite("start", dir) }); err != nil {

@@ -42,7 +42,6 @@ metadata: {name: NAME, namespace: NAMESPACE}
 spec:
   replicas: 1
   version: ` + oldVersion + `
-  image: {repository: ` + storeImage + `}
   storage: {size: 1Gi, storageClassName: local, retention: {whenDeleted: Delete}}
   resources: {requests: {cpu: 50m, memory: 256Mi}, limits: {memory: 768Mi}}
   auth: {enabled: true}

@@ -8,15 +8,15 @@ import (
 	"time"
 )
 
-const (
-	operatorNamespace = "kvorum-system"
-	operatorImage     = "localhost/kvorum-operator"
-)
+const operatorNamespace = "kvorum-system"
 
-// helm installs or upgrades the chart.
+// nextOperator is the setting for the operator's next version, which images.sh puts into another repository than the default one.
+var nextOperator = "image.repository=localhost/kvorum-operator,image.tag=" + newVersion
+
+// helm installs the chart with its default values, or upgrades it as the manual says. The settings replace values.
 func (w *world) helm(settings ...string) error {
 	args := []string{"upgrade", "--install", "kvorum", filepath.Join(w.root, "charts", "kvorum"), "-n", operatorNamespace, "--create-namespace", "--wait", "--timeout", "3m",
-		"--set", "image.repository=" + operatorImage, "--set", "image.tag=" + oldVersion}
+		"--reset-then-reuse-values"}
 	for _, s := range settings {
 		args = append(args, "--set", s)
 	}

@@ -39,7 +39,6 @@ metadata: {name: demo, namespace: demo}
 spec:
   replicas: 3
   version: ` + oldVersion + `
-  image: {repository: ` + storeImage + `}
   storage: {size: 1Gi, storageClassName: local, retention: {whenDeleted: Delete}}
   resources: {requests: {cpu: 50m, memory: 256Mi}, limits: {memory: 768Mi}}
   auth: {enabled: true}

@@ -48,7 +48,7 @@ func firstWeek(w *world) error {
 	}
 	released := filepath.Join(w.root, "e2e", "operator", "testdata", "kvorum-0.1.0.tgz")
 	if err := w.tool("helm", "install", "kvorum", released, "-n", operatorNamespace, "--create-namespace", "--wait", "--timeout", "3m",
-		"--set", "image.repository="+operatorImage, "--set", "image.tag="+oldVersion, "--set", "injection.enabled=false"); err != nil {
+		"--set", "image.tag="+oldVersion, "--set", "injection.enabled=false"); err != nil {
 		return err
 	}
 	if err := w.apply(weekYaml); err != nil {
@@ -62,7 +62,7 @@ func firstWeek(w *world) error {
 		return err
 	}
 	begin := time.Now()
-	if err := w.helm(); err != nil { // with the webhook, which the first operator did not have
+	if err := w.helm("injection.enabled=true"); err != nil { // The first operator did not have the webhook.
 		return err
 	}
 	note("upgrade of the released chart: %v", time.Since(begin).Round(time.Second))
@@ -156,15 +156,7 @@ func (w *world) comesAndGoes(d deployed) error {
 
 // bundled installs the operator without Helm, calls do, and uninstalls the operator.
 func (w *world) bundled(do func() error) error {
-	text, err := os.ReadFile(filepath.Join(w.root, "charts", "bundle.yaml"))
-	if err != nil {
-		return err
-	}
-	bundle := filepath.Join(w.run, "bundle.yaml")
-	named := strings.ReplaceAll(string(text), "kvorum/kvorum-operator:", operatorImage+":")
-	if err := os.WriteFile(bundle, []byte(named), 0o644); err != nil {
-		return err
-	}
+	bundle := filepath.Join(w.root, "charts", "bundle.yaml")
 	if err := w.tool("kubectl", "apply", "--server-side", "-f", bundle); err != nil {
 		return err
 	}

@@ -273,7 +273,7 @@ func namespaces(w *world) error {
 	if err != nil {
 		return err
 	}
-	if err := w.helm("image.tag="+newVersion, "watchNamespaces={"+d.namespace+"}"); err != nil {
+	if err := w.helm(nextOperator, "watchNamespaces={"+d.namespace+"}"); err != nil {
 		return err
 	}
 	elsewhere := strings.ReplaceAll(strings.ReplaceAll(demoYaml, "namespace: demo", "namespace: elsewhere"), "metadata: {name: demo, labels", "metadata: {name: elsewhere, labels")

@@ -75,6 +75,9 @@ func run(ctx context.Context, c choice, keep, asIs bool) error {
 	if !keep {
 		os.Setenv("K8S_OWNER", strconv.Itoa(os.Getpid()))
 	}
+	if c.isEssentials() {
+		os.Setenv("K8S_DEFAULT_TIMING", "1")
+	}
 	down := func() {
 		if !keep {
 			_ = w.script("down.sh") // It prints its own errors.

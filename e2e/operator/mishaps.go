@@ -26,7 +26,7 @@ metadata: {name: trial, namespace: week}
 spec:
   replicas: 1
   version: ` + oldVersion + `
-  image: {repository: ` + storeImage + `-typo}
+  image: {repository: localhost/kvorum-typo}
   storage: {size: 1Gi, storageClassName: local, retention: {whenDeleted: Delete}}
   resources: {requests: {cpu: 50m, memory: 256Mi}, limits: {cpu: "1", memory: 768Mi}}
 `

@@ -34,6 +34,12 @@ func (c choice) plan() ([]stage, int, error) {
 	return stages, g.Nodes, err
 }
 
+// isEssentials reports whether the run is that group, whose cluster has default timing. The other groups shorten it to save time.
+func (c choice) isEssentials() bool {
+	g, err := c.asGroup()
+	return err == nil && g.Name == "essentials"
+}
+
 func (c choice) asGroup() (groups.Group, error) {
 	var names []string
 	switch {

@@ -101,3 +101,13 @@ func TestAChosenScenarioThatDidNotRunFailsTheRun(t *testing.T) {
 		t.Error("a run must pass exactly if all its scenarios have passed")
 	}
 }
+
+func TestOnlyTheReadmeLoadsItsArchivesWhenItRuns(t *testing.T) {
+	stages, _, err := choice{nodes: defaultNodes, short: true}.plan()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if chosen := scenariosOf(stages); !isReadme(chosen[0]) || slices.Contains(archivesOf(chosen), "kvorum-store") {
+		t.Errorf("each CI run must begin with the scenario readme, on a node without the README's images, but it has %v", archivesOf(chosen))
+	}
+}

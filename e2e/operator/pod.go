@@ -12,7 +12,8 @@ import (
 	"kvorum.io/e2e/project"
 )
 
-const storeImage = "localhost/kvorum"
+// storeImage is the default of the build, of the operator and of both charts.
+const storeImage = "kvorum/kvorum"
 
 // oldVersion is the tag of the images as they were built. The store's image of newVersion reports that version and the next feature level.
 var oldVersion, newVersion = project.Versions()

@@ -84,7 +84,7 @@ func (r *results) runOne(s scenario) {
 		r.failures = append(r.failures, fmt.Sprintf("%s: after %v: %v", s.name, took, err))
 		r.fail(s.name, err)
 		// Every later scenario needs install. In the short run each builds on the one before, and would only wait for its deadlines.
-		r.stopped = r.short || s.name == "install" || s.name == "install-operator"
+		r.stopped = r.short || isReadme(s) || s.name == "install" || s.name == "install-operator"
 	}
 }
 

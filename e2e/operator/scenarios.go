@@ -13,6 +13,7 @@ type scenario struct {
 // scenarios run in this order unless a group gives another. Each one must also be in a group of the package groups.
 var scenarios = []scenario{
 	{name: "definitions", nodes: 0, run: definitions, alone: true},
+	{name: "readme", nodes: 1, run: readme, alone: true},
 	{name: "pod", nodes: 1, run: pod},
 	{name: "members", nodes: 3, run: members, alone: true},
 	{name: "store-chart", nodes: 1, run: storeChart},

@@ -105,18 +105,28 @@ func (w *world) up(ctx context.Context, chosen []scenario) error {
 		return err
 	}
 	load := []string{"load"}
-	for _, name := range []string{"store", "operator", "etcdctl", "app", "native"} {
-		if name != "native" || slices.ContainsFunc(chosen, isNative) {
-			load = append(load, filepath.Join(w.images, name+".tar"))
-		}
-	}
-	if slices.ContainsFunc(chosen, needsResolvers) {
-		load = append(load, filepath.Join(w.images, "resolvers.tar"))
+	for _, name := range archivesOf(chosen) {
+		load = append(load, filepath.Join(w.images, name+".tar"))
 	}
 	if err := w.scriptUntil(ctx, "image.sh", load...); err != nil {
 		return err
 	}
 	return w.volumes()
+}
+
+// archivesOf names the image archives that the nodes get before the first scenario.
+func archivesOf(chosen []scenario) []string {
+	names := []string{"next-store", "next-operator", "etcdctl", "app"}
+	if !slices.ContainsFunc(chosen, isReadme) { // That scenario loads them with the README's commands.
+		names = append(names, "kvorum-store", "kvorum-operator")
+	}
+	if slices.ContainsFunc(chosen, isNative) {
+		names = append(names, "kvorum-native")
+	}
+	if slices.ContainsFunc(chosen, needsResolvers) {
+		names = append(names, "resolvers")
+	}
+	return names
 }
 
 func (w *world) start(ctx context.Context) error {

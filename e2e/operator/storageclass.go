@@ -19,7 +19,6 @@ metadata: {name: moving, namespace: moving}
 spec:
   replicas: 1
   version: ` + oldVersion + `
-  image: {repository: ` + storeImage + `}
   storage: {size: 1Gi, storageClassName: local, retention: {whenDeleted: Delete}}
   resources: {requests: {cpu: 50m, memory: 48Mi}, limits: {memory: 48Mi}}
   auth: {enabled: true}

@@ -24,7 +24,6 @@ etcd:
   replicaCount: 3
   prefix: /shop
   image: {repository: bitnamilegacy/etcd, tag: latest}
-  store: {repository: ` + storeImage + `}
   persistence: {storageClass: local, size: 1Gi}
   resources: {requests: {cpu: 50m, memory: 256Mi}, limits: {memory: 768Mi}}
   extraEnvVars: [{name: ETCD_BCRYPT_COST, value: "4"}]

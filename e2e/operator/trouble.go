@@ -312,7 +312,7 @@ func operatorUpgraded(w *world) error {
 		return err
 	}
 	return d.underWrites("upgraded", 0, func(*ledger) error {
-		if err := w.helm("image.tag=" + newVersion); err != nil {
+		if err := w.helm(nextOperator); err != nil {
 			return err
 		}
 		// A pass of the new operator: it takes over an option without a restart.

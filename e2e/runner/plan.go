@@ -61,7 +61,7 @@ func newPlan(s settings) plan {
 		{"test", unit, "the README's test command passes", []step{
 			{name: "mvnw-test", run: `if [ -n "$TEST_LOG" ]; then grep -a "Tests run:" "$TEST_LOG"; if grep -a '^.WARNING. .*[.]java:' "$TEST_LOG"; then echo "The compiler has warned; see above."; exit 1; fi; else ` + seededMaven + " test; fi", cores: 2, skips: skipsWithoutRoot()},
 		}},
-		{"k8s", kubernetes, "the chart renders, and the operator performs a rolling update on a real node", []step{
+		{"k8s", kubernetes, "the chart renders, the README's steps work, and the operator performs a rolling update on a real node", []step{
 			scenarios(s, "real-node", "essentials"),
 			{name: "chart", run: `HELM=${K8S_BIN:-$PWD/k8s/bin}/helm ../charts/check.sh`, needs: []string{"kubernetes-programs"}, cores: 0.2},
 		}},
@@ -166,6 +166,7 @@ func newPlan(s settings) plan {
 		}},
 		{"release", extended, "a release serves, installs and resolves outside the checkout", []step{
 			release(s),
+			{name: "image-archives", run: "python3 -B release/images_test.py", requires: []requirement{gcc, python}, cores: 1},
 		}},
 		{"kubeadm", longRun, "a kubeadm control plane moves to Kvorum, survives faults, and moves back", []step{
 			{name: "kubeadm", run: "go run ./kubeadm", needs: builtWithPlane, requires: nodePrograms, cores: 2, nodes: true},

@@ -68,6 +68,7 @@ func rotation() []turn {
 		of("permissions", 20, `^e2e/clients/|^store/core/.*/auth/`),
 		of("release", 240, `^(e2e/)?release/|^charts/|/src/main/dist/`),
 		of("dashboard", 20, `^e2e/monitoring/|/dashboards/|/prometheusrule\.yaml$|/golden/monitors\.yaml$`),
+		of("image-archives", 45, `^images/|^release/oci\.py$|^e2e/release/images_test`),
 		of("java-examples", 300, `^(e2e/java|examples|integrations)/`, libraryFiles),
 		of("patroni", 60, `^e2e/apps/`),
 		of("faults", 60, `^e2e/faults/`, storageFiles),

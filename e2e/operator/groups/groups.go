@@ -18,8 +18,8 @@ type Group struct {
 // All returns every group. Each CI run has "essentials", and "native" needs GraalVM.
 func All() []Group {
 	return []Group{
-		{"essentials", 1, 210 * time.Second, [][][]string{
-			{{"install", "version"}},
+		{"essentials", 1, 270 * time.Second, [][][]string{
+			{{"readme", "install", "version"}},
 		}},
 		{"node-failures", 3, 390 * time.Second, [][][]string{
 			{{"install", "drain", "plug", "claim", "quorum"}},
