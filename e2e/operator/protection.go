@@ -16,6 +16,17 @@ func deletedByMistake(w *world) error {
 	if err := d.ready(3 * time.Minute); err != nil {
 		return err
 	}
+	// A second owner keeps it through a foreground deletion. On OpenShift, only who may delete an object may add one.
+	err := await("the CA's ConfigMap has a second owner", time.Minute, func() error {
+		trust, err := w.get("-n", d.namespace, "configmap", d.name+"-ca")
+		if owners := trust.objects("metadata", "ownerReferences"); err == nil && len(owners) != 2 {
+			return fmt.Errorf("its owners are %v", owners)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
 	protected := [][]string{
 		{"kvc", d.name}, {"kvc", "--all", "--cascade=foreground"}, {"namespace", d.namespace}, {"pvc", "-l", d.selector()},
 		{"secret", d.name + "-client-ca"}, {"secret", d.name + "-peer-ca"},

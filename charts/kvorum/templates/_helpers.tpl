@@ -139,9 +139,10 @@ seccompProfile:
 - apiGroups: [""]
   resources: [services]
   verbs: [get, create, patch, delete]
+{{- /* On OpenShift, changing the owners of an object requires the permission to delete it. */}}
 - apiGroups: [""]
   resources: [configmaps]
-  verbs: [get, create, patch]
+  verbs: [get, create, patch, delete]
 - apiGroups: [""]
   resources: [secrets]
   verbs: [get, list, watch, create, patch, delete]
