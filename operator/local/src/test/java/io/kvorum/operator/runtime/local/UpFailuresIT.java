@@ -155,6 +155,7 @@ class UpFailuresIT {
           update: {minReadySeconds: 0}\
         """);
     await("kvorum put hello world");
+    assertThat(output()).as("a healthy start").doesNotContain("failed");
     Map<String, String> environment = Map.of("ETCDCTL_ENDPOINTS", "127.0.0.1:" + port);
     String ca = "--cacert=" + folder.resolve("data/tls/ca.crt");
     assertThat(ConsoleCommand.run(environment, out, out, ca, "--user=root:wrong")).isEqualTo(1);
