@@ -26,6 +26,8 @@ final class GcsStore implements Bucket {
   private static final int RESUME_INCOMPLETE = 308;
   private static final int FORBIDDEN = 403;
   private static final int NOT_FOUND = 404;
+  private static final int GONE = 410;
+  private static final int SESSIONS_MAX = 3;
   private static final int PAGES_MAX = 100_000;
   private static final String JSON = "application/json";
   private static final Pattern REASON = Pattern.compile("\"reason\":\\s*\"(\\w{1,60})\"");
@@ -128,6 +130,18 @@ final class GcsStore implements Bucket {
 
   @Override
   public void put(String name, Content content) throws IOException {
+    for (int session = 1; ; session++) {
+      RestResponse response = upload(name, content);
+      boolean lost = response.status() == GONE || response.status() == NOT_FOUND;
+      if (!lost || session == SESSIONS_MAX) {
+        require(response);
+        return;
+      }
+    }
+  }
+
+  /** Uploads the content in a new session, and returns the response that ended the session. */
+  private RestResponse upload(String name, Content content) throws IOException {
     String url = endpoint + "/upload/storage/v1/b/" + bucket + "/o";
     RestRequest start =
         new RestRequest("POST", url)
@@ -143,21 +157,24 @@ final class GcsStore implements Bucket {
     MessageDigest md5 = UploadParts.md5();
     try (UploadParts parts = new UploadParts(content, UploadParts.PART_BYTES, uri(name))) {
       long offset = 0;
-      do {
+      while (true) {
         byte[] part = parts.next();
         md5.update(part);
         if (!parts.hasNext()) {
           request.header("X-Goog-Hash", "md5=" + Base64.getEncoder().encodeToString(md5.digest()));
         }
-        putPart(name, request, part, offset, content.bytes());
+        RestResponse response = putPart(name, request, part, offset, content.bytes());
+        if (!parts.hasNext() || !(response.isSuccess() || response.status() == RESUME_INCOMPLETE)) {
+          return response;
+        }
         offset += part.length;
-      } while (parts.hasNext());
+      }
     }
   }
 
   /** The server may keep only the beginning of a part, and ignores bytes that it already has. */
-  private void putPart(String name, RestRequest request, byte[] part, long offset, long total)
-      throws IOException {
+  private RestResponse putPart(
+      String name, RestRequest request, byte[] part, long offset, long total) throws IOException {
     long end = offset + part.length;
     long from = offset;
     for (int attempt = 1; ; attempt++) {
@@ -168,8 +185,7 @@ final class GcsStore implements Bucket {
           from == offset ? part : Arrays.copyOfRange(part, (int) (from - offset), part.length));
       RestResponse response = send("write", name, request);
       if (response.status() != RESUME_INCOMPLETE) {
-        require(response);
-        return;
+        return response;
       }
       String kept = response.header("Range");
       from =
@@ -177,7 +193,7 @@ final class GcsStore implements Bucket {
               ? 0
               : response.parse(() -> Long.parseLong(kept.substring(kept.indexOf('-') + 1)) + 1);
       if (from == end && end < total) {
-        return;
+        return response;
       }
       if (from < offset || from > end || attempt == RestClient.ATTEMPTS_MAX) {
         throw response.failure(

@@ -24,7 +24,7 @@ final class RangeDownload extends InputStream {
 
   private final Ranges ranges;
   private InputStream buffered = InputStream.nullInputStream();
-  private String tag = "";
+  private String version = "";
   private long fetched;
   private long length;
 
@@ -36,7 +36,7 @@ final class RangeDownload extends InputStream {
   private void fetch() throws IOException {
     RestResponse response = ranges.get("bytes=" + fetched + "-" + (fetched + RANGE_BYTES - 1));
     byte[] bytes = response.status() == NOT_SATISFIABLE ? new byte[0] : response.http().body();
-    if (fetched > 0 && !tag.equals(response.header("ETag"))) {
+    if (fetched > 0 && !version.equals(version(response))) {
       throw response.failure("but the object was replaced during the download; try again");
     }
     if (fetched > 0 || (response.status() == PARTIAL_CONTENT && bytes.length > 0)) {
@@ -46,9 +46,15 @@ final class RangeDownload extends InputStream {
       }
       length = Long.parseLong(range.group(2));
     }
-    tag = response.header("ETag");
+    version = version(response);
     fetched += bytes.length;
     buffered = new ByteArrayInputStream(bytes);
+  }
+
+  /** Google's ETag also changes with the metadata, as when another backup extends a lock. */
+  private static String version(RestResponse response) {
+    String generation = response.header("X-Goog-Generation");
+    return generation.isEmpty() ? response.header("ETag") : generation;
   }
 
   private InputStream filled() throws IOException {

@@ -20,6 +20,7 @@ import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.retries.StandardRetryStrategy;
 import software.amazon.awssdk.retries.api.BackoffStrategy;
+import software.amazon.awssdk.services.s3.LegacyMd5Plugin;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.S3Configuration;
@@ -77,7 +78,10 @@ final class S3Clients {
             .serviceConfiguration(S3Configuration.builder().chunkedEncodingEnabled(false).expectContinueEnabled(false).build())
             .overrideConfiguration(
                 configuration ->
-                    configuration.retryStrategy(retries).apiCallAttemptTimeout(attempt).apiCallTimeout(call).defaultProfileFile(noProfiles()).defaultProfileName("default"));
+                    configuration.retryStrategy(retries).apiCallAttemptTimeout(attempt).apiCallTimeout(call).defaultProfileFile(noProfiles()).defaultProfileName("default")
+                        .addExecutionInterceptor(new GoogleGenerations()))
+            // Without it, the SDK gives a lock extension only a CRC32, which MinIO before 2025 refuses.
+            .addPlugin(LegacyMd5Plugin.create());
     options.encryption().map(S3EncryptionHeaders::new)
         .ifPresent(headers -> builder.overrideConfiguration(builder.overrideConfiguration().toBuilder().addExecutionInterceptor(headers).build()));
     options.endpoint().or(() -> gcs ? Optional.of(GCS) : Optional.empty()).ifPresent(endpoint -> S3Endpoint.override(builder, endpoint));

@@ -32,7 +32,7 @@ record S3RoleCredentials(String source, AwsCredentialsProvider provider)
   /**
    * Returns empty if the environment configures no role and disables the instance metadata service.
    */
-  static Optional<S3RoleCredentials> of(S3Options options) {
+  static Optional<S3RoleCredentials> of(S3Options options) throws BackupException {
     Map<String, String> environment = options.environment();
     if (!get(environment, "AWS_WEB_IDENTITY_TOKEN_FILE").isEmpty()
         && !get(environment, "AWS_ROLE_ARN").isEmpty()) {
@@ -67,7 +67,7 @@ record S3RoleCredentials(String source, AwsCredentialsProvider provider)
     return environment.getOrDefault(name, "").strip();
   }
 
-  private static AwsCredentialsProvider webIdentity(S3Options options) {
+  private static AwsCredentialsProvider webIdentity(S3Options options) throws BackupException {
     Map<String, String> environment = options.environment();
     // The bucket's region comes last, because it may be a region of an S3-compatible server that
     // AWS does not know.
@@ -84,7 +84,7 @@ record S3RoleCredentials(String source, AwsCredentialsProvider provider)
             .map(URI::create);
     StsClientBuilder client =
         StsClient.builder()
-            .httpClient(S3Clients.http(endpoint, Optional.empty(), environment))
+            .httpClient(S3Clients.http(endpoint, StorageTrust.forTokens(options), environment))
             // The web identity token authenticates the request.
             .credentialsProvider(AnonymousCredentialsProvider.create())
             .region(Region.of(region))

@@ -36,6 +36,7 @@ final class S3Store implements Bucket {
   static final int PART_BYTES = 8 << 20;
 
   private static final int PARTS_MAX = 10_000;
+  private static final int FORBIDDEN = 403;
   private static final int NOT_FOUND = 404;
   private static final int NOT_IMPLEMENTED = 501;
   private static final int METHOD_NOT_ALLOWED = 405;
@@ -98,14 +99,21 @@ final class S3Store implements Bucket {
 
   @Override
   public List<ObjectVersion> versions() throws IOException {
+    List<ObjectVersion> found = new ArrayList<>();
     try {
-      return client.listObjectVersionsPaginator(request -> request.bucket(bucket).prefix(prefix)).versions().stream()
-          .map(version -> new ObjectVersion(new StoredObject(version.key().substring(prefix.length()), version.size(), version.lastModified()), version.versionId()))
-          .toList()
-          .reversed();
+      for (var version : client.listObjectVersionsPaginator(request -> request.bucket(bucket).prefix(prefix)).versions()) {
+        if (version.versionId() == null) {
+          throw new BackupException(Reason.DESTINATION_UNAVAILABLE, uri("") + ": list versions: the server sends no version IDs, so it does not support --as-of");
+        }
+        found.add(new ObjectVersion(new StoredObject(version.key().substring(prefix.length()), version.size(), version.lastModified()), version.versionId()));
+      }
     } catch (SdkException e) {
       throw failed("list versions", "", e);
     }
+    // Only S3 lists the newest version first.
+    return found.stream().anyMatch(version -> GoogleGenerations.isGeneration(version.id()))
+        ? found.stream().sorted(Comparator.comparing(version -> version.object().modified())).toList()
+        : found.reversed();
   }
 
   @Override
@@ -146,7 +154,8 @@ final class S3Store implements Bucket {
     try {
       client.putObjectRetention(request -> request.bucket(bucket).key(key(name)).retention(retention -> retention.mode(lock.mode()).retainUntilDate(lock.until())));
     } catch (SdkException e) {
-      throw failed("extend the lock, which needs s3:GetObjectRetention and s3:PutObjectRetention", name, e);
+      boolean denied = e instanceof S3Exception refused && refused.statusCode() == FORBIDDEN;
+      throw failed("extend the lock" + (denied ? ", which needs s3:GetObjectRetention and s3:PutObjectRetention" : ""), name, e);
     }
   }
 

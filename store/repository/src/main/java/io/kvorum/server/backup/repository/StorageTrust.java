@@ -13,9 +13,12 @@ import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509TrustManager;
 
 /** The CAs that verify object storage. */
 final class StorageTrust {
@@ -42,11 +45,24 @@ final class StorageTrust {
   /** Returns the CAs of the options' file, if they name one. */
   static Optional<TrustManager[]> of(S3Options options) throws BackupException {
     return options.caFile().isPresent()
-        ? Optional.of(trusted(options.caFile().get()))
+        ? Optional.of(trusted(options.caFile().get(), List.of()))
         : Optional.empty();
   }
 
-  private static TrustManager[] trusted(Path file) throws BackupException {
+  /**
+   * Returns the CAs for STS and Microsoft Entra ID, if the options name a file. The runtime's CAs
+   * stay trusted, because private storage can accept the tokens of a public service.
+   */
+  static Optional<TrustManager[]> forTokens(S3Options options) throws BackupException {
+    if (options.caFile().isEmpty()) {
+      return Optional.empty();
+    }
+    X509TrustManager runtime = (X509TrustManager) ofRuntime()[0];
+    return Optional.of(trusted(options.caFile().get(), List.of(runtime.getAcceptedIssuers())));
+  }
+
+  private static TrustManager[] trusted(Path file, List<? extends Certificate> others)
+      throws BackupException {
     try {
       InputStream in = new ByteArrayInputStream(TextFile.unmarked(Files.readAllBytes(file)));
       Collection<? extends Certificate> certificates =
@@ -59,7 +75,8 @@ final class StorageTrust {
       KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
       store.load(null, null);
       int number = 0;
-      for (Certificate certificate : certificates) {
+      for (Certificate certificate :
+          Stream.concat(certificates.stream(), others.stream()).toList()) {
         store.setCertificateEntry("ca" + number++, certificate);
       }
       return ServerTrust.of(store);

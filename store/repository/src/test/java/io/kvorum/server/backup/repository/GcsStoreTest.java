@@ -15,6 +15,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what the emulator of {@link GcsStoreCheck} cannot show. */
 class GcsStoreTest {
@@ -123,6 +125,43 @@ class GcsStoreTest {
         .then(206, "cd", "ETag", "2", "Content-Range", "bytes 2-3/4");
     assertThatThrownBy(() -> ObjectStoreContract.content(store, "a"))
         .hasMessageContaining("replaced");
+  }
+
+  /** Each backup extends locks, which changes the metadata and so the ETag. */
+  @Test
+  void aDownloadSurvivesAChangeOfMetadataButNotANewGeneration() throws IOException {
+    server
+        .then(206, "ab", "ETag", "1", "X-Goog-Generation", "7", "Content-Range", "bytes 0-1/4")
+        .then(206, "cd", "ETag", "2", "X-Goog-Generation", "7", "Content-Range", "bytes 2-3/4")
+        .then(206, "ab", "ETag", "2", "X-Goog-Generation", "7", "Content-Range", "bytes 0-1/4")
+        .then(206, "CD", "ETag", "2", "X-Goog-Generation", "8", "Content-Range", "bytes 2-3/4");
+    assertThat(ObjectStoreContract.content(store, "a")).asString(UTF_8).isEqualTo("abcd");
+    assertThatThrownBy(() -> ObjectStoreContract.content(store, "a"))
+        .hasMessageContaining("replaced");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {404, 410})
+  void anUploadStartsAgainWhenItsSessionIsLost(int status) throws IOException {
+    server
+        .then(200, "", "Location", server.url() + "/session?upload_id=7")
+        .then(308, "", "Range", "bytes=0-1")
+        .then(status, "")
+        .then(200, "", "Location", server.url() + "/session?upload_id=8")
+        .then(200, "{}");
+    store.put("a", Content.of("abc".getBytes(UTF_8)));
+    assertThat(server.requests.getLast().line()).endsWith("upload_id=8");
+    assertThat(server.requests.getLast().body()).isEqualTo("abc");
+    assertThat(server.headers("X-Goog-Hash").getLast()).isEqualTo("md5=kAFQmDzST7DWlj99KOF/cg==");
+  }
+
+  @Test
+  void anUploadEndsAfterThreeLostSessions() {
+    for (int session = 0; session < 4; session++) {
+      server.then(200, "", "Location", server.url() + "/session?upload_id=7").then(410, "");
+    }
+    assertReason(Reason.DESTINATION_UNAVAILABLE, () -> store.put("a", Content.of(new byte[1])));
+    assertThat(server.requests).hasSize(6);
   }
 
   @Test

@@ -73,7 +73,7 @@ class S3EndpointTest {
     }
   }
 
-  private static HttpsServer server(Authority.Issued own) throws Exception {
+  static HttpsServer server(Authority.Issued own) throws Exception {
     KeyStore store = KeyStore.getInstance("JKS");
     store.load(null, null);
     store.setKeyEntry("own", own.key(), new char[0], new Certificate[] {own.certificate()});
