@@ -1,7 +1,9 @@
 package io.kvorum.operator.desired;
 
+import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.PodSecurityContext;
 import io.fabric8.kubernetes.api.model.PodSecurityContextBuilder;
+import io.fabric8.kubernetes.api.model.PodSpec;
 import io.fabric8.kubernetes.api.model.SecurityContext;
 import io.fabric8.kubernetes.api.model.SecurityContextBuilder;
 
@@ -55,22 +57,24 @@ public final class PodSecurity {
   /**
    * Of a container in a pod of somebody else's: everything that the pod itself may have set otherwise. The user is left to the image or to the platform, which may
    * refuse any other, unless the pod says one: root's pod would make it root's container, and in a pod that is of another user its files are its own.
-   *
-   * @param pod what the pod says of all its containers, null for nothing
    */
-  public static SecurityContext sidecar(PodSecurityContext pod, Defaults defaults) {
-    SecurityContextBuilder context =
-        new SecurityContextBuilder(container())
-            .withRunAsNonRoot(true)
-            .withPrivileged(false)
-            .withNewSeccompProfile()
-            .withType("RuntimeDefault")
-            .endSeccompProfile();
+  public static SecurityContext sidecar(PodSpec spec, Defaults defaults) {
+    PodSecurityContext pod = spec.getSecurityContext();
+    SecurityContextBuilder context = new SecurityContextBuilder(container()).withRunAsNonRoot(true).withPrivileged(false);
+    // OpenShift's constraint anyuid forbids every profile. Its stricter constraints give the pod one.
+    if (!defaults.assignedUsers() || hasSeccompProfile(spec)) {
+      context.withNewSeccompProfile().withType("RuntimeDefault").endSeccompProfile();
+    }
     Long user = pod == null ? null : pod.getRunAsUser();
     // Where the platform gives users, the pod's own was admitted, and 1001 would not be; but root is for pods that may be anybody.
     if (user != null && (user == 0 || !defaults.assignedUsers())) {
       context.withRunAsUser(USER).withRunAsGroup(USER);
     }
     return context.build();
+  }
+
+  private static boolean hasSeccompProfile(PodSpec spec) {
+    return (spec.getSecurityContext() != null && spec.getSecurityContext().getSeccompProfile() != null)
+        || spec.getContainers().stream().map(Container::getSecurityContext).anyMatch(context -> context != null && context.getSeccompProfile() != null);
   }
 }

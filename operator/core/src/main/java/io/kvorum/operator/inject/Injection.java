@@ -20,6 +20,7 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.Images;
 import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.desired.PodSecurity;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.inject.Outcome.Operation;
 import io.kvorum.operator.workload.Declaration;
@@ -98,13 +99,20 @@ public final class Injection {
   /** The API server calls the webhook again if a later one has changed the pod. */
   private static Outcome reinvoked(Pod pod) {
     List<String> added = new ArrayList<>();
-    Optional<Operation> repair = PodResolver.repair(pod.getSpec(), added::add);
-    if (repair.isEmpty()) {
-      return new Outcome.Present();
+    List<Operation> patch = new ArrayList<>(PodResolver.repair(pod.getSpec(), added::add).stream().toList());
+    Map<String, String> annotations = new TreeMap<>();
+    int position = ServiceMesh.indexOf(pod.getSpec(), CONTAINER).orElseThrow();
+    Sidecar.probePort(pod.getSpec().getInitContainers().get(position)).map(port -> ServiceMesh.adapt(pod, position, port)).ifPresent(mesh -> {
+      patch.addAll(mesh.operations());
+      annotations.putAll(mesh.annotations());
+    });
+    if (!added.isEmpty()) {
+      annotations.put(Annotations.WARNINGS, lines(Stream.concat(warnings(pod).stream(), added.stream()).toList()));
     }
-    List<Operation> patch = new ArrayList<>(List.of(repair.get()));
-    annotate(patch, pod, Map.of(Annotations.WARNINGS, lines(Stream.concat(warnings(pod).stream(), added.stream()).toList())));
-    return new Outcome.Patched(List.copyOf(patch), List.copyOf(added));
+    if (!annotations.isEmpty()) {
+      annotate(patch, pod, annotations);
+    }
+    return patch.isEmpty() ? new Outcome.Present() : new Outcome.Patched(List.copyOf(patch), List.copyOf(added));
   }
 
   /** Returns the warnings that the pod got with its agent. */
@@ -126,7 +134,7 @@ public final class Injection {
     }
     return patch(
         new Sidecar(
-            cluster, facts.images(cluster, defaults), Workload.of(pod, namespace), wish, probePort(), share.resources(), spec().getSecurityContext(), callers(),
+            cluster, facts.images(cluster, defaults), Workload.of(pod, namespace), wish, probePort(), share.resources(), PodSecurity.sidecar(spec(), defaults), callers(),
             storage.arguments(Sidecar.DATA_DIR, share.resources(), warnings::add), dns, registration,
             pod.getMetadata().getLabels().containsKey(Sidecar.VERSION_LABEL)));
   }
@@ -222,16 +230,23 @@ public final class Injection {
     } else if ("Default".equals(spec.getDnsPolicy())) {
       warnings.add("with dnsPolicy Default, the agent reaches the cluster only if the node resolves the names of Services; use ClusterFirst");
     }
-    List<Operation> patch = new ArrayList<>();
+    // After a mesh's proxy, the agent can reach the cluster from its start to its end. But the proxy needs a nameserver.
+    int position = sidecar.dns().resolver().filter(PodResolver::isOnlyNameserver).isPresent() ? 0 : ServiceMesh.positionAfterProxy(spec);
+    ServiceMesh mesh = ServiceMesh.adapt(pod, position, sidecar.probePort());
+    List<Operation> patch = new ArrayList<>(mesh.operations());
     append(patch, "/spec/volumes", spec.getVolumes(), sidecar.volumes());
-    prepend(patch, "/spec/initContainers", spec.getInitContainers(), List.of(sidecar.container()));
+    if (position == 0) {
+      prepend(patch, "/spec/initContainers", spec.getInitContainers(), List.of(sidecar.container()));
+    } else {
+      patch.add(Operation.add("/spec/initContainers/" + position, sidecar.container()));
+    }
     for (int i = 0; i < spec.getContainers().size(); i++) {
       application(patch, "/spec/containers/" + i, spec.getContainers().get(i), sidecar);
       drain(patch, "/spec/containers/" + i, spec.getContainers().get(i), sidecar);
     }
     // The agent stands before them, so that they can use it too.
     int shift = 1;
-    for (int i = 0; i < spec.getInitContainers().size(); i++) {
+    for (int i = position; i < spec.getInitContainers().size(); i++) {
       Container container = spec.getInitContainers().get(i);
       if (!"Always".equals(container.getRestartPolicy())) {
         application(patch, "/spec/initContainers/" + (i + shift), container, sidecar);
@@ -250,7 +265,7 @@ public final class Injection {
         patch.add(Operation.add("/spec/nodeSelector/" + label.replace("/", "~1"), value));
       }
     });
-    annotate(patch);
+    annotate(patch, mesh);
     return new Outcome.Patched(List.copyOf(patch), List.copyOf(warnings));
   }
 
@@ -297,8 +312,8 @@ public final class Injection {
     append(patch, "/spec/imagePullSecrets", present, missing);
   }
 
-  private void annotate(List<Operation> patch) {
-    Map<String, String> added = new TreeMap<>();
+  private void annotate(List<Operation> patch, ServiceMesh mesh) {
+    Map<String, String> added = new TreeMap<>(mesh.annotations());
     // The agent's copy can be made anew: it does not keep the cluster autoscaler from taking the node away.
     String others = annotations(pod).getOrDefault(Names.SAFE_TO_EVICT, "");
     added.put(Names.SAFE_TO_EVICT, others.isBlank() ? Sidecar.DATA : others + "," + Sidecar.DATA);

@@ -24,7 +24,7 @@ public sealed interface Outcome {
   record Refused(List<String> reasons) implements Outcome {}
 
   /**
-   * One operation of a patch; all of them add.
+   * One operation of a patch.
    *
    * @param path JSON Pointer
    * @param value an object of the Kubernetes model, a list or a text

@@ -39,6 +39,11 @@ record PodResolver(List<String> upstreams, PodDNSConfig config) {
 
   private static final String FORWARD = "--dns-forward=";
 
+  private static final String NAMESERVERS = "/spec/dnsConfig/nameservers";
+  private static final String LOOP =
+      "Istio's DNS proxy would send the agent's queries back to the agent; set"
+          + " ISTIO_META_DNS_CAPTURE to false in the annotation proxy.istio.io/config";
+
   // The API server rejects a dnsConfig above these limits.
   private static final int NAMESERVERS_MAX = 3;
   private static final int SEARCHES_MAX = 32;
@@ -65,7 +70,11 @@ record PodResolver(List<String> upstreams, PodDNSConfig config) {
     Optional<String> obstacle =
         obstacleInPod(spec)
             .or(() -> obstacleInCluster(spec, namespace, cluster))
-            .or(() -> obstacleInSettings(original));
+            .or(() -> obstacleInSettings(original))
+            .or(
+                () ->
+                    Optional.of(LOOP)
+                        .filter(_ -> ServiceMesh.capturesForwardedQueries(spec, fallback)));
     if (obstacle.isPresent()) {
       warnings.accept(Annotations.DNS + " is ignored, because " + obstacle.get());
       return Optional.empty();
@@ -164,6 +173,10 @@ record PodResolver(List<String> upstreams, PodDNSConfig config) {
         .map(bad -> "the nameserver \"" + bad + "\" is not an IP address outside the pod");
   }
 
+  boolean isOnlyNameserver() {
+    return config.getNameservers().size() == 1;
+  }
+
   /** Returns the agent's argument that forwards all other names. */
   String argument() {
     return FORWARD + String.join(",", upstreams);
@@ -179,15 +192,14 @@ record PodResolver(List<String> upstreams, PodDNSConfig config) {
    * would have no DNS, and the agent would wait for them forever. Moving the agent is no remedy,
    * because a service mesh's proxy must start first.
    *
-   * @return the patch that adds the previous nameservers, or empty if the pod needs none
+   * <p>If Istio's DNS proxy and the agent would forward queries to each other, the pod gets only
+   * its previous nameservers.
+   *
+   * @return the patch of the nameservers, or empty if the pod needs none
    */
   static Optional<Operation> repair(PodSpec spec, Consumer<String> warnings) {
-    Container first = spec.getInitContainers().getFirst();
-    if (first.getName().equals(Sidecar.CONTAINER)
-        || spec.getDnsConfig() == null
-        || !spec.getDnsConfig().getNameservers().equals(List.of(ADDRESS))) {
-      return Optional.empty();
-    }
+    List<String> nameservers =
+        spec.getDnsConfig() == null ? List.of() : spec.getDnsConfig().getNameservers();
     Optional<List<String>> upstreams =
         spec.getInitContainers().stream()
             .filter(container -> container.getName().equals(Sidecar.CONTAINER))
@@ -195,15 +207,26 @@ record PodResolver(List<String> upstreams, PodDNSConfig config) {
             .filter(argument -> argument.startsWith(FORWARD))
             .findFirst()
             .map(argument -> List.of(argument.substring(FORWARD.length()).split(",")));
-    if (upstreams.isPresent()) {
-      warnings.accept(
-          "the container "
-              + first.getName()
-              + " starts before the agent, so the pod gets "
-              + Annotations.DNS_FALLBACK
-              + "; programs that use musl or the option rotate can then fail to resolve services");
+    if (upstreams.isEmpty() || !nameservers.contains(ADDRESS)) {
+      return Optional.empty();
     }
-    return upstreams.map(all -> Operation.add("/spec/dnsConfig/nameservers", afterAgent(all)));
+    Container first = spec.getInitContainers().getFirst();
+    boolean agentFirst = first.getName().equals(Sidecar.CONTAINER);
+    boolean hasFallback = nameservers.size() > 1;
+    if (ServiceMesh.capturesForwardedQueries(spec, hasFallback || !agentFirst)) {
+      warnings.accept(Annotations.DNS + " is ignored, because " + LOOP);
+      return Optional.of(Operation.add(NAMESERVERS, upstreams.get()));
+    }
+    if (agentFirst || hasFallback) {
+      return Optional.empty();
+    }
+    warnings.accept(
+        "the container "
+            + first.getName()
+            + " starts before the agent, so the pod gets "
+            + Annotations.DNS_FALLBACK
+            + "; programs that use musl or the option rotate can then fail to resolve services");
+    return Optional.of(Operation.add(NAMESERVERS, afterAgent(upstreams.get())));
   }
 
   private static List<String> afterAgent(List<String> others) {

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  * The port under which a pod is registered.
  *
  * @param container the container that serves the port, if that is known
- * @param namedPorts all named TCP ports of the pod
+ * @param namedPorts all named TCP ports of the pod, except those of a service mesh's proxy
  */
 record RegisteredPort(int number, Optional<Container> container, Map<String, Integer> namedPorts) {
   private static final int PORT_MAX = 65_535;
@@ -75,10 +75,12 @@ record RegisteredPort(int number, Optional<Container> container, Map<String, Int
 
   /** A container need not declare its ports. The only container or a probe then reveals it. */
   private static Optional<Container> ownerOfUndeclared(PodSpec spec, int number) {
-    if (spec.getContainers().size() == 1) {
-      return Optional.of(spec.getContainers().getFirst());
+    List<Container> own =
+        spec.getContainers().stream().filter(one -> !ServiceMesh.isProxy(one)).toList();
+    if (own.size() == 1) {
+      return Optional.of(own.getFirst());
     }
-    return spec.getContainers().stream()
+    return own.stream()
         .filter(one -> one.getReadinessProbe() != null)
         .filter(one -> ProbeUrls.port(one.getReadinessProbe(), one).equals(Optional.of(number)))
         .findFirst();
@@ -89,11 +91,13 @@ record RegisteredPort(int number, Optional<Container> container, Map<String, Int
   }
 
   private static Stream<Listener> listeners(Stream<Container> containers) {
-    return containers.flatMap(
-        container ->
-            container.getPorts().stream()
-                .filter(port -> port.getContainerPort() != null)
-                .filter(port -> port.getProtocol() == null || port.getProtocol().equals("TCP"))
-                .map(port -> new Listener(container, port)));
+    return containers
+        .filter(container -> !ServiceMesh.isProxy(container))
+        .flatMap(
+            container ->
+                container.getPorts().stream()
+                    .filter(port -> port.getContainerPort() != null)
+                    .filter(port -> port.getProtocol() == null || port.getProtocol().equals("TCP"))
+                    .map(port -> new Listener(container, port)));
   }
 }

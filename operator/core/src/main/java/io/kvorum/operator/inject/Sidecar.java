@@ -8,10 +8,10 @@ import io.fabric8.kubernetes.api.model.EnvVar;
 import io.fabric8.kubernetes.api.model.EnvVarBuilder;
 import io.fabric8.kubernetes.api.model.Lifecycle;
 import io.fabric8.kubernetes.api.model.LifecycleBuilder;
-import io.fabric8.kubernetes.api.model.PodSecurityContext;
 import io.fabric8.kubernetes.api.model.Probe;
 import io.fabric8.kubernetes.api.model.ProbeBuilder;
 import io.fabric8.kubernetes.api.model.ResourceRequirements;
+import io.fabric8.kubernetes.api.model.SecurityContext;
 import io.fabric8.kubernetes.api.model.Volume;
 import io.fabric8.kubernetes.api.model.VolumeBuilder;
 import io.fabric8.kubernetes.api.model.VolumeMount;
@@ -25,12 +25,12 @@ import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.Images;
 import io.kvorum.operator.desired.MemberPod;
 import io.kvorum.operator.desired.PodConfig;
-import io.kvorum.operator.desired.PodSecurity;
 import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.workload.AgentSecret;
 import io.kvorum.operator.workload.Workload;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -39,14 +39,14 @@ import java.util.stream.Collectors;
  *
  * @param probePort port of health and metrics
  * @param resources of the container
- * @param security what the pod says of all its containers, null for nothing
+ * @param security the container's security context
  * @param callers users whose processes may call, of a pod whose loopback is the node's; empty where loopback is the pod's own
  * @param storage the arguments for the agent's files
  * @param registration the arguments that register the pod, or none
  * @param versioned the pod carries {@link #VERSION_LABEL}
  */
 record Sidecar(
-    KvorumCluster cluster, Defaults defaults, Workload workload, Wish wish, int probePort, ResourceRequirements resources, PodSecurityContext security,
+    KvorumCluster cluster, Defaults defaults, Workload workload, Wish wish, int probePort, ResourceRequirements resources, SecurityContext security,
     Set<Long> callers, List<String> storage, AgentDns dns, List<String> registration, boolean versioned) {
   /** Name of the container. */
   static final String CONTAINER = "kvorum-agent";
@@ -55,6 +55,8 @@ record Sidecar(
   static final String DATA = CONTAINER + "-data";
   static final String ZONE_LABEL = "topology.kubernetes.io/zone";
   static final String VERSION_LABEL = "app.kubernetes.io/version";
+  static final String LIVE = "/livez";
+  private static final String PROBE_PORT = "kvorum-metrics";
   private static final String CREDENTIALS_MOUNT = "/etc/kvorum";
   private static final String TMP = "/tmp";
 
@@ -80,17 +82,22 @@ record Sidecar(
         .withRestartPolicy("Always")
         .withArgs(arguments())
         .withEnv(environment())
-        .withPorts(port(CONTAINER, wish.port()), port("kvorum-metrics", probePort))
+        .withPorts(port(CONTAINER, wish.port()), port(PROBE_PORT, probePort))
         .withResources(resources)
-        .withSecurityContext(PodSecurity.sidecar(security, defaults))
+        .withSecurityContext(security)
         // The application waits for this probe, so it must not depend on the cluster.
-        .withStartupProbe(probe("/livez", 1, 5, 120))
-        .withLivenessProbe(probe("/livez", 10, 5, 6))
+        .withStartupProbe(probe(LIVE, 1, 5, 120))
+        .withLivenessProbe(probe(LIVE, 10, 5, 6))
         // A pod that can go on with old data is not taken from its callers because the cluster is away.
-        .withReadinessProbe(probe(survivesOutages() ? "/livez" : "/readyz", 2, 3, 2))
+        .withReadinessProbe(probe(survivesOutages() ? LIVE : "/readyz", 2, 3, 2))
         .withLifecycle(registration.isEmpty() ? null : deregister())
         .withVolumeMounts(mount(CREDENTIALS, CREDENTIALS_MOUNT, true), mount(DATA, TMP, null))
         .build();
+  }
+
+  /** Returns the port of an injected agent's probes, or empty if the user has written that container without one. */
+  static Optional<Integer> probePort(Container agent) {
+    return agent.getPorts().stream().filter(port -> PROBE_PORT.equals(port.getName())).findFirst().map(ContainerPort::getContainerPort);
   }
 
   /** A pod that has the agent as its resolver and no keys of its own needs only the last known records. */

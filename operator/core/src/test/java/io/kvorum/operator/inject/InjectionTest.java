@@ -151,6 +151,18 @@ class InjectionTest {
     assertThat(agent(Pods.patched(pod, outcome)).getSecurityContext().getRunAsUser()).isEqualTo(expected);
   }
 
+  /** OpenShift's constraint anyuid forbids every seccomp profile, and the restricted Pod Security Standard demands one. */
+  @ParameterizedTest(name = "pod {0}, container {1}, users assigned: {2}")
+  @CsvSource({"false, false, true, false", "true, false, true, true", "false, true, true, true", "false, false, false, true"})
+  void theAgentHasNoSeccompProfileWhereThePlatformMayForbidIt(boolean ofPod, boolean ofContainer, boolean assigned, boolean expected) {
+    String profile = "securityContext: {seccompProfile: {type: RuntimeDefault}}";
+    Pod pod = Pods.web("", (ofPod ? "  " + profile + "\n" : "") + "  containers: [{name: web" + (ofContainer ? ", " + profile : "") + "}]\n");
+    Defaults defaults = new Defaults("kvorum", "cluster.local", Map.of(), List.of(), assigned, "");
+    Outcome outcome = Injection.decide(pod, "shop", asked -> Optional.of(CLUSTER), defaults);
+
+    assertThat(agent(Pods.patched(pod, outcome)).getSecurityContext().getSeccompProfile() != null).isEqualTo(expected);
+  }
+
   @Test
   void theMetricsPortCanBeMovedAndTheNodeGivenUp() {
     Pod pod = patched(Pods.web("    kvorum.io/agent-metrics-port: \"12381\"\n    " + Names.SAFE_TO_EVICT + ": own\n", Pods.PLAIN));
