@@ -469,6 +469,9 @@ metadata:
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
+  annotations:
+    # Otherwise AKS changes the namespaceSelector, and the next upgrade conflicts with that.
+    admissions.enforcer/disabled: "true"
 webhooks:
 - name: inject.kvorum.io
   admissionReviewVersions: [v1]

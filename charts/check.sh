@@ -52,6 +52,13 @@ refused --set crds.unknown=true
 refused --set commonLabels.number=1
 refused --set 'extraEnv[0].value=nameless'
 
+# The operator has no capabilities, and containerd before 2.0 reserves the ports below 1024.
+render --set injection.port=443 --show-only templates/deployment.yaml >"$t/out"
+grep -A1 'name: net.ipv4.ip_unprivileged_port_start' "$t/out" | grep -q 'value: "443"' || {
+	echo "check.sh: the operator cannot listen on injection.port 443" >&2
+	failed=1
+}
+
 # Helm knows the kinds of a cluster that it is connected to. This one has no admission policies.
 if render --api-versions v1/Namespace | grep '^kind: ValidatingAdmissionPolicy'; then
 	echo "check.sh: the chart cannot be installed without the API of admission policies" >&2

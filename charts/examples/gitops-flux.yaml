@@ -1,4 +1,4 @@
-# Flux deploys the operator from a Git repository, and then a cluster that depends on it.
+# Flux deploys the operator and its clusters: a HelmRelease for the chart, and a Kustomization for a directory of KvorumClusters.
 apiVersion: source.toolkit.fluxcd.io/v1
 kind: GitRepository
 metadata:
@@ -17,6 +17,7 @@ metadata:
   namespace: flux-system
 spec:
   interval: 10m
+  releaseName: kvorum
   targetNamespace: kvorum-system
   install:
     createNamespace: true
@@ -32,13 +33,19 @@ spec:
     store: {repository: registry.example/kvorum}
     architecture: amd64
 ---
-apiVersion: kvorum.io/v1alpha1
-kind: KvorumCluster
+apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
 metadata:
-  name: orders
+  name: kvorum-clusters
+  namespace: flux-system
 spec:
-  version: 0.5.0
-  storage:
-    size: 8Gi
-  auth:
-    enabled: true
+  interval: 10m
+  # It fails until the HelmRelease has installed the CRDs. Its dependsOn can name only other Kustomizations.
+  retryInterval: 30s
+  # This is the repository that flux bootstrap has set up. The path must be outside the one that it syncs.
+  sourceRef: {kind: GitRepository, name: flux-system}
+  path: ./kvorum
+  # Create this namespace, or put it into the directory.
+  targetNamespace: shop
+  # Removing a file does not delete a cluster.
+  prune: false

@@ -762,6 +762,9 @@ metadata:
     app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: "kvorum-0.5.0"
+  annotations:
+    # Otherwise AKS changes the namespaceSelector, and the next upgrade conflicts with that.
+    admissions.enforcer/disabled: "true"
 webhooks:
 - name: inject.kvorum.io
   admissionReviewVersions: [v1]

@@ -23,6 +23,12 @@ spec:
       enableServiceLinks: false
       securityContext:
         {{- include "kvorum.podSecurity" . | nindent 8 }}
+        {{- if and .Values.injection.enabled (lt (int .Values.injection.port) 1024) }}
+        # The operator has no capabilities, and some container runtimes reserve the ports below 1024.
+        sysctls:
+        - name: net.ipv4.ip_unprivileged_port_start
+          value: {{ .Values.injection.port | quote }}
+        {{- end }}
       {{- with .Values.image.pullSecrets }}
       imagePullSecrets:
         {{- range . }}

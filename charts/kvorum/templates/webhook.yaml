@@ -7,6 +7,9 @@ metadata:
   name: "{{ include "kvorum.name" . }}-{{ .Release.Namespace }}"
   labels:
     {{- include "kvorum.labels" . | nindent 4 }}
+  annotations:
+    # Otherwise AKS changes the namespaceSelector, and the next upgrade conflicts with that.
+    admissions.enforcer/disabled: "true"
 webhooks:
 - name: inject.kvorum.io
   admissionReviewVersions: [v1]

@@ -18,14 +18,16 @@ class ServiceMeshTest {
           + " containerPort: 8080}], readinessProbe: {httpGet: {port: 8080, path: /ready}}}]";
 
   /**
+   * The way of a pod through both webhooks.
+   *
    * @param calls the webhooks in the order of their calls: m for the mesh's and k for Kvorum's. The
    *     mesh's is called twice if its administrator has set reinvocationPolicy to IfNeeded.
    */
   record Admission(MeshInjector injector, String calls) {
     Pod admit(String annotations, String spec) {
       Pod pod = InjectedPod.request("kvorum.io/prefixes: a/, " + annotations, spec);
-      for (char call : calls.toCharArray()) {
-        pod = call == 'm' ? injector.inject(pod) : callKvorum(pod);
+      for (int call = 0; call < calls.length(); call++) {
+        pod = calls.charAt(call) == 'm' ? injector.inject(pod) : callKvorum(pod);
       }
       return pod;
     }

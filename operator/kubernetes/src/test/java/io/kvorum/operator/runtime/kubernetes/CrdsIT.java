@@ -92,8 +92,7 @@ class CrdsIT extends ApiServerFixture {
             "three-zones.yaml: KvorumCluster",
             "cert-manager.yaml: KvorumCluster",
             "backup-s3.yaml: KvorumCluster",
-            "backup-s3.yaml: KvorumBackupSchedule",
-            "gitops-flux.yaml: KvorumCluster");
+            "backup-s3.yaml: KvorumBackupSchedule");
   }
 
   /** Only the API server can evaluate the CEL rules. */

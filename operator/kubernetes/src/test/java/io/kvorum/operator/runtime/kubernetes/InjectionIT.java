@@ -2,13 +2,18 @@ package io.kvorum.operator.runtime.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.EnvVar;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.LimitRange;
 import io.fabric8.kubernetes.api.model.NamespaceBuilder;
+import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Quantity;
+import io.fabric8.kubernetes.api.model.admission.v1.AdmissionResponse;
+import io.fabric8.kubernetes.api.model.admission.v1.AdmissionResponseBuilder;
+import io.fabric8.kubernetes.api.model.admission.v1.AdmissionReviewBuilder;
 import io.fabric8.kubernetes.api.model.admissionregistration.v1.MutatingWebhook;
 import io.fabric8.kubernetes.api.model.admissionregistration.v1.MutatingWebhookConfiguration;
 import io.fabric8.kubernetes.api.model.admissionregistration.v1.WebhookClientConfigBuilder;
@@ -28,6 +33,8 @@ import io.kvorum.operator.certificates.Pem;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.dns.ClusterDns;
 import io.kvorum.operator.inject.Injection;
+import io.kvorum.operator.inject.MeshInjector;
+import io.kvorum.operator.inject.Outcome.Operation;
 import io.kvorum.operator.webhook.Admission;
 import io.kvorum.operator.webhook.ServingKeeper;
 import io.kvorum.operator.webhook.WebhookServer;
@@ -42,12 +49,15 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The chart's webhook, with the rights that the chart gives, on an API server that asks it for every pod with the label. */
 class InjectionIT extends ApiServerFixture {
@@ -62,6 +72,8 @@ class InjectionIT extends ApiServerFixture {
   private static KubernetesClient operator;
   private static KubernetesWebhook objects;
   private static WebhookServer server;
+  private static WebhookServer meshServer;
+  private static volatile MeshInjector mesh;
   private static ServingKeeper keeper;
 
   @BeforeAll
@@ -83,9 +95,13 @@ class InjectionIT extends ApiServerFixture {
           REVIEWS.incrementAndGet();
           return admission.answer(review);
         });
+    meshServer = new WebhookServer(vertx, 0, InjectionIT::answerAsMesh);
     keeper =
         new ServingKeeper(
-            objects, new ServingKeeper.Place(HOME, "kvorum-operator-webhook", LEAF), new Issuer(new SecureRandom()), () -> now, () -> true, server::show);
+            objects, new ServingKeeper.Place(HOME, "kvorum-operator-webhook", LEAF), new Issuer(new SecureRandom()), () -> now, () -> true, pair -> {
+              server.show(pair);
+              meshServer.show(pair);
+            });
     client.secrets().inNamespace(HOME).withName("kvorum-operator-webhook").delete();
     MutatingWebhookConfiguration webhook =
         chart.stream().filter(MutatingWebhookConfiguration.class::isInstance).map(MutatingWebhookConfiguration.class::cast).findFirst().orElseThrow();
@@ -107,6 +123,7 @@ class InjectionIT extends ApiServerFixture {
   static void uninstall() throws Exception {
     client.admissionRegistration().v1().mutatingWebhookConfigurations().withName(NAME).delete();
     server.close();
+    meshServer.close();
     operator.close();
     vertx.close().toCompletionStage().toCompletableFuture().get(10, TimeUnit.SECONDS);
   }
@@ -161,6 +178,48 @@ class InjectionIT extends ApiServerFixture {
     assertThat(web.getEnv()).extracting(EnvVar::getName).containsExactly("KVORUM_ENDPOINTS", "ETCDCTL_ENDPOINTS");
     assertThat(web.getLifecycle().getPreStop().getSleep().getSeconds()).isEqualTo(7);
     assertThat(secrets(pod)).containsExactly("kvorum-agent-asks");
+  }
+
+  /** The API server calls webhooks in the order of their names, and decides itself which ones it calls again. */
+  @ParameterizedTest
+  @CsvSource({"istio, Never", "istio, IfNeeded", "linkerd, Never", "linkerd, IfNeeded"})
+  void theAgentsProbesPassBesideEveryMeshInEitherOrder(String name, String reinvocation) {
+    awaitWebhook();
+    MutatingWebhookConfiguration configuration = client.admissionRegistration().v1().mutatingWebhookConfigurations().withName(NAME).get();
+    configuration.setMetadata(new ObjectMetaBuilder().withName(name + "-" + namespace).build());
+    MutatingWebhook webhook = configuration.getWebhooks().getFirst();
+    webhook.getClientConfig().setUrl("https://127.0.0.1:" + meshServer.port() + "/inject");
+    webhook.setReinvocationPolicy(reinvocation);
+    webhook.getNamespaceSelector().setMatchLabels(Map.of("kubernetes.io/metadata.name", namespace));
+    Pod wanted = wanted("meshed", "kvorum.io/inject: kv", "kvorum.io/register: web");
+    mesh = MeshInjector.all().getFirst();
+    client.resource(configuration).create();
+    try {
+      await(() -> client.resource(wanted).dryRun().create().getSpec().getContainers().size() > 1);
+      for (MeshInjector injector : MeshInjector.all()) {
+        mesh = injector;
+        Pod pod = client.resource(wanted).dryRun().create();
+
+        assertThat(pod.getSpec().getInitContainers()).as("%s", injector).anyMatch(one -> one.getImage().equals("mesh")).anyMatch(one -> one.getName().equals(Injection.CONTAINER));
+        assertThat(injector.failingProbes(pod)).as("%s", injector).isEmpty();
+      }
+    } finally {
+      client.resource(configuration).delete();
+    }
+  }
+
+  private static byte[] answerAsMesh(byte[] review) {
+    JsonNode request = Serialization.unmarshal(new String(review, StandardCharsets.UTF_8), JsonNode.class).get("request");
+    Pod pod = mesh.inject(Serialization.unmarshal(request.get("object").toString(), Pod.class));
+    List<Operation> patch = List.of(new Operation("add", "/spec", pod.getSpec()), new Operation("add", "/metadata/annotations", pod.getMetadata().getAnnotations()));
+    AdmissionResponse response =
+        new AdmissionResponseBuilder()
+            .withUid(request.get("uid").asText())
+            .withAllowed(true)
+            .withPatchType("JSONPatch")
+            .withPatch(Base64.getEncoder().encodeToString(Serialization.asJson(patch).getBytes(StandardCharsets.UTF_8)))
+            .build();
+    return Serialization.asJson(new AdmissionReviewBuilder().withResponse(response).build()).getBytes(StandardCharsets.UTF_8);
   }
 
   @Test
