@@ -109,7 +109,8 @@ func newPlan(s settings) plan {
 			upgrade(lastRelease), upgrade(thirdRelease), upgrade(secondRelease), upgrade(firstRelease),
 		}},
 		{"space", reliability, "full volumes lose nothing, and are freed as the manual says", []step{
-			{name: "space", run: goTest + `./space -server "$SERVER"`, needs: builtWithGo, requires: []requirement{root}, cores: 1, jvm: quick},
+			{name: "space", run: goTest + `./space -server "$SERVER" -old "$(roll/build.sh ` + lastRelease + `)"`,
+				needs: append([]string{"build-" + lastRelease}, builtWithGo...), requires: []requirement{root}, cores: 1, jvm: quick},
 		}},
 		{"mixed", extended, "Kvorum converts etcd's directories, and the two refuse to mix otherwise", []step{
 			mixed("mixed-standbys", "-run '^TestStandby'"), mixed("mixed-conversions", "-run '^TestConversion'"),

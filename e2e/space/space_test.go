@@ -1,12 +1,14 @@
 package space
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"regexp"
 	"strconv"
 	"testing"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -119,6 +121,13 @@ func TestTheQuotaIsLoggedAsTheCauseOfItsAlarm(t *testing.T) {
 	r := start(t, 1, 128, "--quota-backend-bytes=4000000")
 	r.fill(load{prefix: "key/", valueBytes: 100_000, perTxn: 1, clients: 1})
 	r.mustContain(r.logLine("NOSPACE"), "--quota-backend-bytes", `"quota-bytes":4000000`, `"free-bytes":`)
+	_, err := r.client.Delete(r.ctx, "key/", clientv3.WithPrefix())
+	r.must(err, "delete all keys")
+	r.must(r.compact(), "compact")
+	r.killAndRestart()
+	if _, err = r.client.Put(r.ctx, "key", ""); !errors.Is(err, rpctypes.ErrNoSpace) {
+		t.Fatalf("a put before the disarm ended with %v", err)
+	}
 }
 
 // shrinkTo takes the free space away from the member, including what it gains by deleting old WAL files.

@@ -1,6 +1,6 @@
 // Package space tests members on small volumes that become full. It mounts tmpfs volumes, so it needs root.
 //
-//	go test ./space -server PROGRAM
+//	go test ./space -server PROGRAM -old PROGRAM
 package space
 
 import (
@@ -30,7 +30,10 @@ const (
 	testLimit  = 5 * time.Minute
 )
 
-var server = flag.String("server", "", "the server's executable")
+var (
+	server = flag.String("server", "", "the server's executable")
+	old    = flag.String("old", "", "the previous release's executable")
+)
 
 // rig is a running cluster in which each member has a volume of its own.
 type rig struct {
@@ -196,23 +199,25 @@ func (r *rig) killAndRestart() {
 	r.must(m.AwaitServing(startLimit), "restart")
 }
 
-func (r *rig) volume() string { return filepath.Dir(r.cluster.Members[0].Dir) }
+func (r *rig) freeBytes() int64 { return r.freeBytesOn(r.cluster.Members[0]) }
 
-func (r *rig) freeBytes() int64 {
+func (r *rig) freeBytesOn(m *local.Member) int64 {
 	var stat syscall.Statfs_t
-	r.must(syscall.Statfs(r.volume(), &stat), "statfs")
+	r.must(syscall.Statfs(filepath.Dir(m.Dir), &stat), "statfs")
 	return int64(stat.Bavail) * int64(stat.Bsize)
 }
 
-// occupy grows a file that is not the member's until only so many bytes are free, and returns its path.
-func (r *rig) occupy(leftBytes int64) string {
-	path := filepath.Join(r.volume(), "foreign")
+func (r *rig) occupy(leftBytes int64) string { return r.occupyOn(r.cluster.Members[0], leftBytes) }
+
+// occupyOn grows a file that is not the member's until only so many bytes are free, and returns its path.
+func (r *rig) occupyOn(m *local.Member, leftBytes int64) string {
+	path := filepath.Join(filepath.Dir(m.Dir), "foreign")
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	r.must(err, "create a foreign file")
 	defer file.Close()
-	block := make([]byte, 4096)
-	for r.freeBytes() > leftBytes && err == nil {
-		_, err = file.Write(block)
+	block := make([]byte, mib)
+	for excess := r.freeBytesOn(m) - leftBytes; excess > 0 && err == nil; excess = r.freeBytesOn(m) - leftBytes {
+		_, err = file.Write(block[:min(excess, mib)])
 	}
 	if !errors.Is(err, syscall.ENOSPC) {
 		r.must(err, "fill the volume")

@@ -36,6 +36,10 @@ public record Message(
     return new Message(type, from, to, term, logTerm, index, newCommit, reject, rejectHint, context, entries, snapshot);
   }
 
+  public Message withoutEntries() {
+    return new Message(type, from, to, term, logTerm, index, commit, reject, rejectHint, context, List.of(), snapshot);
+  }
+
   /** The ordinals are part of the peer format. */
   public enum Type {
     APPEND,

@@ -9,6 +9,7 @@ import io.kvorum.server.metrics.MetricsText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * The replicated alarms. Changed by apply alone; {@link #active} may be asked by any thread.
@@ -18,6 +19,13 @@ import java.util.TreeMap;
 public final class Alarms implements MachinePart, MetricSource {
   private final TreeMap<Id, AlarmMember> byId = new TreeMap<>();
   private volatile List<AlarmMember> active = List.of();
+  private final TreeSet<Long> reserveOnly = new TreeSet<>();
+  private volatile List<Long> reserveAlarms = List.of();
+
+  /** The members whose NOSPACE alarm only the disk reserve has caused, so that it may be cleared without a person; an immutable snapshot. */
+  public List<Long> reserveAlarms() {
+    return reserveAlarms;
+  }
 
   /** Every raised alarm, by type and member id; an immutable snapshot. */
   public List<AlarmMember> active() {
@@ -58,12 +66,13 @@ public final class Alarms implements MachinePart, MetricSource {
   /**
    * Applies one alarm request.
    *
+   * @param diskReserve whether only the disk reserve has caused an activation
    * @return what the request read or affected: all alarms of the asked type (NONE: all) for GET, the one alarm or nothing otherwise
    */
-  List<AlarmMember> apply(AlarmRequest request) {
+  List<AlarmMember> apply(AlarmRequest request, boolean diskReserve) {
     return switch (request.getAction()) {
       case GET -> list(request.getAlarmValue());
-      case ACTIVATE -> activate(request);
+      case ACTIVATE -> activate(request, diskReserve);
       case DEACTIVATE -> deactivate(request);
       case UNRECOGNIZED -> List.of();
     };
@@ -76,14 +85,18 @@ public final class Alarms implements MachinePart, MetricSource {
     return active.stream().filter(alarm -> alarm.getAlarmValue() == type).toList();
   }
 
-  private List<AlarmMember> activate(AlarmRequest request) {
+  private List<AlarmMember> activate(AlarmRequest request, boolean diskReserve) {
     if (request.getAlarmValue() == AlarmType.NONE_VALUE) {
       return List.of();
     }
     AlarmMember alarm = AlarmMember.newBuilder().setMemberID(request.getMemberID()).setAlarmValue(request.getAlarmValue()).build();
-    if (byId.putIfAbsent(Id.of(alarm), alarm) == null) {
-      publish();
+    boolean isNew = byId.putIfAbsent(Id.of(alarm), alarm) == null;
+    if (alarm.getAlarm() == AlarmType.NOSPACE && !diskReserve) {
+      reserveOnly.remove(alarm.getMemberID());
+    } else if (alarm.getAlarm() == AlarmType.NOSPACE && isNew) {
+      reserveOnly.add(alarm.getMemberID());
     }
+    publish();
     return List.of(alarm);
   }
 
@@ -97,17 +110,21 @@ public final class Alarms implements MachinePart, MetricSource {
   }
 
   private void publish() {
+    reserveOnly.removeIf(member -> !byId.containsKey(new Id(AlarmType.NOSPACE_VALUE, member)));
     active = List.copyOf(byId.values());
+    reserveAlarms = List.copyOf(reserveOnly);
   }
 
   @Override
   public void save(MachineState.Builder checkpoint) {
-    checkpoint.addAllAlarms(new ArrayList<>(byId.values()));
+    checkpoint.addAllAlarms(new ArrayList<>(byId.values())).addAllReserveAlarms(reserveOnly);
   }
 
   @Override
   public void restore(MachineState checkpoint) {
     byId.clear();
+    reserveOnly.clear();
+    reserveOnly.addAll(checkpoint.getReserveAlarmsList());
     for (AlarmMember alarm : checkpoint.getAlarmsList()) {
       byId.put(Id.of(alarm), alarm);
     }

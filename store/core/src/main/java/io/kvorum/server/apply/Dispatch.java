@@ -1,7 +1,6 @@
 package io.kvorum.server.apply;
 
 import io.kvorum.client.EtcdError;
-import io.kvorum.protocol.etcdserverpb.AlarmRequest;
 import io.kvorum.protocol.etcdserverpb.AlarmResponse;
 import io.kvorum.protocol.internal.FeatureLevelSetRequest;
 import io.kvorum.protocol.internal.LogRequest;
@@ -60,7 +59,7 @@ final class Dispatch {
       case LEASE_EXPIRIES -> leases.expire(request.getLeaseExpiries(), heard);
       case LEASE_CHECKPOINT -> leases.checkpoint(request.getLeaseCheckpoint(), heard);
       case PUT_WITH_LEASE -> keys.putWithLease(request.getPutWithLease(), request.getHeader().getUsername(), heard);
-      case ALARM -> alarm(request.getAlarm(), heard);
+      case ALARM -> alarm(request, heard);
       case MEMBER_ATTRIBUTES_SET -> {
         members.setAttributes(request.getClusterMemberAttrSet());
         yield done(heard);
@@ -89,8 +88,8 @@ final class Dispatch {
     return heard ? new Result.Answer(outcome.answer()) : Result.UNHEARD;
   }
 
-  private Result alarm(AlarmRequest request, boolean heard) {
-    var affected = alarms.apply(request);
+  private Result alarm(LogRequest request, boolean heard) {
+    var affected = alarms.apply(request.getAlarm(), request.getHeader().getDiskReserve());
     return heard
         ? new Result.Answer(AlarmResponse.newBuilder().setHeader(KeyApplier.header(writes.revision())).addAllAlarms(affected).build())
         : Result.UNHEARD;

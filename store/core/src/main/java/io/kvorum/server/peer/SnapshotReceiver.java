@@ -36,6 +36,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -44,7 +45,7 @@ import java.util.stream.Stream;
  * done on one thread; 16 chunks at most are on their way to it.
  *
  * <ol>
- *   <li>Offer: answer with the files that the store still needs. While an earlier snapshot is being installed, the offer is refused.
+ *   <li>Offer: answer with the files that the store still needs. If they may not fit, delete the WAL files that are only retained. While an earlier snapshot is being installed, the offer is refused.
  *   <li>Chunks: the store turns them into segments, which it keeps for later attempts, also across a restart.
  *   <li>Done: the store describes the new state in a directory. Hand that to consensus, which installs or deletes it; answer with the outcome.
  * </ol>
@@ -55,6 +56,7 @@ public final class SnapshotReceiver implements AutoCloseable {
   private static final Log LOG = Log.of(SnapshotReceiver.class);
   private static final int CHUNKS_AHEAD = 16;
   private static final long CLOSE_SECONDS = 5;
+  private static final long RELEASE_SECONDS = 10;
   private static final String DIRECTORY_PREFIX = "incoming-";
 
   private final Path memberDirectory;
@@ -62,6 +64,7 @@ public final class SnapshotReceiver implements AutoCloseable {
   private final RaftNode node;
   private final FailPoint failPoint;
   private final WorkProgress progress;
+  private final Consumer<String> noSpace;
   private final ExecutorService disk =
       Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name("kvorum-snapshot-receive").factory());
 
@@ -81,6 +84,12 @@ public final class SnapshotReceiver implements AutoCloseable {
    *     {@code .installed}
    */
   public SnapshotReceiver(Path memberDirectory, MvccStore store, RaftNode node, FailPoint failPoint, WorkProgress progress) throws IOException {
+    this(memberDirectory, store, node, failPoint, progress, _ -> {});
+  }
+
+  /** As the other constructor. {@code noSpace} is told why a snapshot did not fit on the disk. */
+  public SnapshotReceiver(Path memberDirectory, MvccStore store, RaftNode node, FailPoint failPoint, WorkProgress progress, Consumer<String> noSpace) throws IOException {
+    this.noSpace = noSpace;
     this.progress = progress;
     this.memberDirectory = memberDirectory;
     this.store = store;
@@ -214,6 +223,9 @@ public final class SnapshotReceiver implements AutoCloseable {
         }
       } catch (IOException | RuntimeException e) {
         LOG.warn("failed to receive database snapshot", "remote-peer-id", MemberIds.hex(from), "error", String.valueOf(e.getMessage()));
+        if (e instanceof NoSpaceException) {
+          noSpace.accept(e.getMessage());
+        }
         end((e instanceof NoSpaceException ? Status.RESOURCE_EXHAUSTED : Status.ABORTED).withDescription(String.valueOf(e.getMessage())));
       }
     }
@@ -239,6 +251,10 @@ public final class SnapshotReceiver implements AutoCloseable {
       List<SnapshotFiles.Entry> offered = offer.getFilesList().stream().map(Transfer::entry).toList();
       incoming = store.receive(offered);
       List<SnapshotFiles.Entry> wanted = incoming.wanted();
+      if (bytes(wanted) > store.diskSpace().headroomBytes() / 2) {
+        // The installation would delete these files anyway. If they are not gone in time, the next offer finds the space.
+        node.releaseWal().completeOnTimeout(null, RELEASE_SECONDS, TimeUnit.SECONDS).join();
+      }
       lengths = wanted.stream().collect(Collectors.toMap(SnapshotFiles.Entry::name, SnapshotFiles.Entry::length));
       if (message.term() != mostBytesTerm) {
         mostBytesTerm = message.term();

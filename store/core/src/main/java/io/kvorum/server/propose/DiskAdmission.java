@@ -19,9 +19,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongUnaryOperator;
 
 /**
- * Rejects requests that would not fit on the disk when they are applied. This must happen before
- * they are proposed: a committed entry cannot be rejected, and a member that cannot write it stops.
- * Thread-safe.
+ * Rejects requests that would not fit on the disks of a quorum when they are applied, before they
+ * are proposed. Thread-safe.
  *
  * <ul>
  *   <li>Free space does not reflect the writes in flight, so their total size is limited on a
@@ -51,8 +50,7 @@ final class DiskAdmission {
   }
 
   /** Returns the completion to propose the request with, or null after failing it. */
-  <T> Completion<T> admit(LogRequest.Builder request, Completion<T> completion) {
-    DiskSpace space = store.diskSpace();
+  <T> Completion<T> admit(LogRequest.Builder request, DiskSpace space, Completion<T> completion) {
     if (space.headroomBytes() >= AMPLE_HEADROOM_BYTES) {
       return completion;
     }
@@ -76,8 +74,7 @@ final class DiskAdmission {
 
   private <T> Completion<T> admitDeletes(
       LogRequest.Builder request, DiskSpace space, Completion<T> completion) {
-    long availableBytes =
-        space.freeBytes() - Math.min(space.workBytes() / 4, space.freeBytes() / 2);
+    long availableBytes = availableBytes(space);
     if (space.tombstoneBytes() <= availableBytes) {
       return completion;
     }
@@ -101,6 +98,11 @@ final class DiskAdmission {
     return counted;
   }
 
+  /** Returns how much entries may take at most. The rest is for the next checkpoint. */
+  static long availableBytes(DiskSpace space) {
+    return space.freeBytes() - Math.min(space.workBytes() / 4, space.freeBytes() / 2);
+  }
+
   private static StatusRuntimeException tooLarge(DiskSpace space, long availableBytes) {
     long keys = space.keys().tombstonesIn(availableBytes);
     String advice =
@@ -117,7 +119,7 @@ final class DiskAdmission {
         .asRuntimeException();
   }
 
-  private long deletedKeys(LogRequest.Builder request) {
+  long deletedKeys(LogRequest.Builder request) {
     if (request.hasLeaseRevoke()) {
       return keysOfLease.applyAsLong(request.getLeaseRevoke().getID());
     }

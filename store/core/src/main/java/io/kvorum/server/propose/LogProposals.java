@@ -1,5 +1,6 @@
 package io.kvorum.server.propose;
 
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.etcdserverpb.AlarmRequest;
@@ -12,24 +13,29 @@ import io.kvorum.protocol.internal.MemberContext;
 import io.kvorum.raft.MembershipChange;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.raft.node.RaftNode;
+import io.kvorum.raft.node.ReadCallback;
 import io.kvorum.server.apply.PutCost;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.Limits;
 import io.kvorum.server.base.Proposals;
+import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
+import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 
 /**
  * Proposes requests to the Raft log. A request is rejected at once by the first of these checks that fails:
  *
  * <ol>
  *   <li>The server is stopping (SERVER_STOPPED).
+ *   <li>This member has stopped replicating, so it would never apply the request (UNAVAILABLE).
  *   <li>The space quota is exceeded (NO_SPACE, after the alarm was raised through the log; TOO_MANY_REQUESTS if a checkpoint is about to free space).
  *   <li>Apply lags by more than 5,000 entries (TOO_MANY_REQUESTS).
  *   <li>The disk cannot take the request; see {@link DiskAdmission}.
@@ -40,6 +46,7 @@ import java.util.function.BiConsumer;
  * <p>A request is serialized once, on the calling thread. This member recognizes it by its id when it is applied, or gives up after the request timeout.
  */
 public final class LogProposals implements Proposals, MetricSource, AutoCloseable {
+  private static final Log LOG = Log.of(LogProposals.class);
   private static final long APPLY_LAG_MAX = 5_000;
 
   /** For revocations of leases, which relieve the cluster, where they have priority. */
@@ -62,6 +69,8 @@ public final class LogProposals implements Proposals, MetricSource, AutoCloseabl
   private final AtomicBoolean raisingAlarm = new AtomicBoolean();
   private final LongAdder refused = new LongAdder();
   private final Route anyLeader;
+  private final Supplier<Optional<Status>> stopped;
+  private final AtomicBoolean clearingAlarm = new AtomicBoolean();
   private volatile boolean closed;
 
   /** The cause was logged and the alarm is not raised yet: further attempts are not logged. */
@@ -81,16 +90,19 @@ public final class LogProposals implements Proposals, MetricSource, AutoCloseabl
    * @param timer shared; its owner ends it, after this was closed
    */
   public LogProposals(long memberId, RaftNode node, PendingCalls calls, SpaceQuota quota, Limits limits, ScheduledExecutorService timer) {
-    this(memberId, node, calls, quota, limits, timer, false);
+    this(memberId, node, calls, quota, limits, timer, false, Optional::empty);
   }
 
   /**
    * As the other constructor.
    *
    * @param priority whether leases may still be revoked when too much waits to be applied for other requests
+   * @param stopped the error while this member has stopped replicating
    */
   public LogProposals(
-      long memberId, RaftNode node, PendingCalls calls, SpaceQuota quota, Limits limits, ScheduledExecutorService timer, boolean priority) {
+      long memberId, RaftNode node, PendingCalls calls, SpaceQuota quota, Limits limits, ScheduledExecutorService timer, boolean priority,
+      Supplier<Optional<Status>> stopped) {
+    this.stopped = stopped;
     this.revocationLagMax = priority ? PRIORITY_LAG_MAX : APPLY_LAG_MAX;
     this.memberId = memberId;
     this.node = node;
@@ -104,7 +116,7 @@ public final class LogProposals implements Proposals, MetricSource, AutoCloseabl
   /** Begins to give up calls that wait too long and to watch the disk's reserve. */
   public LogProposals start() {
     timer.scheduleWithFixedDelay(() -> calls.sweep(node::status), SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
-    timer.scheduleWithFixedDelay(this::warnOfFullDisk, SPACE_MILLIS, SPACE_MILLIS, TimeUnit.MILLISECONDS);
+    timer.scheduleWithFixedDelay(this::followDiskSpace, SPACE_MILLIS, SPACE_MILLIS, TimeUnit.MILLISECONDS);
     return this;
   }
 
@@ -112,8 +124,12 @@ public final class LogProposals implements Proposals, MetricSource, AutoCloseabl
   public <T> void propose(LogRequest.Builder request, Completion<T> completion) {
     // The source's quota bounds a standby, which needs room for two copies while it seeds.
     boolean limited = !request.hasStandby();
+    // A member repeats its announcement at once after a failure, so that one may wait.
+    Optional<Status> refusal = request.hasClusterMemberAttrSet() ? Optional.empty() : stopped.get();
     if (closed) {
       completion.failed(EtcdError.SERVER_STOPPED.exception());
+    } else if (refusal.isPresent()) {
+      completion.failed(refusal.get().asRuntimeException());
     } else if (!quota.hasRoomFor(PutCost.of(request), limited)) {
       refuseForSpace(PutCost.of(request), limited, completion);
     } else {
@@ -246,10 +262,58 @@ public final class LogProposals implements Proposals, MetricSource, AutoCloseabl
     raiseAlarm(limited ? cost : 0, () -> completion.failed(EtcdError.NO_SPACE.exception()));
   }
 
-  private void warnOfFullDisk() {
-    if (!closed && quota.mustWarn() && raisingAlarm.compareAndSet(false, true)) {
+  /** Raises and clears the alarm of the disk reserve. A member that has stopped replicating does not know which alarms are active. */
+  void followDiskSpace() {
+    if (closed || stopped.get().isPresent()) {
+      return;
+    }
+    if (quota.mustWarn() && raisingAlarm.compareAndSet(false, true)) {
       raiseAlarm(0, () -> {});
     }
+    if (alarmToClear().isPresent() && clearingAlarm.compareAndSet(false, true)) {
+      // On a member that lags, the quota's alarm may have replaced this one long ago.
+      node.readIndex(
+          new ReadCallback() {
+            @Override
+            public void ready() {
+              alarmToClear().ifPresentOrElse(LogProposals.this::clearAlarm, () -> clearingAlarm.set(false));
+            }
+
+            @Override
+            public void failed(Failure reason) {
+              clearingAlarm.set(false);
+            }
+          });
+    }
+  }
+
+  private Optional<Long> alarmToClear() {
+    return quota.alarmToClear(node.status().isLeader());
+  }
+
+  private void clearAlarm(long member) {
+    send(
+        alarm(AlarmRequest.AlarmAction.DEACTIVATE, member, false),
+        new Completion<AlarmResponse>() {
+          @Override
+          public void done(AlarmResponse answer) {
+            if (answer.getAlarmsCount() > 0) {
+              LOG.info("cleared the NOSPACE alarm, because a quorum has disk space again", "member-id", Long.toHexString(member));
+            }
+            clearingAlarm.set(false);
+          }
+
+          @Override
+          public void failed(StatusRuntimeException reason) {
+            clearingAlarm.set(false);
+          }
+        });
+  }
+
+  private static LogRequest.Builder alarm(AlarmRequest.AlarmAction action, long member, boolean diskReserve) {
+    return LogRequest.newBuilder()
+        .setHeader(LogRequestHeader.newBuilder().setOwn(true).setDiskReserve(diskReserve))
+        .setAlarm(AlarmRequest.newBuilder().setAction(action).setAlarm(AlarmType.NOSPACE).setMemberID(member));
   }
 
   private void raiseAlarm(long cost, Runnable whenRaised) {
@@ -257,10 +321,8 @@ public final class LogProposals implements Proposals, MetricSource, AutoCloseabl
       alarmLogged = true;
       quota.logAlarm(cost);
     }
-    AlarmRequest.Builder alarm =
-        AlarmRequest.newBuilder().setAction(AlarmRequest.AlarmAction.ACTIVATE).setAlarm(AlarmType.NOSPACE).setMemberID(memberId);
     send(
-        LogRequest.newBuilder().setHeader(LogRequestHeader.newBuilder().setOwn(true)).setAlarm(alarm),
+        alarm(AlarmRequest.AlarmAction.ACTIVATE, memberId, !quota.exceedsQuota(cost)),
         new Completion<AlarmResponse>() {
           @Override
           public void done(AlarmResponse answer) {

@@ -1,5 +1,6 @@
 package io.kvorum.server.propose;
 
+import io.grpc.Status;
 import io.kvorum.client.EtcdError;
 import io.kvorum.mvcc.StoreClosedException;
 import io.kvorum.raft.node.RaftNode;
@@ -9,24 +10,33 @@ import io.kvorum.server.base.LinearizableReads;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
 import java.lang.System.Logger.Level;
+import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
 
 /** Linearizable reads by the read index of consensus, which batches those that wait and bounds their number and time. */
 public final class ReadIndexReads implements LinearizableReads, MetricSource {
   private static final System.Logger LOG = System.getLogger(ReadIndexReads.class.getName());
 
   private final RaftNode node;
+  private final Supplier<Optional<Status>> stopped;
   private final LongAdder timedOut = new LongAdder();
   private final LongAdder failed = new LongAdder();
 
   public ReadIndexReads(RaftNode node) {
+    this(node, Optional::empty);
+  }
+
+  /** @param stopped the error while this member has stopped replicating, so that a read would wait in vain */
+  public ReadIndexReads(RaftNode node, Supplier<Optional<Status>> stopped) {
+    this.stopped = stopped;
     this.node = node;
   }
 
   @Override
   public void await(Completion<Void> completion) {
-    read(true, completion);
+    stopped.get().ifPresentOrElse(reason -> completion.failed(reason.asRuntimeException()), () -> read(true, completion));
   }
 
   @Override

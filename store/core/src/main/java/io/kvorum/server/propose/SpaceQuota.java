@@ -7,17 +7,21 @@ import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.server.apply.Alarms;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.logging.Log;
-import java.util.function.BooleanSupplier;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.function.LongUnaryOperator;
+import java.util.function.Supplier;
 
-/** Whether there is room for more data on this member: below the quota, and with the disk's reserve untouched. */
+/** Whether there is room for more data: below this member's quota, and with the disk reserve of a quorum untouched. */
 public final class SpaceQuota {
   private static final Log LOG = Log.of(SpaceQuota.class);
 
+  /** An alarm ends when this part of the reserve for work is free again above the reserve, so that the next write does not raise it again. */
+  private static final int RECOVERED_PARTS = 8;
+
   private final long memberId;
   private final MvccStore store;
-  private final BooleanSupplier diskLow;
+  private final Supplier<Optional<DiskSpace>> quorum;
   private final Alarms alarms;
   private final LongSupplier quotaBytes;
   private final DiskAdmission admission;
@@ -27,18 +31,18 @@ public final class SpaceQuota {
    * @param backlog whether WAL files are about to be deleted
    * @param memberId this member
    * @param store whose size the quota bounds
-   * @param diskLow whether the reserve of any disk that a write needs is touched; log and history may lie on two
+   * @param quorum the disk space of the quorum; while it is unknown, the leader holds writes back
    * @param alarms what is raised already
    * @param quotaBytes the quota now; 0 or less for none
    * @param keysOfLease how many keys the revocation of a lease deletes
    */
   public SpaceQuota(
-      WalBacklog backlog, long memberId, MvccStore store, BooleanSupplier diskLow, Alarms alarms, LongSupplier quotaBytes, LongUnaryOperator keysOfLease) {
+      WalBacklog backlog, long memberId, MvccStore store, Supplier<Optional<DiskSpace>> quorum, Alarms alarms, LongSupplier quotaBytes, LongUnaryOperator keysOfLease) {
     this.admission = new DiskAdmission(store, keysOfLease);
     this.backlog = backlog;
     this.memberId = memberId;
     this.store = store;
-    this.diskLow = diskLow;
+    this.quorum = quorum;
     this.alarms = alarms;
     this.quotaBytes = quotaBytes;
   }
@@ -51,7 +55,8 @@ public final class SpaceQuota {
     if (cost == 0) {
       return true;
     }
-    boolean room = !diskLow.getAsBoolean() && (!limited || fitsQuota(cost)) && fitsDisk(cost, store.diskSpace());
+    DiskSpace space = space();
+    boolean room = space.headroomBytes() >= 0 && (!limited || fitsQuota(cost)) && fitsDisk(cost, space);
     if (room) {
       backlog.spaceFreed();
     }
@@ -63,19 +68,28 @@ public final class SpaceQuota {
     return !isAlarmed() && (!limited || fitsQuota(cost) ? backlog.freesSpaceSoon() : !store.physicalCompaction().isDone());
   }
 
+  private DiskSpace space() {
+    return quorum.get().orElse(DiskSpace.UNLIMITED);
+  }
+
+  /** Whether the quota refuses a request of this cost; 0 if there is none. */
+  boolean exceedsQuota(long cost) {
+    return cost > 0 && !fitsQuota(cost);
+  }
+
   private boolean fitsQuota(long cost) {
     long quota = quotaBytes.getAsLong();
     return quota <= 0 || store.sizeBytes() + cost < quota;
   }
 
   /** A write lands in the WAL and in a segment. One request may take half of the reserve for work. */
-  private static boolean fitsDisk(long cost, DiskSpace space) {
+  static boolean fitsDisk(long cost, DiskSpace space) {
     return 2 * cost - space.workBytes() / 2 <= space.headroomBytes();
   }
 
   /** Returns the completion to propose a request with, or null after failing it: see {@link DiskAdmission}. */
   <T> Completion<T> admit(LogRequest.Builder request, Completion<T> completion) {
-    return admission.admit(request, completion);
+    return admission.admit(request, space(), completion);
   }
 
   /**
@@ -84,18 +98,12 @@ public final class SpaceQuota {
    * @param cost of the request that was refused; 0 if there is none
    */
   void logAlarm(long cost) {
-    DiskSpace space = store.diskSpace();
-    String cause;
-    if (cost > 0 && !fitsQuota(cost)) {
-      cause = "the database has reached --quota-backend-bytes";
-    } else if (store.spaceLow() || !diskLow.getAsBoolean()) {
-      cause = "free disk space is below the reserve";
-    } else {
-      cause = "the disk has no space for the next WAL file";
-    }
+    DiskSpace space = quorum.get().orElseGet(store::diskSpace);
+    boolean byQuota = exceedsQuota(cost);
     LOG.warn(
-        "raising the NOSPACE alarm; writes are refused until you free space (delete keys and compact, or raise the quota or volume size) and disarm the alarm",
-        "cause", cause,
+        "raising the NOSPACE alarm; writes are refused until you free space (delete keys and compact, or raise the quota or volume size)"
+            + (byQuota ? " and disarm the alarm" : ""),
+        "cause", byQuota ? "the database has reached --quota-backend-bytes" : "free disk space is below the reserve on a member that the quorum needs",
         "free-bytes", space.freeBytes(),
         "reserve-bytes", space.reserveBytes(),
         "size-bytes", store.sizeBytes(),
@@ -104,9 +112,17 @@ public final class SpaceQuota {
         "request-bytes", cost);
   }
 
-  /** The disk's reserve is touched and this member has not said so yet. */
+  /** The quorum's reserve is touched and this member has not said so yet. */
   boolean mustWarn() {
-    return diskLow.getAsBoolean() && !isAlarmed() && !backlog.freesSpaceSoon();
+    return space().headroomBytes() < 0 && !isAlarmed() && !backlog.freesSpaceSoon();
+  }
+
+  /** Returns a member whose alarm only the reserve has caused, if there is room again. The leader also clears those of the others, which may be down. */
+  Optional<Long> alarmToClear(boolean leads) {
+    return alarms.reserveAlarms().stream()
+        .filter(member -> leads || member == memberId)
+        .findFirst()
+        .filter(_ -> quorum.get().filter(space -> space.headroomBytes() >= space.workBytes() / RECOVERED_PARTS).isPresent());
   }
 
   /** This member has raised NOSPACE already. */

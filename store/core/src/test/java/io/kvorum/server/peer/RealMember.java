@@ -46,6 +46,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -94,7 +95,7 @@ final class RealMember implements AutoCloseable {
         RaftDriver.open(
             RaftConfig.defaults(id), DriverOptions.of(100, 1_000), log, start, checkpointingOften(machine), transport, TimeSource.SYSTEM,
             bound -> ThreadLocalRandom.current().nextInt(bound), FailPoint.NONE);
-    proposals = new LogProposals(id, node, calls, new SpaceQuota(new WalBacklog(() -> false, System::nanoTime), id, store, store::spaceLow, alarms, limits::quotaBytes, lease -> 0), limits, timer).start();
+    proposals = new LogProposals(id, node, calls, new SpaceQuota(new WalBacklog(() -> false, System::nanoTime), id, store, () -> Optional.of(store.diskSpace()), alarms, limits::quotaBytes, lease -> 0), limits, timer).start();
     receiver = new SnapshotReceiver(directory, store, node, failPoint, progress);
     PeerService service = new PeerService(self, members, transport, node, receiver, null, null, null, (chain, index) -> {});
     server =

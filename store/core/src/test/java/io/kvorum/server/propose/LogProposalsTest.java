@@ -13,6 +13,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.EtcdError;
+import io.kvorum.mvcc.DiskSpace;
 import io.kvorum.protocol.etcdserverpb.AlarmRequest;
 import io.kvorum.protocol.etcdserverpb.AlarmType;
 import io.kvorum.protocol.etcdserverpb.LeaseGrantRequest;
@@ -38,6 +39,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
@@ -54,11 +56,11 @@ class LogProposalsTest {
   private final FakeNode node = new FakeNode();
   private final ModelStore store = new ModelStore();
   private final DirectLog replica = new DirectLog(store);
-  private boolean logSpaceLow;
+  private Optional<DiskSpace> quorum = Optional.of(DiskSpace.UNLIMITED);
   private long now = 1_000_000_000L;
   private final PendingCalls calls = new PendingCalls(MEMBER, 1_700_000_000_000L, () -> now, LIMITS);
   private final LogProposals proposals =
-      new LogProposals(MEMBER, node, calls, new SpaceQuota(new WalBacklog(() -> false, System::nanoTime), MEMBER, store, () -> store.spaceLow() || logSpaceLow, replica.alarms, LIMITS::quotaBytes, lease -> 0), LIMITS, timer);
+      new LogProposals(MEMBER, node, calls, new SpaceQuota(new WalBacklog(() -> false, System::nanoTime), MEMBER, store, () -> quorum, replica.alarms, LIMITS::quotaBytes, lease -> 0), LIMITS, timer);
 
   @AfterEach
   void stop() {
@@ -176,8 +178,8 @@ class LogProposalsTest {
 
   @Test
   void leasesMayBeRevokedLongerWhereTheyHavePriority() {
-    SpaceQuota quota = new SpaceQuota(new WalBacklog(() -> false, System::nanoTime), MEMBER, store, store::spaceLow, replica.alarms, LIMITS::quotaBytes, lease -> 0);
-    LogProposals priority = new LogProposals(MEMBER, node, calls, quota, LIMITS, timer, true);
+    SpaceQuota quota = new SpaceQuota(new WalBacklog(() -> false, System::nanoTime), MEMBER, store, () -> quorum, replica.alarms, LIMITS::quotaBytes, lease -> 0);
+    LogProposals priority = new LogProposals(MEMBER, node, calls, quota, LIMITS, timer, true, Optional::empty);
     node.status = FakeNode.status(Role.LEADER, 1, 10_000, 0, Map.of());
     Answer<LeaseRevokeResponse> revoked = new Answer<>();
     priority.propose(revoke(), revoked);
@@ -200,7 +202,7 @@ class LogProposalsTest {
   void tellsHowLongCallersWaitedByWhatTheyAskedFor() {
     ApplyMeter meter = new ApplyMeter(Duration.ofDays(1));
     PendingCalls measured = new PendingCalls(MEMBER, 1_700_000_000_000L, () -> now, LIMITS, meter.requests());
-    SpaceQuota quota = new SpaceQuota(new WalBacklog(() -> false, System::nanoTime), MEMBER, store, store::spaceLow, replica.alarms, LIMITS::quotaBytes, lease -> 0);
+    SpaceQuota quota = new SpaceQuota(new WalBacklog(() -> false, System::nanoTime), MEMBER, store, () -> quorum, replica.alarms, LIMITS::quotaBytes, lease -> 0);
     LogProposals timed = new LogProposals(MEMBER, node, measured, quota, LIMITS, timer);
     timed.propose(log(put("a", "1")), new Answer<PutResponse>());
     timed.propose(log(put("b", "1")), new Answer<PutResponse>());
@@ -334,7 +336,7 @@ class LogProposalsTest {
 
   @Test
   void aDiskBelowItsReserveRefusesDataAndTakesDeletions() {
-    store.spaceLow = true;
+    quorum = free(15);
     Answer<PutResponse> refused = propose(log(put("a", "1")));
     calls.find(proposed(0).getHeader().getId()).refused(EtcdError.TIMED_OUT);
     assertRefused(refused, EtcdError.NO_SPACE);
@@ -342,12 +344,40 @@ class LogProposalsTest {
   }
 
   @Test
-  void aLowDiskUnderTheLogAloneRefusesDataAsWell() {
-    logSpaceLow = true;
-    Answer<PutResponse> refused = propose(log(put("a", "1")));
+  void theAlarmOfTheReserveIsClearedWhenAQuorumIsKnownToHaveRoom() {
+    quorum = free(15);
+    proposals.followDiskSpace();
+    replica.apply(node.proposed.get(0));
+    for (Optional<DiskSpace> notEnough : List.of(free(15), free(17), Optional.<DiskSpace>empty())) {
+      quorum = notEnough;
+      proposals.followDiskSpace();
+    }
+    assertThat(node.reads).isEmpty();
+    quorum = free(18);
+    proposals.followDiskSpace();
+    node.reads.getLast().ready();
+    replica.apply(node.proposed.get(1));
+    assertThat(replica.alarms.active()).isEmpty();
+  }
+
+  @Test
+  void theAlarmOfTheQuotaIsNeverClearedEvenIfItReplacesThatOfTheReserve() {
+    quorum = free(15);
+    proposals.followDiskSpace();
     calls.find(proposed(0).getHeader().getId()).refused(EtcdError.TIMED_OUT);
-    assertRefused(refused, EtcdError.NO_SPACE);
-    assertThat(propose(log(delete("a"))).isPending()).isTrue();
+    quorum = free(100);
+    propose(log(put("a", "x".repeat(1_744))));
+    replica.apply(node.proposed.get(0));
+    proposals.followDiskSpace();
+    replica.apply(node.proposed.get(1));
+    node.reads.getLast().ready();
+    proposals.followDiskSpace();
+    assertThat(node.reads).hasSize(1);
+    assertThat(node.proposed).hasSize(2);
+  }
+
+  private static Optional<DiskSpace> free(long mebibytes) {
+    return Optional.of(new DiskSpace(mebibytes << 20, 16 << 20, DiskSpace.Keys.NONE));
   }
 
   @Test

@@ -108,6 +108,7 @@ final class Member implements AutoCloseable {
   private final WalRepairMonitor walRepair;
   private final Replica replica;
   private final PeerIdentity identity;
+  private final MemberSpace space;
   private final PeerTransport transport;
   private final RaftNode node;
   private final LogProposals proposals;
@@ -130,11 +131,7 @@ final class Member implements AutoCloseable {
   private final CompletableFuture<Void> verified = new CompletableFuture<>();
 
   /** What was opened for this member before it is composed. */
-  private record Opened(Threads threads, MvccStore store, SegmentedLog log, DiskMeter disk, HaltingFailPoint failPoint, Telemetry telemetry, Ledger ledger, WorkProgress progress, RepairLog repairs, StoreRepairs storeRepairs) {
-    boolean spaceLow() {
-      return store.spaceLow() || log.spaceLow();
-    }
-  }
+  private record Opened(Threads threads, MvccStore store, SegmentedLog log, DiskMeter disk, HaltingFailPoint failPoint, Telemetry telemetry, Ledger ledger, WorkProgress progress, RepairLog repairs, StoreRepairs storeRepairs) {}
 
   private Member(CurrentConfig current, DataDirectory directory, Genesis genesis, PeerNetwork network, Opened opened)
       throws IOException, StartException {
@@ -161,15 +158,16 @@ final class Member implements AutoCloseable {
     storeRepairs.connect(new RepairClient(identity, network.channels()), replica.members());
     storeRepairs.reopenNeeded().thenAccept(failure::complete);
     this.lostData = new LostDataGuard(directory.member(), replica.members(), opened.log.lastIndex() > 0, failure::complete);
-    this.transport = new PeerTransport(identity, network.channels(), network.loop(), lostData, () -> failure.complete(new RemovedException(genesis.memberId())));
+    this.space = new MemberSpace(replica, opened.log, directory.log(), this::status, limits.electionMillis());
+    this.transport = new PeerTransport(identity, network.channels(), network.loop(), space.reporting(lostData), () -> failure.complete(new RemovedException(genesis.memberId())));
     this.node = consensus(opened, random);
     node.failure().thenAccept(lostData::raftFailed);
     // Only the alarm stops other members from admitting writes that fill this disk, so it may be delayed only without them.
     WalBacklog backlog = new WalBacklog(() -> replica.members().view().members().size() == 1 && opened.log.checkpointOverdue(), System::nanoTime);
-    SpaceQuota quota = new SpaceQuota(backlog, genesis.memberId(), opened.store, opened::spaceLow, replica.alarms(), () -> current.get().limits().quotaBytes(), replica.lessor()::keyCount);
+    SpaceQuota quota = new SpaceQuota(backlog, genesis.memberId(), opened.store, space.quorum::get, replica.alarms(), () -> current.get().limits().quotaBytes(), replica.lessor()::keyCount);
     this.proposals =
-        new LogProposals(genesis.memberId(), node, replica.calls(), quota, limits, threads.timer(), config.featureGates().get("PriorityRequest"));
-    ReadIndexReads reads = new ReadIndexReads(node);
+        new LogProposals(genesis.memberId(), node, replica.calls(), quota, limits, threads.timer(), config.featureGates().get("PriorityRequest"), space.shortage::refusal);
+    ReadIndexReads reads = new ReadIndexReads(node, space.shortage::refusal);
     this.kernel = new Kernel(genesis.clusterId(), genesis.memberId(), opened.store, node::status, proposals, reads, () -> current.get().limits());
     replica.kernel().set(kernel);
     this.services = new Services(current, kernel, tokens, replica, threads, transport, telemetry, directory.member().resolve("standby"));
@@ -180,7 +178,7 @@ final class Member implements AutoCloseable {
     // No client can renew a lease before then.
     services.leases.holdUntil(verified);
     this.snapshots = new SnapshotSender(identity, transport, network.channels(), opened.store, node, opened.failPoint);
-    this.received = new SnapshotReceiver(directory.member(), opened.store, node, opened.failPoint, progress);
+    this.received = new SnapshotReceiver(directory.member(), opened.store, node, opened.failPoint, progress, space.shortage::snapshotRefused);
     this.etcdPeers = new EtcdPeerGuard(network.etcdProbe(), replica.members(), genesis.memberId(), () -> isFounding(opened.log), id -> transport.connectedMillis(id) >= 0);
     this.scrubber = new Scrubber(opened.store);
     Certificates certificates = new Certificates(network.tls().files().client(), network.tls().files().peer());
@@ -188,7 +186,7 @@ final class Member implements AutoCloseable {
     this.chains = new ChainMarks(directory.member().resolve("chains"), opened.log.holds(), System::currentTimeMillis, threads.workers());
     MemberState state = new MemberState(opened.store, node, opened.log, genesis.toProto().toByteArray(), config.name());
     this.content =
-        services.content(node, List.of(opened.disk, transport.metrics(), proposals, reads, scrubber), random, new Services.Own(certificates, files, opened.log::last, state, chains, progress, repairs));
+        services.content(node, List.of(opened.disk, transport.metrics(), proposals, reads, space.shortage, scrubber), random, new Services.Own(certificates, files, opened.log::last, state, chains, progress, repairs, space.shortage));
   }
 
   /**
@@ -271,7 +269,7 @@ final class Member implements AutoCloseable {
       driver = driver.withInitialTicks(electionTicks - 1);
     }
     return RaftDriver.open(
-        protocol, driver, opened.log, standing(opened), replica.machine(), transport, TimeSource.SYSTEM, random::nextInt, opened.failPoint);
+        protocol, driver, opened.log, standing(opened), replica.machine(), transport, TimeSource.SYSTEM, random::nextInt, opened.failPoint, space.room);
   }
 
   /** Where the state machine stands at the start: at its checkpoint; behind the log's last committed entry when its content is to be compared first. */
@@ -413,6 +411,7 @@ final class Member implements AutoCloseable {
   void start() {
     replica.watches().start();
     proposals.start();
+    space.start(threads.timer());
     services.leases.start(threads.timer());
     transport.start(node, genesis.contacts(), snapshots);
     replica.members().listen(transport);

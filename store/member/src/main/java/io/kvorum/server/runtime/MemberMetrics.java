@@ -96,6 +96,6 @@ final class MemberMetrics implements MetricSource {
         .gauge("etcd_debugging_mvcc_keys_total", "Total number of keys.", keys)
         .gauge("etcd_debugging_mvcc_current_revision", "The current revision of store.", kernel.store().revision())
         .gauge("etcd_debugging_mvcc_compact_revision", "The revision of the last compaction in store.", kernel.store().compactRevision())
-        .gauge("kvorum_space_low", "1 while free disk space is below the reserve and writes are refused, else 0.", kernel.store().spaceLow() ? 1 : 0);
+        .gauge("kvorum_space_low", "1 while free disk space is below the reserve on this member, else 0.", kernel.store().spaceLow() ? 1 : 0);
   }
 }

@@ -64,6 +64,7 @@ import io.kvorum.server.metrics.ProcessMetrics;
 import io.kvorum.server.peer.PeerCalls;
 import io.kvorum.server.peer.PeerTransport;
 import io.kvorum.server.propose.HeapQuota;
+import io.kvorum.server.propose.SpaceShortage;
 import io.kvorum.server.recipe.ElectionService;
 import io.kvorum.server.recipe.LockService;
 import io.kvorum.server.standby.LagMeter;
@@ -87,6 +88,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /** What clients call, and what answers other members' forwarded calls. */
 final class Services {
@@ -177,7 +179,7 @@ final class Services {
    * @param state what backups are taken of
    * @param chains how far they are
    */
-  record Own(Certificates certificates, DataFiles files, Supplier<SegmentedLog.Position> last, MemberState state, ChainMarks chains, WorkProgress progress, RepairLog repairs) {}
+  record Own(Certificates certificates, DataFiles files, Supplier<SegmentedLog.Position> last, MemberState state, ChainMarks chains, WorkProgress progress, RepairLog repairs, SpaceShortage space) {}
 
   /**
    * All that the client ports serve.
@@ -202,7 +204,7 @@ final class Services {
             new AuthService(clients, kernel.proposals(), access, replica.auth(), new PasswordQueue(replica.ledger(), threads.passwords()), config.auth().bcryptCost()).bindService(),
             new MaintenanceService(
                     clients, replica.members(), replica.alarms(), node, hash, snapshots(node), () -> current.get().maintenance().configuredQuotaBytes(), grpcHealth,
-                    own.repairs::problems)
+                    () -> Stream.concat(own.repairs.problems().stream(), own.space.reason().stream()).toList())
                 .bindService(),
             new UsageService(kernel, access, threads.usage()).bindService(),
             new QuotasService(clients, access, replica.machine().quotas(), replica.members()::view, threads.readers()).bindService(),

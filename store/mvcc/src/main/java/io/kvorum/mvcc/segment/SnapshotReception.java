@@ -144,9 +144,13 @@ final class SnapshotReception implements IncomingSnapshot {
     return own.manifest().facts().revision();
   }
 
-  /** Half of the reserve may be used, so that a member can join a cluster whose disks are full. */
+  /**
+   * Half of the reserve may be used, so that a member can join a cluster whose disks are full. A
+   * small snapshot may use more, because a member that has stopped taking entries has only half.
+   */
   private void requireSpace(long bytes) throws NoSpaceException {
-    long needed = bytes + store.space().reserveBytes() / 2;
+    long reserve = store.space().reserveBytes();
+    long needed = bytes + Math.clamp(bytes, reserve / 8, reserve / 2);
     long free = store.space().measure();
     if (free < needed) {
       throw new NoSpaceException(

@@ -12,7 +12,7 @@ import java.util.Map;
  *   <li>A voter that heard no leader for its election timeout, or whose leader's connection closed, asks all voters whether they would vote
  *       for it in the next term. Nobody's term changes. Refused: learners, members outside the membership, members that install a snapshot
  *       or have a committed membership change to apply, and members whose WAL has stalled or misses entries. A member whose state machine has stalled waits
- *       for one more election timeout.
+ *       for one more election timeout, and so does one without disk space.
  *   <li>A majority said yes: it raises its term, votes for itself and asks for votes. The request goes out once term and vote are durable.
  *   <li>A majority voted: it leads.
  *   <li>A majority refused: it follows again and waits for another timeout.
@@ -58,7 +58,7 @@ final class Election {
 
   /** Campaigns if this member can; otherwise it forgets the leader and waits for another election timeout. */
   void leaderLost() {
-    boolean othersFirst = parts.health == Health.APPLY_STALLED && parts.roles.leader() != 0;
+    boolean othersFirst = parts.health.isStalled() && parts.roles.leader() != 0;
     if (mayCampaign() && parts.health != Health.WAL_STALLED && !othersFirst) {
       preCampaign();
     } else if (parts.roles.leader() != 0) {
@@ -101,7 +101,7 @@ final class Election {
   }
 
   void onTimeoutNow(Message m) {
-    if (parts.roles.role() == Role.FOLLOWER && m.from() == parts.roles.leader() && parts.health != Health.WAL_STALLED) {
+    if (parts.roles.role() == Role.FOLLOWER && m.from() == parts.roles.leader() && parts.health != Health.WAL_STALLED && parts.health != Health.NO_SPACE) {
       summoned = true;
       applied();
     }

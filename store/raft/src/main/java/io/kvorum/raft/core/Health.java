@@ -10,6 +10,9 @@ public enum Health {
   /** The member makes progress, but was close to a stall recently, so it is not a better leader. */
   SLOW,
 
+  /** The disk is much fuller than those of a quorum. The member can still vote. */
+  NO_SPACE,
+
   /** The state machine does not return. The member can still vote and store entries. */
   APPLY_STALLED,
 
@@ -17,6 +20,6 @@ public enum Health {
   WAL_STALLED;
 
   boolean isStalled() {
-    return this == APPLY_STALLED || this == WAL_STALLED;
+    return this == NO_SPACE || this == APPLY_STALLED || this == WAL_STALLED;
   }
 }

@@ -1,7 +1,8 @@
 package io.kvorum.raft.core;
 
 /**
- * Ends the leadership of a member whose disk or state machine has stalled.
+ * Ends the leadership of a member whose disk or state machine has stalled. A member without disk
+ * space counts as stalled.
  *
  * <ol>
  *   <li>Followers set {@code reject} in their heartbeat responses while their own {@link Health} is

@@ -53,6 +53,7 @@ final class SegmentWriter implements Closeable {
   private long lastIndex;
   private long lastTerm;
   private boolean markIsLast;
+  private volatile long roomBytes;
 
   private ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES_MIN);
   private long bufferOffset;
@@ -81,6 +82,11 @@ final class SegmentWriter implements Closeable {
     bufferOffset = offset;
     buffer.clear();
     requestSpare();
+  }
+
+  /** What was left of the current file at the last force. Any thread. */
+  long roomBytes() {
+    return roomBytes;
   }
 
   long lastIndex() {
@@ -226,6 +232,7 @@ final class SegmentWriter implements Closeable {
   }
 
   private void requestSpare() {
+    roomBytes = fileBytes - offset;
     if (offset > fileBytes / 4) {
       spares.request(nextBytes());
     }

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
@@ -377,6 +378,11 @@ public final class SegmentedLog implements LogView, AutoCloseable {
     return spares.spaceLow();
   }
 
+  /** How many bytes of records fit without allocating a file. Any thread. */
+  public long allocatedBytes() {
+    return Math.max(writer.roomBytes(), spares.readyBytes());
+  }
+
   public LogVolume volume() {
     return volume;
   }
@@ -442,6 +448,18 @@ public final class SegmentedLog implements LogView, AutoCloseable {
       spares.keepSurplus(false);
       retireCovered(Math.min(Math.min(snapshotIndex, volume.checkpointIndex().getAsLong()), durableIndex));
     }
+  }
+
+  /** Deletes all files that a checkpoint covers, whatever the options and holds would keep. The owner calls this. Completes when they are gone. */
+  public CompletableFuture<Void> releaseCovered(long snapshotIndex) {
+    long checkpointIndex = Math.min(Math.min(snapshotIndex, volume.checkpointIndex().getAsLong()), durableIndex);
+    spares.keepSurplus(false);
+    synchronized (this) {
+      for (long covered = coveredFiles(checkpointIndex); covered > 0; covered--) {
+        retireOldest();
+      }
+    }
+    return spares.disposed();
   }
 
   private synchronized void retireCovered(long checkpointIndex) {

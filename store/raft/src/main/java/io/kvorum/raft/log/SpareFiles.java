@@ -12,6 +12,7 @@ import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -72,6 +73,16 @@ final class SpareFiles implements Closeable {
 
   boolean spaceLow() {
     return spaceLow;
+  }
+
+  /** The size of the prepared file, or 0. */
+  synchronized int readyBytes() {
+    return ready == null ? 0 : ready.bytes;
+  }
+
+  /** Completes after the attempt to dispose of the files that were retired so far. */
+  CompletableFuture<Void> disposed() {
+    return CompletableFuture.runAsync(() -> {}, worker);
   }
 
   /** Begins to prepare a file unless one is ready or under way. Does not wait. */

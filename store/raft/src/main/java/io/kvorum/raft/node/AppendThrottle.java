@@ -1,6 +1,7 @@
 package io.kvorum.raft.node;
 
 import io.kvorum.raft.Entry;
+import io.kvorum.raft.EntryType;
 import io.kvorum.raft.Message;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.raft.log.LogVolume;
@@ -21,6 +22,10 @@ import java.util.function.Supplier;
  *       to commit.
  *   <li>Committed entries also wait while a compaction frees space on a nearly full volume. Others
  *       do not, because the quorum may need this member, and a compaction can take minutes.
+ *   <li>Entries wait while the {@link DiskRoom} refuses them. It is asked again at each tick.
+ *   <li>The first such message is answered as if it had no entries, so that the leader stops
+ *       probing. The messages are dropped every {@value #DROP_TICKS} ticks. The leader then starts
+ *       again at this log's end, with a snapshot if it can, which may need less space.
  *   <li>Later entries wait behind earlier ones. All are dropped when the leader or term changes.
  * </ol>
  */
@@ -31,12 +36,27 @@ final class AppendThrottle {
   /** Unapplied entries may take one of so many parts of the spare space, and at least one file. */
   private static final int SPARE_PARTS = 4;
 
+  static final int DROP_TICKS = 50;
+
+  /** The leader sends dropped entries again within this time, so the wait counts as unbroken. */
+  private static final int RESEND_TICKS = 10;
+
   private final LogVolume volume;
+  private final DiskRoom room;
   private final Supplier<RaftStatus> status;
   private final LongSupplier applied;
   private final UnappliedEntries unapplied = new UnappliedEntries();
   private final Deque<Message> waiting = new ArrayDeque<>();
   private long waitingBytes;
+
+  /** The oldest waiting message did not fit on the disk since the last tick. */
+  private boolean noRoom;
+
+  private int refusedTicks;
+  private int waitTicksLeft;
+
+  /** A refused message without its entries, which the core gets next; null for none. */
+  private Message emptied;
 
   /** The highest commit index that the sender of the waiting messages has named. */
   private long leaderCommit;
@@ -47,7 +67,9 @@ final class AppendThrottle {
   /**
    * @param applied the index of the last applied entry; cheaper than the status
    */
-  AppendThrottle(LogVolume volume, Supplier<RaftStatus> status, LongSupplier applied) {
+  AppendThrottle(
+      LogVolume volume, DiskRoom room, Supplier<RaftStatus> status, LongSupplier applied) {
+    this.room = room;
     this.volume = volume;
     this.status = status;
     this.applied = applied;
@@ -68,9 +90,25 @@ final class AppendThrottle {
       return true;
     }
     dropIfLeaderChanged();
-    if ((waiting.isEmpty() && !mustWait(message, message.commit())) || !isFromLeader(message)) {
+    if (!isFromLeader(message)) {
+      // If this is dropped, a heartbeat names the new leader, which then sends it again.
+      boolean fits = fits(message);
+      if (fits) {
+        count(message);
+      }
+      return fits;
+    }
+    if (waiting.isEmpty() && !mustWait(message, message.commit())) {
       count(message);
       return true;
+    }
+    if (waiting.isEmpty() && noRoom) {
+      if (message.index() > status.get().lastIndex()) {
+        // The core rejects it, and appends nothing.
+        noRoom = false;
+        return true;
+      }
+      emptied = message.withoutEntries();
     }
     leaderCommit = waiting.isEmpty() ? message.commit() : Math.max(leaderCommit, message.commit());
     if (!message.entries().isEmpty() && waitingBytes < WAITING_BYTES_MAX) {
@@ -91,6 +129,11 @@ final class AppendThrottle {
    * commit index, so that its entries can be applied before the next ones are admitted.
    */
   Message poll() {
+    if (emptied != null) {
+      Message message = emptied;
+      emptied = null;
+      return message;
+    }
     if (!hasReady()) {
       return null;
     }
@@ -105,14 +148,63 @@ final class AppendThrottle {
       return false;
     }
     boolean committed = message.entries().getLast().index() <= commit;
-    return hasBacklog()
-        || (committed && volume.compacting().getAsBoolean() && volume.nearlyFull().getAsBoolean());
+    if (noRoom
+        || hasBacklog()
+        || (committed
+            && volume.compacting().getAsBoolean()
+            && volume.nearlyFull().getAsBoolean())) {
+      return true;
+    }
+    noRoom = !fits(message);
+    return noRoom;
+  }
+
+  private boolean fits(Message message) {
+    return message.entries().isEmpty() || room.canAppend(message.entries(), pendingBytes());
+  }
+
+  /** Returns whether a leader may append this request now, and counts it if so. */
+  boolean admitsProposal(byte[] request) {
+    boolean fits = room.canPropose(request, pendingBytes());
+    admittedBytes += fits ? request.length : 0;
+    return fits;
+  }
+
+  /** Returns whether a leader may append all requests of a forwarded message now. */
+  boolean admitsProposals(Message forwarded) {
+    long before = admittedBytes;
+    for (Entry entry : forwarded.entries()) {
+      if (entry.type() == EntryType.NORMAL && !admitsProposal(entry.data())) {
+        admittedBytes = before;
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /**
+   * Reports a wait for disk space, and returns whether this member should leave leading to others.
+   */
+  boolean tick() {
+    waitTicksLeft = noRoom ? RESEND_TICKS : Math.max(0, waitTicksLeft - 1);
+    room.entriesWait(waitTicksLeft > 0);
+    refusedTicks = noRoom ? refusedTicks + 1 : 0;
+    if (refusedTicks == DROP_TICKS) {
+      refusedTicks = 0;
+      drop();
+    }
+    noRoom = false;
+    return room.shouldNotLead();
+  }
+
+  private long pendingBytes() {
+    unapplied.applied(applied.getAsLong());
+    return unapplied.bytes() + admittedBytes;
   }
 
   /** Whether new entries must wait until earlier ones are applied. A leader asks this too. */
   boolean hasBacklog() {
-    unapplied.applied(applied.getAsLong());
-    long bytes = unapplied.bytes() + admittedBytes;
+    long bytes = pendingBytes();
     if (bytes < volume.checkpointBytes()) {
       return false;
     }
@@ -123,15 +215,21 @@ final class AppendThrottle {
   private void count(Message message) {
     for (Entry entry : message.entries()) {
       admittedBytes += entry.sizeBytes();
+      waitTicksLeft = 0;
     }
   }
 
   /** Entries of a leader that is gone would restart the election timeout. */
   private void dropIfLeaderChanged() {
     if (!waiting.isEmpty() && !isFromLeader(waiting.getFirst())) {
-      waiting.clear();
-      waitingBytes = 0;
+      drop();
     }
+  }
+
+  private void drop() {
+    waiting.clear();
+    waitingBytes = 0;
+    noRoom = false;
   }
 
   private boolean isFromLeader(Message message) {

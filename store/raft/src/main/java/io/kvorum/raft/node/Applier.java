@@ -95,6 +95,11 @@ final class Applier {
     return applied;
   }
 
+  /** The index of the newest checkpoint. */
+  long snapshotIndex() {
+    return snapshots.newest.index();
+  }
+
   /** Term of the last applied entry. */
   long appliedTerm() {
     return appliedTerm;

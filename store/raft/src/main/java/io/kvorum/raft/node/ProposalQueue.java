@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 
 /**
  * Proposals on their way to the core, bounded in number and bytes. All that is queued goes in one call, as far as it fits in one message; what the
@@ -83,8 +84,9 @@ final class ProposalQueue {
    * Hands what waits to the core, as far as it takes it.
    *
    * @param hold whether to keep everything back for now
+   * @param fits whether the disks have room for a request. A leader keeps back one that does not fit, and lets later ones pass, which may free space
    */
-  void feed(RaftCore core, boolean hold) {
+  void feed(RaftCore core, boolean hold, Predicate<byte[]> fits) {
     for (Proposal next = queued.poll(); next != null; next = queued.poll()) {
       kept.add(next);
     }
@@ -99,7 +101,11 @@ final class ProposalQueue {
     if (hold || status.leader() == 0 || status.transferee() != 0) {
       return;
     }
-    while (!kept.isEmpty() && feedSome(core)) {}
+    if (!status.isLeader()) {
+      while (!kept.isEmpty() && feedSome(core)) {}
+    } else if (core.takesProposals()) {
+      feedWhatFits(core, fits);
+    }
     while (!keptChanges.isEmpty()) {
       MembershipProposal verdict = core.proposeMembership(keptChanges.peek().change, time.wallMillis());
       if (verdict != MembershipProposal.ACCEPTED && verdict != MembershipProposal.FORWARDED) {
@@ -107,6 +113,18 @@ final class ProposalQueue {
         break;
       }
       keptChanges.remove();
+    }
+  }
+
+  private void feedWhatFits(RaftCore core, Predicate<byte[]> fits) {
+    long nowMillis = time.wallMillis();
+    for (int left = kept.size(); left > 0; left--) {
+      Proposal proposal = kept.remove();
+      if (core.takesProposals() && fits.test(proposal.request) && core.propose(List.of(proposal.request), nowMillis)) {
+        release(proposal.request);
+      } else {
+        kept.add(proposal);
+      }
     }
   }
 

@@ -77,7 +77,8 @@ public final class RaftDriver implements RaftNode {
       Transport transport,
       TimeSource time,
       IntUnaryOperator jitter,
-      FailPoint failPoint) {
+      FailPoint failPoint,
+      DiskRoom room) {
     this.options = options;
     this.log = log;
     this.time = time;
@@ -92,7 +93,7 @@ public final class RaftDriver implements RaftNode {
     long tickNanos = options.tickMillis() * 1_000_000L;
     TransferTracker transfers = new TransferTracker(time, config.electionTicks() * tickNanos);
     this.stalls = new StallDetector(List.of(stage.activity(), activity), tickNanos, config.electionTicks() * tickNanos);
-    this.loop = new RaftLoop(this, options, core, stage, applier, log, machine, transport, time, inbox, transfers, lock, stalls);
+    this.loop = new RaftLoop(this, options, core, stage, applier, log, machine, transport, time, inbox, transfers, lock, stalls, room);
     this.watchdog = new Watchdog(loop, lock, stalls, time, tickNanos, this::fail);
     this.status = core.status();
     this.repairStatus = core.repairStatus();
@@ -128,6 +129,14 @@ public final class RaftDriver implements RaftNode {
       IntUnaryOperator jitter,
       FailPoint failPoint)
       throws IOException {
+    return open(config, options, log, start, machine, transport, time, jitter, failPoint, DiskRoom.UNLIMITED);
+  }
+
+  /** As the other method, for a member that takes only the entries that {@code room} admits. */
+  public static RaftDriver open(
+      RaftConfig config, DriverOptions options, SegmentedLog log, SnapshotMeta start, StateMachine machine, Transport transport, TimeSource time, IntUnaryOperator jitter,
+      FailPoint failPoint, DiskRoom room)
+      throws IOException {
     if (machine.appliedIndex() != start.index()) {
       throw new IllegalStateException("the state machine stands at " + machine.appliedIndex() + ", its checkpoint at " + start.index());
     }
@@ -142,7 +151,7 @@ public final class RaftDriver implements RaftNode {
       log.append(new HardState(start.term(), 0, Math.max(start.index(), state.commit())), List.of());
       log.sync();
     }
-    return new RaftDriver(config, options, log, start, machine, transport, time, jitter, failPoint);
+    return new RaftDriver(config, options, log, start, machine, transport, time, jitter, failPoint, room);
   }
 
   @Override
@@ -225,7 +234,7 @@ public final class RaftDriver implements RaftNode {
 
   @Override
   public ProposeResult proposeAsLeader(long term, byte[] request, Runnable dropped) {
-    return asLeader(core -> core.proposeAsLeader(term, request, time.wallMillis()), dropped);
+    return asLeader(core -> loop.admitsProposal(request) && core.proposeAsLeader(term, request, time.wallMillis()), dropped);
   }
 
   @Override
@@ -326,6 +335,13 @@ public final class RaftDriver implements RaftNode {
           outcome.complete(false);
         };
     enqueue(machineTasks, () -> loop.receiveSnapshot(message, directory, outcome), cancelled);
+    return outcome;
+  }
+
+  @Override
+  public CompletableFuture<Void> releaseWal() {
+    CompletableFuture<Void> outcome = new CompletableFuture<>();
+    control(() -> loop.releaseWal().thenRun(() -> outcome.complete(null)), () -> outcome.complete(null));
     return outcome;
   }
 

@@ -87,7 +87,8 @@ final class RaftLoop {
       RaftDriver.Inbox inbox,
       TransferTracker transfers,
       CoreLock lock,
-      StallDetector stalls) {
+      StallDetector stalls,
+      DiskRoom room) {
     this.lock = lock;
     this.stalls = stalls;
     this.driver = driver;
@@ -101,7 +102,7 @@ final class RaftLoop {
     this.time = time;
     this.inbox = inbox;
     this.transfers = transfers;
-    this.throttle = new AppendThrottle(log.volume(), core::status, applier::applied);
+    this.throttle = new AppendThrottle(log.volume(), room, core::status, applier::applied);
     this.tickNanos = options.tickMillis() * 1_000_000L;
   }
 
@@ -168,7 +169,16 @@ final class RaftLoop {
   /** A leader keeps proposals back for the same reason for which a follower lets entries wait. */
   private void feedProposals() {
     holdsProposals = throttle.hasBacklog() && core.status().isLeader();
-    inbox.proposals().feed(core, holdsProposals);
+    inbox.proposals().feed(core, holdsProposals, throttle::admitsProposal);
+  }
+
+  boolean admitsProposal(byte[] request) {
+    return throttle.admitsProposal(request);
+  }
+
+  /** Deletes the WAL files that the newest checkpoint covers. */
+  CompletableFuture<Void> releaseWal() {
+    return log.releaseCovered(applier.snapshotIndex());
   }
 
   /** A leader that was removed stays until somebody else leads, so that those who stay learn that the removal is committed. */
@@ -193,7 +203,7 @@ final class RaftLoop {
     int left = MESSAGES_PER_ROUND;
     for (Message message = inbox.messages().poll(); message != null; message = --left > 0 ? inbox.messages().poll() : null) {
       inbox.messageBytes().addAndGet(-RaftDriver.sizeOf(message));
-      if (message.type() == Message.Type.PROPOSE && (!core.takesProposals() || throttle.hasBacklog())) {
+      if (message.type() == Message.Type.PROPOSE && (!core.takesProposals() || throttle.hasBacklog() || !throttle.admitsProposals(message))) {
         // Leadership is on its way, or was ours when it was sent, or disk space is short: it waits as our own proposals do, rather than leave its proposer to a time-out.
         inbox.proposals().keep(message);
       } else if (throttle.admits(message)) {
@@ -227,7 +237,8 @@ final class RaftLoop {
     if (now - nextTick < 0) {
       return false;
     }
-    core.health(stalls.health());
+    Health health = stalls.health();
+    core.health(throttle.tick() && health != Health.WAL_STALLED ? Health.NO_SPACE : health);
     core.tick();
     driver.publish(core.repairStatus());
     nextTick = (now - nextTick < tickNanos ? nextTick : now) + tickNanos;

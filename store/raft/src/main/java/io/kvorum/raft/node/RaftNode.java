@@ -84,6 +84,11 @@ public interface RaftNode extends AutoCloseable {
    */
   CompletableFuture<Boolean> receiveSnapshot(Message message, Path directory);
 
+  /** Deletes the WAL files that the newest checkpoint covers, whatever would retain them, to make room for a snapshot. Completes when they are gone. */
+  default CompletableFuture<Void> releaseWal() {
+    return CompletableFuture.completedFuture(null);
+  }
+
   void reportUnreachable(long member);
 
   /** A snapshot transfer ended. */

@@ -21,6 +21,7 @@ class AppendThrottleTest {
   private long spareBytes;
   private boolean nearlyFull;
   private boolean compacting;
+  private boolean full;
   private long leader = 2;
   private long term = 1;
   private long commit;
@@ -29,6 +30,12 @@ class AppendThrottleTest {
   private final AppendThrottle throttle =
       new AppendThrottle(
           new LogVolume(FILE_BYTES, () -> nearlyFull, () -> 0, () -> spareBytes, () -> compacting),
+          new DiskRoom() {
+            @Override
+            public boolean canAppend(List<Entry> entries, long pendingBytes) {
+              return !full;
+            }
+          },
           this::status,
           () -> applied);
 
@@ -59,6 +66,31 @@ class AppendThrottleTest {
     Message message = throttle.poll();
     throttle.appended(message == null ? List.of() : message.entries());
     return message;
+  }
+
+  @Test
+  void entriesThatDoNotFitWaitForATickWithRoom() {
+    full = true;
+    assertThat(offer(1, 0)).isFalse();
+    assertThat(poll().entries()).as("the answer to the leader's probe").isEmpty();
+    assertThat(poll()).isNull();
+    full = false;
+    throttle.tick();
+    assertThat(poll().entries()).hasSize(1);
+  }
+
+  @Test
+  void aFullFollowerLetsItsLeaderFindOutWhatItLacks() {
+    full = true;
+    assertThat(offer(7, 0)).as("a probe beyond the log's end").isTrue();
+    assertThat(offer(1, 0)).isFalse();
+    Message poke = message(Message.Type.APPEND, 9, 9);
+    for (int tick = 0; tick < AppendThrottle.DROP_TICKS; tick++) {
+      assertThat(throttle.admits(poke)).isFalse();
+      assertThat(throttle.hasReady()).isFalse();
+      throttle.tick();
+    }
+    assertThat(throttle.admits(poke)).isTrue();
   }
 
   @Test
