@@ -20,6 +20,7 @@ import java.util.function.Supplier;
  */
 public final class WalRepairMonitor {
   private static final long CHECK_MILLIS = 250;
+  private static final long LIST_MILLIS = 2_000;
   private static final long STEP_BYTES = 1 << 20;
   private static final long STEP_PAUSE_MILLIS = 125;
   private static final long PASS_PAUSE_MILLIS_MIN = 5_000;
@@ -65,6 +66,9 @@ public final class WalRepairMonitor {
     var _ =
         timer.scheduleWithFixedDelay(
             () -> check(status.get()), CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+    var _ =
+        scrubbing.scheduleWithFixedDelay(
+            scrubber::findMissingFiles, LIST_MILLIS, LIST_MILLIS, TimeUnit.MILLISECONDS);
     scrubAfter(PASS_PAUSE_MILLIS_MIN, scrubbing, 0);
   }
 

@@ -2,6 +2,9 @@ package io.kvorum.raft.log;
 
 import io.kvorum.raft.log.DiskIndex.Segment;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -11,12 +14,31 @@ import java.util.Optional;
 public final class LogScrubber {
   private final SegmentedLog log;
   private final Disk disk;
+  private final Path directory;
   private long sequence;
   private long offset;
 
-  LogScrubber(SegmentedLog log, Disk disk) {
+  LogScrubber(SegmentedLog log, Disk disk, Path directory) {
     this.log = log;
     this.disk = disk;
+    this.directory = directory;
+  }
+
+  /** Looks for deleted files, which is so cheap that it need not wait for a pass. */
+  public void findMissingFiles() {
+    List<Path> expected = log.files();
+    List<String> present;
+    try {
+      present = disk.list(directory);
+    } catch (IOException | UncheckedIOException unlisted) {
+      // The next pass opens each file.
+      return;
+    }
+    for (Path file : expected) {
+      if (!present.contains(file.getFileName().toString())) {
+        log.damaged(new LogCorruptException(file, 0, "the file is missing"));
+      }
+    }
   }
 
   /**

@@ -99,6 +99,9 @@ public final class SegmentedLog implements LogView, AutoCloseable {
     this.writtenTerms = tail.termStarts();
     this.damage = opened.damage().orElse(null);
     this.damagedSequence = damage == null ? 0 : writer.segment().sequence() - 1;
+    if (damage == null && lostTerm != 0 && tail.lastTerm() <= lostTerm) {
+      damage = new LogCorruptException(directory, 0, "an earlier start has found that its end was lost");
+    }
     noteDurable();
     if (copy.isPresent() && !copy.get().isOpen()) {
       rewriteCopy(copy.get(), copy.get().exists() && copy.get().read().isEmpty());
@@ -545,7 +548,7 @@ public final class SegmentedLog implements LogView, AutoCloseable {
   }
 
   public LogScrubber newScrubber() {
-    return new LogScrubber(this, options.disk());
+    return new LogScrubber(this, options.disk(), directory);
   }
 
   /**
@@ -589,7 +592,8 @@ public final class SegmentedLog implements LogView, AutoCloseable {
       appendedBytes = 0;
       durableIndex = newBase;
       wasDamaged = damage != null;
-      damage = null;
+      // The damage is not repaired while the end of the log is in doubt.
+      damage = lostTerm == 0 ? null : damage;
       damagedSequence = 0;
     }
     options.failPoint().reached("raft.log.after-reset");

@@ -68,13 +68,21 @@ class LogSalvageTest {
             lostEnds[0]++;
             assertThat(log.lostTerm()).isEqualTo(written.getLast().term());
             assertThat(log.hardState().term()).isGreaterThan(state.term());
+            if (random.nextBoolean()) {
+              checkpoint = log.lastIndex();
+              log.reset(checkpoint, log.term(checkpoint));
+            }
+            assertThat(log.damage()).isPresent();
           }
           try (SegmentedLog log = open()) {
+            assertThat(log.damage()).isPresent();
             assertThat(log.lostTerm()).isEqualTo(written.getLast().term());
             long next = log.lastIndex() + 1;
             log.append(null, entries(log.hardState().term(), next, next, 10));
             log.sync();
             assertThat(log.lostTerm()).isZero();
+            log.dropDamaged(next);
+            assertThat(log.damage()).isEmpty();
           }
         });
     assertThat(lostEnds[0]).isPositive();
@@ -165,6 +173,17 @@ class LogSalvageTest {
       log.dropDamaged(log.lastDamagedIndex() - 1);
       assertThat(log.firstIndex()).isEqualTo(1);
       assertThat(log.damage()).isPresent();
+    }
+  }
+
+  @Test
+  void aDeletedFileIsFoundWithoutAPass() throws IOException {
+    try (SegmentedLog log = openWithOneEntryPerRecord()) {
+      log.newScrubber().findMissingFiles();
+      assertThat(log.damage()).isEmpty();
+      disk.delete(log.files().get(1));
+      log.newScrubber().findMissingFiles();
+      assertThat(log.damage().orElseThrow().file()).isEqualTo(log.files().get(1));
     }
   }
 
@@ -269,7 +288,7 @@ class LogSalvageTest {
       } else if (random.nextInt(4) == 0) {
         state = new HardState(term, state.vote(), random.nextLong(commit, written.size() + 1));
       }
-      long next = written.size() + 1;
+      long next = written.size() + 1L;
       List<Entry> more = entries(term, next, next + random.nextInt(3), random.nextInt(600));
       written.addAll(more);
       log.append(state, more);

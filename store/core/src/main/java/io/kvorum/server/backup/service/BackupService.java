@@ -332,6 +332,9 @@ public final class BackupService extends BackupGrpc.BackupImplBase implements Au
       Thread.currentThread().interrupt();
       return EtcdError.SERVER_STOPPED.exception();
     }
+    if (failed instanceof LogView.DamagedException) {
+      return DamageStatus.UNAVAILABLE.augmentDescription(failed.getMessage()).asRuntimeException();
+    }
     LOG.error("backup request failed", failed);
     return DamageStatus.of(failed).asRuntimeException();
   }
