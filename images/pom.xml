@@ -358,7 +358,7 @@
       </activation>
       <properties>
         <kvorum.image.native>kvorum/kvorum-native:${kvorum.version}</kvorum.image.native>
-        <kvorum.image.native.base>gcr.io/distroless/base-nossl-debian13</kvorum.image.native.base>
+        <kvorum.image.native.base>gcr.io/distroless/base-debian13</kvorum.image.native.base>
         <kvorum.native.dist>${project.basedir}/../store/server/target/kvorum-native</kvorum.native.dist>
       </properties>
       <build>

@@ -36,6 +36,13 @@ class SourcesIT {
                 : List.of("x86-64-v3", "AES", "CLMUL", "crc32c"));
   }
 
+  /** With such an option GraalVM asks the linker for libz.a, which the builder image lacks. */
+  @Test
+  void nothingIsLinkedStatically() throws IOException {
+    String own = Files.readString(MetadataTool.FILE.resolveSibling("native-image.properties"));
+    assertThat(own + arguments()).doesNotContain("--static", "+Static");
+  }
+
   private static List<String> arguments() throws IOException {
     return List.of(Files.readString(SOURCES.resolve("native-image.args")).split(" "));
   }

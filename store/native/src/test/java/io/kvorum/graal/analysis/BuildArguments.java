@@ -102,7 +102,6 @@ final class BuildArguments {
       case "--initialize-at-build-time" -> initialization(value, "build_time");
       case "--initialize-at-run-time" -> initialization(value, "run_time");
       case "--no-fallback" -> "FallbackThreshold=0";
-      case "--static-nolibc" -> "+StaticExecutableWithDynamicLibC";
       case "kvorum-runner" -> "Name=" + word;
       case String name when OPTIONS.containsKey(name) -> OPTIONS.get(name) + "=" + value;
       case String name when name.startsWith("-H:") -> word.substring(3);
