@@ -50,6 +50,12 @@ public final class ConsoleCommand implements Callable<Integer> {
       description = "port of the console (default: 2382; another is used if it is taken)")
   private int port = 2382;
 
+  @Option(
+      names = "--address",
+      paramLabel = "IP",
+      description = "127.0.0.1 (default), or 0.0.0.0 in a container that publishes the port")
+  private String listenAddress = LocalConsole.LOOPBACK;
+
   @Option(names = "--actions", description = "let the console change keys and disarm alarms")
   private boolean actions;
 
@@ -121,6 +127,12 @@ public final class ConsoleCommand implements Callable<Integer> {
     if (port < 0 || port > PORT_MAX) {
       throw new IllegalArgumentException("--port must be a number from 0 to " + PORT_MAX);
     }
+    // The server refuses other host names, so the printed URL must work.
+    if (!List.of(LocalConsole.LOOPBACK, "0.0.0.0").contains(listenAddress)) {
+      throw new IllegalArgumentException(
+          "--address must be 127.0.0.1 or 0.0.0.0, because the console has no TLS and serves only"
+              + " URLs of the loopback interface; use an SSH tunnel from another machine");
+    }
     ConnectionSettings settings =
         ConnectionSettings.of(flag -> spec.findOption(flag.option()).getValue())
             .withVariables(environment);
@@ -142,7 +154,8 @@ public final class ConsoleCommand implements Callable<Integer> {
       }
       UpOptions.Console options = new UpOptions.Console(true, port, actions);
       Optional<LocalConsole> console =
-          LocalConsole.open(options, "endpoints", estate.version(), estate, clock, out);
+          LocalConsole.open(
+              options, listenAddress, "endpoints", estate.version(), estate, clock, out);
       if (console.isEmpty()) {
         return 1;
       }

@@ -19,11 +19,11 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The console of {@code kvorum up} and {@code kvorum console}. It listens on loopback, and admits
- * those who have the token of this run.
+ * The console of {@code kvorum up} and {@code kvorum console}. It serves URLs of the loopback
+ * interface, and admits those who have the token of this run.
  */
 final class LocalConsole implements AutoCloseable {
-  private static final String HOST = "127.0.0.1";
+  static final String LOOPBACK = "127.0.0.1";
   private static final int TOKEN_BYTES = 24;
 
   private final Vertx vertx;
@@ -77,6 +77,7 @@ final class LocalConsole implements AutoCloseable {
    */
   static Optional<LocalConsole> open(
       UpOptions.Console wanted,
+      String address,
       String mode,
       String version,
       ClusterSource source,
@@ -98,8 +99,8 @@ final class LocalConsole implements AutoCloseable {
             clock);
     LocalConsole console = new LocalConsole(vertx, server);
     try {
-      int port = listen(server, wanted.port());
-      out.println("Console: http://" + HOST + ":" + port + "/console/#token=" + token);
+      int port = listen(server, address, wanted.port());
+      out.println("Console: http://" + LOOPBACK + ":" + port + "/console/#token=" + token);
       return Optional.of(console);
     } catch (IllegalStateException e) {
       out.println("There is no console: " + e.getMessage());
@@ -109,11 +110,11 @@ final class LocalConsole implements AutoCloseable {
   }
 
   /** Listens on this port, or on any free one if it is taken. */
-  private static int listen(ConsoleServer server, int port) {
+  private static int listen(ConsoleServer server, String address, int port) {
     try {
-      return server.listen(new HttpServerOptions().setHost(HOST).setPort(port));
+      return server.listen(new HttpServerOptions().setHost(address).setPort(port));
     } catch (IllegalStateException inUse) {
-      return server.listen(new HttpServerOptions().setHost(HOST).setPort(0));
+      return server.listen(new HttpServerOptions().setHost(address).setPort(0));
     }
   }
 

@@ -116,7 +116,7 @@ public final class Up {
     Thread hook = new Thread(this::stop, "up-stop");
     Runtime.getRuntime().addShutdownHook(hook);
     out.println("Cluster " + state.cluster().getMetadata().getName() + " in " + options.data());
-    Optional<LocalConsole> console = LocalConsole.open(options.console(), "local", builds.defaultVersion(), consoleSource, clock, out);
+    Optional<LocalConsole> console = LocalConsole.open(options.console(), LocalConsole.LOOPBACK, "local", builds.defaultVersion(), consoleSource, clock, out);
     try (GrpcStoreAdmin store = new GrpcStoreAdmin(runtime::access, clock)) {
       ClusterEngine engine = new ClusterEngine(runtime, store, new Planner()::plan, StatusWriter::status, progress);
       Duration pause;

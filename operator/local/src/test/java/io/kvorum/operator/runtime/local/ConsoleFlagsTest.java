@@ -37,6 +37,13 @@ class ConsoleFlagsTest {
   }
 
   @Test
+  void anAddressAtWhichThePrintedUrlWouldNotWorkIsRefused() {
+    assertThat(ConsoleCommand.run(Map.of(), out, out, "--address=127.0.0.2", "--endpoints=x y"))
+        .isEqualTo(2);
+    assertThat(printed.toString(StandardCharsets.UTF_8)).contains("--address must be");
+  }
+
+  @Test
   @Tag("integration")
   void theConsoleSendsTheTokenOfTheVariables() throws IOException {
     List<String> tokens = new CopyOnWriteArrayList<>();
