@@ -169,6 +169,10 @@ func newPlan(s settings) plan {
 			release(s),
 			{name: "image-archives", run: "python3 -B release/images_test.py", requires: []requirement{gcc, python}, cores: 1},
 		}},
+		{"docker", extended, "the README's Docker command and the examples of the manual work on a real engine", []step{
+			{name: "docker", run: "docker/run.py", needs: built, cores: 2,
+				requires: []requirement{root, curl, debianKeys, debootstrap, dockerd, dockerPlugins, ip, podman, python, skopeo, slirp}},
+		}},
 		{"kubeadm", longRun, "a kubeadm control plane moves to Kvorum, survives faults, and moves back", []step{
 			{name: "kubeadm", run: "go run ./kubeadm", needs: builtWithPlane, requires: nodePrograms, cores: 2, nodes: true},
 		}},
@@ -265,9 +269,9 @@ func scenarioGroups(s settings) []step {
 func release(s settings) step {
 	requires := clusterPrograms
 	if s.long {
-		requires = append([]requirement{root, debootstrap}, requires...)
+		requires = append([]requirement{root, debianKeys, debootstrap}, requires...)
 	}
-	// The release workflow checks the native archive, and the other architecture on a machine of its own.
+	// The workflow package.yml checks the native archive, and the other architecture on a machine of its own.
 	return step{name: "release", run: "release/run.sh " + pick(s, "", "all"), needs: builtWithPlane, requires: requires, cores: 2,
 		skips: `^(native_archive|emulated): `}
 }

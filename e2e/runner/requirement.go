@@ -33,10 +33,14 @@ var (
 	// Without micromamba the container runtime is compiled, and runc needs this library.
 	seccomp = requirement{what: "the headers of libseccomp", probe: "pkg-config --exists libseccomp", packages: []string{"libseccomp-dev", "pkg-config"}}
 
+	debianKeys    = requirement{what: "Debian's archive keys", probe: "[ -e /usr/share/keyrings/debian-archive-keyring.gpg ]", packages: []string{"debian-archive-keyring"}}
+	dockerPlugins = requirement{what: "Docker's plugins compose and buildx, or micromamba", probe: "command -v micromamba || { docker compose version && docker buildx version; }"}
+
 	busybox     = program("busybox", "busybox-static")
 	containerd  = program("containerd", "containerd", "runc", "containernetworking-plugins")
 	curl        = program("curl", "curl")
 	debootstrap = program("debootstrap", "debootstrap")
+	dockerd     = program("dockerd", "docker.io")
 	gcc         = program("gcc", "gcc", "libc6-dev")
 	haproxy     = program("haproxy", "haproxy")
 	ip          = program("ip", "iproute2")
@@ -48,9 +52,12 @@ var (
 	nginx       = program("nginx", "nginx-light")
 	npm         = program("npm", "nodejs", "npm")
 	openssl     = program("openssl", "openssl")
+	podman      = program("podman", "podman", "containernetworking-plugins")
 	prometheus  = program("prometheus", "prometheus")
 	python      = program("python3", "python3")
 	shellcheck  = program("shellcheck", "shellcheck")
+	skopeo      = program("skopeo", "skopeo")
+	slirp       = program("slirp4netns", "slirp4netns")
 )
 
 // A lack is a requirement that the machine does not meet, with the suites that it stops.

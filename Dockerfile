@@ -1,0 +1,36 @@
+# Builds Kvorum with nothing but Docker, for the engine's own architecture. docs/docker.md explains the arguments.
+ARG BUILD_IMAGE=docker.io/library/eclipse-temurin:25-jdk
+ARG BASE_IMAGE=docker.io/library/debian:trixie-slim
+
+FROM ${BUILD_IMAGE} AS build
+WORKDIR /src
+COPY . .
+# The second command lays out the files of the images and trains the store's AOT cache, as -Pimage does.
+# A checkout on Windows has no file modes, so nothing here relies on them.
+RUN --mount=type=cache,id=kvorum-maven,target=/var/cache/maven,sharing=locked \
+    export MAVEN_USER_HOME=/var/cache/maven \
+    && maven="sh mvnw -B --no-transfer-progress -Dmaven.repo.local=/var/cache/maven/repository -Dmaven.test.skip" \
+    && $maven -pl store/server,operator -am -Dkvorum.aot.skip package \
+    && $maven -Pimage -pl images -Dkvorum.image.operator.trained prepare-package \
+    && cd images/target \
+    && rm -r store/opt/kvorum/bin \
+    && chmod 755 commands/usr/local/bin/* \
+    && chmod 777 volumes/var/lib/* volumes/etcd-data
+
+FROM ${BASE_IMAGE} AS runtime
+COPY --from=build /src/images/target/runtime /
+ENV JAVA_HOME=/opt/java LANG=C.UTF-8
+USER 1001:1001
+
+FROM runtime AS console
+COPY --from=build /src/operator/target/kvorum-operator /opt/kvorum
+EXPOSE 2382
+ENTRYPOINT ["/opt/kvorum/bin/kvorum-console", "--address=0.0.0.0"]
+
+# The suite docker compares this image's configuration with that of images/pom.xml.
+FROM runtime AS store
+COPY --from=build /src/images/target/store /src/images/target/commands /src/images/target/volumes /
+ENV KVORUM_IMAGE_DATA_DIR=/var/lib/kvorum/default
+EXPOSE 2379 2380
+ENTRYPOINT ["/opt/java/bin/java", "@/opt/kvorum/lib/jvm.options", "-XX:+NeverActAsServerClassMachine", "-XX:+TieredCompilation", \
+    "-Djava.library.path=/opt/kvorum/lib/native", "-XX:AOTCache=/opt/kvorum/lib/kvorum.aot", "-jar", "/opt/kvorum/lib/kvorum.jar"]
