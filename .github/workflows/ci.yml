@@ -5,6 +5,11 @@ on:
   push:
     branches: [main]
   workflow_call:
+    inputs:
+      version:
+        description: The version of the release that is built. If it is empty, that of pom.xml is used.
+        type: string
+        default: ""
 
 permissions:
   contents: read
@@ -59,8 +64,33 @@ jobs:
           path: "**/target/surefire-reports"
           retention-days: 14
 
+  # The suite docker uses base images of its own. This job uses those of the Dockerfile, and a current Docker.
+  only-docker:
+    name: the README's Docker command
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: docker compose up --build --detach --wait
+      - run: docker compose exec m1 kvorum put hello world
+      - run: curl --fail --retry 30 --retry-delay 2 --retry-all-errors http://127.0.0.1:2382/console/
+      - if: failure()
+        run: docker compose logs
+
+  package:
+    uses: ./.github/workflows/package.yml
+    with:
+      version: ${{ inputs.version }}
+
   native:
     name: native executable
+    needs: package
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
@@ -68,18 +98,14 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
-      # This step only has to set GRAALVM_HOME. The next one makes Temurin the default JDK.
-      - uses: graalvm/setup-graalvm@v1
-        with:
-          distribution: mandrel
-          java-version: "25"
-          github-token: ${{ github.token }}
       - uses: ./.github/actions/setup
         with:
           cache: native
-      - run: ./mvnw -B --no-transfer-progress -Pnative -DskipTests package
-      # .ci/run packages the tree again, so the executable is moved out of it.
-      - run: mv store/server/target/kvorum-native "$RUNNER_TEMP/"
+      - uses: actions/download-artifact@v4
+        with:
+          name: native-amd64
+          path: ${{ runner.temp }}/kvorum-native
+      - run: chmod +x "$RUNNER_TEMP"/kvorum-native/bin/* # An artifact has no file modes.
       - run: .github/run-as-root .ci/run --logs "$RUNNER_TEMP/logs" compatibility reliability tools clients backup mixed faults
         env:
           KVORUM_BIN: ${{ runner.temp }}/kvorum-native/bin/kvorum

@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
 """Uses a release as its users do: takes its folder alone into an empty one, and installs and runs there what is in it.
 
-    check.py [--quick] [--etcdctl PROGRAM] [--helm PROGRAM] [--clone URL] [--install-into KUBECONFIG] RELEASE
+    check.py [--quick] [--allow-skip CHECK,...] [--etcdctl PROGRAM] [--helm PROGRAM] [--clone URL] [--install-into KUBECONFIG] RELEASE
 
 Programs find no Java but the release's own. --quick leaves out the images, for this architecture and the other, and a Debian of its own.
 It uses the native archives and images for the architectures that MADE-OF lists them for.
 With --install-into it installs and uninstalls the chart in that Kubernetes, which must be one for tests; it touches no other.
-With --clone it also builds the store from a fresh clone. The last line is "N passed, N failed".
+With --clone it also builds the store from a fresh clone.
+A check that cannot run here fails, unless --allow-skip names it. The last line is "N passed, N failed, N skipped".
 """
 
 from __future__ import annotations
@@ -32,7 +33,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+from typing import Any, Literal
 
 ROOT = Path(__file__).resolve().parents[2]
 CLUSTER = ROOT / "e2e/cluster"
@@ -67,6 +68,10 @@ POM = """<project xmlns="http://maven.apache.org/POM/4.0.0">
 
 class Wrong(Exception):
     """What is wrong with the release."""
+
+
+class CannotRun(Exception):
+    """What a check lacks on this machine or in this release."""
 
 
 @dataclass(frozen=True)
@@ -218,7 +223,7 @@ def native_archive(place: Place) -> str:
         expect(call("sha256sum", folder / "bin/kvorum"), digest, f"the executable for {architecture}")
         call("ls", "LICENSE", "NOTICE", "legal/java.base", cwd=folder)
     if ARCHITECTURE not in natives:
-        return f"left out: the release has none for {ARCHITECTURE}"
+        raise CannotRun(f"the release has no native executable for {ARCHITECTURE}")
     home, folder = place.work / f"native-{ARCHITECTURE}", place.folder("native")
     expect(call(home / "bin/kvorum", "version", env=place.environment()), place.version, "its version")
     port, options = flags(place, folder / "data")
@@ -326,7 +331,7 @@ def package_sums(place: Place, root: Path) -> Path:
 def installed(place: Place) -> str:
     """The Debian package in a Debian of its own: installed, run as its user, removed, purged."""
     if os.geteuid() != 0 or not shutil.which("debootstrap"):
-        return "left out: it needs root and debootstrap"
+        raise CannotRun("it needs root and debootstrap")
     root = place.folder("debian")
     call("debootstrap", "--variant=minbase", "--include=adduser,init-system-helpers,libstdc++6,zlib1g", {"amd64": "bookworm", "arm64": "trixie"}[ARCHITECTURE], root)
     shutil.copy(place.file(f"kvorum_{place.version.replace('-', '~')}_{ARCHITECTURE}.deb"), root / "kvorum.deb")
@@ -491,7 +496,7 @@ def image_parts(place: Place, name: str, architecture: str) -> tuple[list[dict[s
 def image(place: Place, architecture: str = ARCHITECTURE, emulator: Path | None = None) -> str:
     """The store's image, and the JVM image where that is another one."""
     if os.geteuid() != 0:
-        return "left out: it needs root"
+        raise CannotRun("it needs root")
     builds = {"native": STORE_IMAGE, "JVM": JVM_IMAGE} if architecture in place.natives() else {"JVM": STORE_IMAGE}
     times = [f"{build} after {run_image(place, name, architecture, emulator):.1f} s" for build, name in builds.items()]
     return f"{architecture} serves: {', '.join(times)}"
@@ -565,7 +570,9 @@ def emulated(place: Place) -> str:
     """The image for the other architecture, which this machine runs slowly."""
     other, program = {"amd64": ("arm64", "qemu-aarch64-static"), "arm64": ("amd64", "qemu-x86_64-static")}[ARCHITECTURE]
     emulator = shutil.which(program)
-    return image(place, other, Path(emulator)) if emulator else f"left out: it needs {program}"
+    if not emulator:
+        raise CannotRun(f"it needs {program}")
+    return image(place, other, Path(emulator))
 
 
 def discovery(place: Place) -> str:
@@ -623,21 +630,28 @@ def clone(url: str, place: Place) -> str:
     return "built and serves"
 
 
-def run(name: str, step: Callable[[], str]) -> bool:
+def run(name: str, step: Callable[[], str], may_skip: Sequence[str]) -> Literal["passed", "failed", "skipped"]:
     begin = time.monotonic()
     try:
         told = step()
+    except CannotRun as lack:
+        if name in may_skip:
+            print(f"{name}: SKIPPED, {lack}", flush=True)
+            return "skipped"
+        print(f"{name}: FAILED, it did not run, because {lack}; to go without it, pass --allow-skip {name}", flush=True)
+        return "failed"
     except (Wrong, OSError, subprocess.TimeoutExpired) as wrong:
         print(f"{name}: FAILED, {wrong}", flush=True)
-        return False
+        return "failed"
     print(f"{name}: ok, {told} ({time.monotonic() - begin:.0f} s)", flush=True)
-    return True
+    return "passed"
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("release", type=Path)
     parser.add_argument("--quick", action="store_true")
+    parser.add_argument("--allow-skip", type=lambda names: names.split(","), default=[], metavar="CHECK,...")
     parser.add_argument("--etcdctl", type=Path, default=Path(os.environ.get("PEERS_BIN", ROOT / "e2e/peers/bin")) / "etcdctl")
     parser.add_argument("--helm", default=os.environ.get("HELM", "helm"))
     parser.add_argument("--clone")
@@ -660,12 +674,12 @@ def main() -> int:
         steps = [checksums, archive, native_archive, first_minute, package, plugin, chart, store_chart, bundle, discovery]
         if not given.quick:
             steps += [notes, images, image, emulated, installed]
-        results = [run(step.__name__, lambda step=step: step(place)) for step in steps]  # type: ignore[misc]
+        results = [run(step.__name__, lambda step=step: step(place), given.allow_skip) for step in steps]  # type: ignore[misc]
         if given.clone:
-            results.append(run("clone", lambda: clone(given.clone, place)))
+            results.append(run("clone", lambda: clone(given.clone, place), given.allow_skip))
         call(CLUSTER, "stop", work / "ports")
-    print(f"{sum(results)} passed, {len(results) - sum(results)} failed")
-    return 0 if all(results) else 1
+    print(f"{results.count('passed')} passed, {results.count('failed')} failed, {results.count('skipped')} skipped")
+    return 1 if "failed" in results else 0
 
 
 if __name__ == "__main__":

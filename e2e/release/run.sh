@@ -16,7 +16,8 @@ check() { # arguments of check.py
 	"$root/e2e/k8s/build.sh" control
 	port=$("$root/e2e/cluster" ports "$t/ports" 3)
 	K8S_PORT=$port K8S_ETCD_PORT=$((port + 1)) "$root/e2e/k8s/up.sh"
-	"$root/e2e/release/check.py" --etcdctl "${PEERS_BIN:-$root/e2e/peers/bin}/etcdctl" --install-into "$K8S_RUN/admin.conf" "$@"
+	# The workflow package.yml checks the native archives, and each architecture on a machine of its own.
+	"$root/e2e/release/check.py" --allow-skip native_archive,emulated --etcdctl "${PEERS_BIN:-$root/e2e/peers/bin}/etcdctl" --install-into "$K8S_RUN/admin.conf" "$@"
 }
 
 python3 -B "$root/e2e/release/scripts_test.py"

@@ -10,7 +10,9 @@ import tarfile
 import tempfile
 import unittest
 import zipfile
+from contextlib import redirect_stdout
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from unittest import mock
 
@@ -206,6 +208,15 @@ class Scripts(unittest.TestCase):
             check.images(replace(place, work=self.folder / "again"))
         with self.assertRaisesRegex(Wrong, "is an image for amd64, not for arm64"):
             call(SCRIPTS / "oci.py", "replaced", both, self.folder / "wrong.tar", f"arm64={native}")
+
+    def test_a_check_that_cannot_run_fails_unless_it_may_be_skipped(self) -> None:
+        (self.folder / "MADE-OF").write_text("commit 0\n")
+        place = Place(self.folder, "1.2.3", self.folder / "work", Path("etcdctl"), "helm", None)
+        with mock.patch.dict(os.environ, PATH=""), mock.patch("os.geteuid", return_value=1000), redirect_stdout(io.StringIO()):
+            for step in (check.native_archive, check.image, check.emulated, check.installed):
+                self.assertEqual(check.run(step.__name__, partial(step, place), ["another"]), "failed")
+                self.assertEqual(check.run(step.__name__, partial(step, place), [step.__name__]), "skipped")
+            self.assertEqual(check.run("notes", partial(check.notes, place), ["notes"]), "failed")
 
     def test_the_chart_is_installed_only_where_the_option_says(self) -> None:
         helm, calls = self.folder / "helm", self.folder / "helm.calls"

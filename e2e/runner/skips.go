@@ -13,7 +13,7 @@ var skipLine = regexp.MustCompile(strings.Join([]string{
 	`Tests run: .*Skipped: [1-9].* in \S+`,        // Surefire and Failsafe, for each class
 	`^OK \(.*skipped=`,                            // unittest
 	`^\s*ok \d+ .*# (SKIP|TODO)|^ℹ skipped [1-9]`, // node --test
-	`: ok, left out: `,                            // release/check.py
+	`^\w+: SKIPPED, `,                             // release/check.py
 }, "|"))
 
 const mostSkipsNamed = 5

@@ -13,7 +13,7 @@ func TestASkipFailsTheStepUnlessThePlanExpectsIt(t *testing.T) {
 		"[WARNING] Tests run: 3, Failures: 0, Errors: 0, Skipped: 1, Time elapsed: 0.1 s -- in io.kvorum.DiskTest",
 		"OK (skipped=2) Disk",
 		"    ok 3 - Disk # SKIP",
-		"Disk: ok, left out: it needs root (0 s)",
+		"Disk: SKIPPED, it needs root",
 	} {
 		for expected, fails := range map[string]bool{"": true, "Network": true, "Disk": false} {
 			o := attempt(t, t.Context(), step{run: "printf '%9999s\\n'; echo '" + line + "'", skips: expected, cores: 1, limit: time.Minute})

@@ -19,6 +19,11 @@ runs:
     - uses: mamba-org/setup-micromamba@v2
       with:
         init-shell: none
+    # On Ubuntu, release/inputs.sh cannot take Debian's archives from apt.
+    - shell: bash
+      run: |
+        echo "DEBIAN_MIRROR=https://deb.debian.org/debian" >>"$GITHUB_ENV"
+        echo "DEBIAN_SECURITY_MIRROR=https://deb.debian.org/debian-security" >>"$GITHUB_ENV"
     - if: inputs.cache != ''
       uses: actions/cache@v4
       with:
