@@ -4,7 +4,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"testing"
 
 	"kvorum.io/e2e/local"
@@ -101,13 +100,8 @@ func TestTheLastCheckpointCanBeExportedAfterEtcdDeletedTheLog(t *testing.T) {
 	must(t, m.Stop(limit))
 	refused(t, c, *server, m, "deleted this member's log")
 
-	must(t, os.RemoveAll(filepath.Join(m.Dir, "member", "snap")))
-	marker := filepath.Join(m.Dir, "member", "kvorum")
-	text, err := os.ReadFile(marker)
-	must(t, err)
-	must(t, os.WriteFile(marker, regexp.MustCompile(`(?m)^(log=|#).*\n`).ReplaceAll(text, nil), 0o600))
 	snapshot := filepath.Join(c.Dir, "snapshot.db")
-	run(t, *server, "export", m.Dir, snapshot)
+	run(t, *server, "export", "--skip-damaged", m.Dir, snapshot)
 
 	wipe(t, m)
 	c.Extra = nil

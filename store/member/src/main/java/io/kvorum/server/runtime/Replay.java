@@ -26,7 +26,7 @@ public final class Replay {
     }
   }
 
-  static void apply(Machine machine, Members members, Entry entry) {
+  public static void apply(Machine machine, Members members, Entry entry) {
     switch (entry.type()) {
       case NORMAL -> machine.apply(entry);
       case MEMBERSHIP -> {

@@ -4,6 +4,7 @@ import io.kvorum.mvcc.RevisionLog;
 import java.util.Arrays;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.function.Function;
 
 /** Merges the sorted keys of adjacent segments: in key order over all of them, in revision order within a key. */
 final class KeyMerge {
@@ -11,9 +12,13 @@ final class KeyMerge {
 
   /** @param segments in revision order */
   KeyMerge(List<Segment> segments) {
+    this(segments, Segment::table, Segment::keys);
+  }
+
+  <S> KeyMerge(List<S> segments, Function<S, OffsetTable> table, Function<S, KeyCursor> keys) {
     heads = new PriorityQueue<>(Math.max(1, segments.size()));
     for (int place = 0; place < segments.size(); place++) {
-      Source source = new Source(place, segments.get(place));
+      Source source = new Source(place, table.apply(segments.get(place)), keys.apply(segments.get(place)));
       if (source.advance()) {
         heads.add(source);
       }
@@ -45,10 +50,10 @@ final class KeyMerge {
     private final KeyCursor cursor;
     private byte[] key;
 
-    Source(int place, Segment segment) {
+    Source(int place, OffsetTable table, KeyCursor cursor) {
       this.place = place;
-      this.table = segment.table();
-      this.cursor = segment.keys();
+      this.table = table;
+      this.cursor = cursor;
     }
 
     @Override

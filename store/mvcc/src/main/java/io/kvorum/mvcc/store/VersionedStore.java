@@ -133,7 +133,8 @@ public final class VersionedStore implements MvccStore {
     return open(log, directory, WorkListener.NONE);
   }
 
-  private static VersionedStore open(RevisionLog log, Path directory, WorkListener work) throws IOException {
+  /** As the other method, and reports the progress of building the index. */
+  public static VersionedStore open(RevisionLog log, Path directory, WorkListener work) throws IOException {
     VersionedStore store = new VersionedStore(log, work);
     try {
       store.load(directory, _ -> {});

@@ -7,13 +7,13 @@ import java.nio.charset.CharsetDecoder;
 import java.nio.charset.StandardCharsets;
 
 /** Quotes bytes as Go's %q does, which is how etcdctl passes them to the program of a watch. */
-final class GoQuoting {
+public final class GoQuoting {
   private static final String SPECIAL = "\007\b\f\n\r\t\013\\\"";
   private static final String ESCAPED = "abfnrtv\\\"";
 
   private GoQuoting() {}
 
-  static String quote(ByteString bytes) {
+  public static String quote(ByteString bytes) {
     StringBuilder quoted = new StringBuilder("\"");
     ByteBuffer in = bytes.asReadOnlyByteBuffer();
     CharBuffer text = CharBuffer.allocate(bytes.size());

@@ -48,46 +48,36 @@ final class ClusterLogDump {
       print(opened);
       return;
     }
-    try (OfflineLog next = open(members.get(opened.size()), opened)) {
-      List<OfflineLog> all = new ArrayList<>(opened);
-      all.add(next);
-      dump(all);
-    }
-  }
-
-  private static OfflineLog open(Directories member, List<OfflineLog> opened)
-      throws IOException, DataDirectory.RefusedException {
+    Directories member = members.get(opened.size());
     Path root = member.dataDirectory();
     for (OfflineLog other : opened) {
       if (Files.exists(root) && Files.isSameFile(root, other.path())) {
         throw new DataDirectory.RefusedException(root + " is given twice");
       }
     }
-    OfflineLog next = OfflineLog.open(root, DataReport.open(root, member.walDirectory()));
-    boolean fits = false;
-    try {
+    try (DataDirectory directory = OfflineLog.lock(root, member.walDirectory())) {
+      OfflineLog next = OfflineLog.intact(directory);
+      next.requireStarted();
       for (OfflineLog other : opened) {
         check(next, other);
       }
-      fits = true;
-      return next;
-    } finally {
-      if (!fits) {
-        next.close();
-      }
+      next.earlierDamage().forEach(this::warn);
+      List<OfflineLog> all = new ArrayList<>(opened);
+      all.add(next);
+      dump(all);
     }
   }
 
   private static void check(OfflineLog next, OfflineLog other)
       throws DataDirectory.RefusedException {
     String both = other.path() + " and " + next.path();
-    if (next.clusterId() != other.clusterId()) {
+    if (next.genesis().clusterId() != other.genesis().clusterId()) {
       throw new DataDirectory.RefusedException(
           both
               + " belong to different clusters, "
-              + MemberIds.hex(other.clusterId())
+              + MemberIds.hex(other.genesis().clusterId())
               + " and "
-              + MemberIds.hex(next.clusterId())
+              + MemberIds.hex(next.genesis().clusterId())
               + ": give the members of one cluster");
     }
     if (next.summary().id() == other.summary().id()) {
@@ -106,7 +96,7 @@ final class ClusterLogDump {
   }
 
   @SuppressWarnings("ReferenceEquality") // Each log has exactly one summary.
-  private void print(List<OfflineLog> opened) {
+  private void print(List<OfflineLog> opened) throws IOException {
     CommittedEntries shared =
         new CommittedEntries(opened.stream().map(OfflineLog::summary).toList());
     long end = 0;
@@ -116,9 +106,11 @@ final class ClusterLogDump {
         warn("entries " + gap + " are missing: these logs no longer hold them");
       }
       end = range.to();
-      opened.stream()
-          .filter(log -> log.summary() == range.log())
-          .forEach(log -> log.print(lines, range.from(), range.to()));
+      for (OfflineLog log : opened) {
+        if (log.summary() == range.log()) {
+          log.forEach(range.from(), range.to(), lines::print);
+        }
+      }
     }
     if (shared.undecided() > 0 && !shared.absent().isEmpty()) {
       List<String> absent = shared.absent().stream().map(MemberIds::hex).toList();

@@ -1,34 +1,21 @@
 package io.kvorum.server.offline;
 
-import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.WorkListener;
+import io.kvorum.mvcc.segment.ReadOnlyRevisionLog;
 import io.kvorum.mvcc.store.VersionedStore;
 import io.kvorum.protocol.internal.MachineState;
-import io.kvorum.raft.Entry;
-import io.kvorum.raft.EntryType;
-import io.kvorum.raft.HardState;
-import io.kvorum.raft.MembershipChange;
-import io.kvorum.raft.log.LogOptions;
-import io.kvorum.raft.log.SegmentedLog;
-import io.kvorum.server.cluster.Genesis;
-import io.kvorum.server.cluster.GenesisFile;
+import io.kvorum.raft.log.ReadOnlyLog;
 import io.kvorum.server.cluster.MemberIds;
-import io.kvorum.server.cluster.Members;
 import io.kvorum.server.runtime.DataDirectory;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
-import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
-import java.util.Set;
+import java.util.List;
 
-/** Looks at the data directory of a stopped or killed member. The directory is locked meanwhile. */
+/** Reads the data directory of a stopped or killed member. The directory is locked meanwhile. */
 public final class DataReport {
-  private static final long CHUNK_BYTES = 16L << 20;
-
   private final Path dataDirectory;
   private final Path walDirectory;
   private final PrintStream out;
@@ -42,93 +29,50 @@ public final class DataReport {
     this.out = out;
   }
 
-  /** Prints each entry that is known to be committed and that the log still holds, in order. */
-  public void dump(EntryPrinter lines) throws IOException, DataDirectory.RefusedException {
-    try (DataDirectory directory = open(dataDirectory, walDirectory);
-        SegmentedLog log = SegmentedLog.open(directory.log(), LogOptions.defaults());
-        MvccStore store = VersionedStore.open(directory.store(), MvccOptions.DEFAULT)) {
+  /** Prints each entry that is known to be committed and that the log still holds, in order. Returns a description of each range of older entries that damage has cost. */
+  public List<String> dump(EntryPrinter lines) throws IOException, DataDirectory.RefusedException {
+    try (DataDirectory directory = OfflineLog.lock(dataDirectory, walDirectory)) {
+      OfflineLog log = OfflineLog.intact(directory);
       // Behind a snapshot that the log does not know, nothing more than it noted itself is certain.
-      long last = OfflineLog.isSuperseded(log, store.checkpoint()) ? log.hardState().commit() : committed(directory, log, store.checkpoint());
-      lines.print(log, log.firstIndex(), last);
+      log.forEach(0, log.isSuperseded() ? log.wal().hardState().commit() : log.committed(), lines::print);
+      return log.earlierDamage();
     }
   }
 
-  /**
-   * The last index that is known to be committed. The commit index in the log is written with the next entries or at rest, so after a kill it may lag behind what
-   * was acknowledged:
-   *
-   * <ol>
-   *   <li>what the checkpoint holds and what the log calls committed is;
-   *   <li>behind that, as long as the membership up to an entry has this member as its only voter, the entry is: it is durable here, and no other vote counts;
-   *   <li>the first entry that needs other votes ends it. Nobody can tell from this directory whether those were given.
-   * </ol>
-   */
-  private static long committed(DataDirectory directory, SegmentedLog log, MvccStore.Checkpoint checkpoint) throws IOException {
-    long known = Math.max(Math.min(log.hardState().commit(), log.lastIndex()), checkpoint.index());
-    Genesis genesis = new GenesisFile(directory.member()).read();
-    if (genesis == null) {
-      return known;
-    }
-    Members members = new Members(genesis);
-    members.restore(MachineState.parseFrom(checkpoint.machineState()));
-    for (long next = checkpoint.index() + 1; next <= log.lastIndex(); ) {
-      for (Entry entry : log.entries(next, log.lastIndex() + 1, CHUNK_BYTES)) {
-        boolean alone = members.view().membership().voters().equals(Set.of(genesis.memberId()));
-        if (entry.index() > known && !alone) {
-          return known;
-        }
-        known = Math.max(known, entry.index());
-        if (entry.type() == EntryType.MEMBERSHIP) {
-          members.apply(MembershipChange.decode(entry.data()));
-        }
-        next = entry.index() + 1;
-      }
-    }
-    return known;
-  }
-
-  /** Prints who the member is and how far it is, as one JSON object. */
+  /** Prints who the member is and how far it is, as one JSON object. It fails if damage has cost current data. */
   public int inspect(WorkListener work) throws IOException, DataDirectory.RefusedException {
-    try (DataDirectory directory = open(dataDirectory, walDirectory);
-        SegmentedLog log = SegmentedLog.open(directory.log(), LogOptions.defaults());
-        MvccStore store = VersionedStore.open(directory.store(), MvccOptions.DEFAULT.reportingTo(work))) {
-      Genesis genesis = new GenesisFile(directory.member()).read();
-      HardState state = log.hardState();
-      MvccStore.Checkpoint checkpoint = store.checkpoint();
+    try (DataDirectory directory = OfflineLog.lock(dataDirectory, walDirectory)) {
+      OfflineLog log = OfflineLog.intact(directory);
+      long sizeBytes = verifyStore(directory, work);
+      ReadOnlyLog wal = log.wal();
+      RevisionLog.Manifest checkpoint = log.checkpoint();
       MachineState machine = MachineState.parseFrom(checkpoint.machineState());
       out.printf(
           "{\"cluster_id\":\"%s\",\"member_id\":\"%s\",\"term\":%d,\"commit\":%d,\"first_index\":%d,\"last_index\":%d,\"last_term\":%d,"
               + "\"checkpoint\":{\"index\":%d,\"term\":%d,\"revision\":%d,\"members\":%d},\"revision\":%d,\"compact_revision\":%d,\"size_bytes\":%d}%n",
-          hex(genesis == null ? 0 : genesis.clusterId()), hex(genesis == null ? 0 : genesis.memberId()), state.term(), committed(directory, log, checkpoint),
-          log.firstIndex(), log.lastIndex(), log.lastIndex() < log.firstIndex() ? checkpoint.term() : log.term(log.lastIndex()),
+          MemberIds.hex(log.genesis().clusterId()), MemberIds.hex(log.genesis().memberId()), log.summary().term(), log.committed(),
+          wal.firstIndex(), wal.lastIndex(), wal.lastIndex() < wal.firstIndex() ? checkpoint.term() : wal.term(wal.lastIndex()),
           checkpoint.index(), checkpoint.term(), checkpoint.revision(), machine.getMembersCount(),
-          store.revision(), store.compactRevision(), store.sizeBytes());
+          checkpoint.revision(), checkpoint.compactRevision(), sizeBytes);
     }
     out.flush();
     return 0;
   }
 
-  private static String hex(long id) {
-    return MemberIds.hex(id);
-  }
-
-  /** A directory that cannot be read must not pass for one without data. */
-  private static void requireAccess(Path directory) throws IOException {
-    try {
-      Files.newDirectoryStream(directory).close();
-    } catch (AccessDeniedException denied) {
-      throw new IOException("cannot access " + directory + ": permission denied; run the command as the member's user", denied);
-    } catch (NoSuchFileException | NotDirectoryException absent) {
-      // The caller reports this.
+  /** Returns the size of the store. */
+  private static long verifyStore(DataDirectory directory, WorkListener work) throws IOException, DataDirectory.RefusedException {
+    ReadOnlyRevisionLog segments = ReadOnlyRevisionLog.open(directory.store(), work);
+    try (MvccStore store = VersionedStore.open(segments, directory.store(), work)) {
+      if (segments.gaps().isEmpty() && OfflineMember.currentLostPuts(segments, store).isEmpty()) {
+        return segments.sizeBytes();
+      }
     }
-  }
-
-  /** Locks a member's directory; one that is none is refused, and not made. */
-  static DataDirectory open(Path dataDirectory, Path walDirectory) throws IOException, DataDirectory.RefusedException {
-    if (!DataDirectory.isMember(dataDirectory)) {
-      requireAccess(dataDirectory.resolve("member"));
-      throw new DataDirectory.RefusedException(dataDirectory + " is not a member's data directory");
+    // The WAL may have replaced or deleted the damaged values.
+    try (OfflineMember member = OfflineMember.open(directory, work)) {
+      if (!member.damage().isEmpty()) {
+        throw new DamagedDataException(member.damage().getFirst());
+      }
+      return segments.sizeBytes();
     }
-    return DataDirectory.open(dataDirectory, walDirectory != null ? walDirectory : DataDirectory.knownLog(dataDirectory));
   }
 }

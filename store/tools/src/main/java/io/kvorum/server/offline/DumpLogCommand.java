@@ -76,7 +76,8 @@ public final class DumpLogCommand implements Callable<Integer> {
     if (members == 1) {
       new DataReport(
               directories.getFirst().dataDirectory(), directories.getFirst().walDirectory(), out)
-          .dump(lines);
+          .dump(lines)
+          .forEach(damage -> err.println("dump-log: warning: " + damage));
     } else {
       new ClusterLogDump(directories, lines, err).dump();
     }

@@ -2,7 +2,6 @@ package io.kvorum.server.offline;
 
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryType;
-import io.kvorum.raft.log.SegmentedLog;
 import java.io.PrintStream;
 import java.util.Base64;
 
@@ -13,8 +12,6 @@ import java.util.Base64;
  * lines: the grant and the put.
  */
 public final class EntryPrinter {
-  private static final long CHUNK_BYTES = 16L << 20;
-
   private final PrintStream out;
   private final boolean withIndex;
 
@@ -26,17 +23,7 @@ public final class EntryPrinter {
     this.withIndex = withIndex;
   }
 
-  /** Prints the entries from {@code from} to {@code to}, inclusive. The log must contain them. */
-  void print(SegmentedLog log, long from, long to) {
-    for (long next = from; next <= to; ) {
-      for (Entry entry : log.entries(next, to + 1, CHUNK_BYTES)) {
-        print(entry);
-        next = entry.index() + 1;
-      }
-    }
-  }
-
-  private void print(Entry entry) {
+  void print(Entry entry) {
     if (entry.type() != EntryType.NORMAL || entry.data().length == 0) {
       return;
     }

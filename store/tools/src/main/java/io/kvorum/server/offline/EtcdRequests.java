@@ -5,6 +5,7 @@ import io.kvorum.protocol.etcdserverpb.LeaseRevokeRequest;
 import io.kvorum.protocol.internal.LogRequest;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 
 /** What an entry of the log would be in etcd's. */
 final class EtcdRequests {
@@ -12,6 +13,16 @@ final class EtcdRequests {
   private static final int NESTING_MAX = 1_000;
 
   private EtcdRequests() {}
+
+  static Optional<LogRequest> parse(byte[] data) {
+    try {
+      CodedInputStream in = CodedInputStream.newInstance(data);
+      in.setRecursionLimit(NESTING_MAX);
+      return Optional.of(LogRequest.parseFrom(in));
+    } catch (IOException unknown) {
+      return Optional.empty();
+    }
+  }
 
   /**
    * The requests, encoded as etcdserverpb.InternalRaftRequest with our own fields beside: the entry itself, or, for a lease that was granted together with its key,
@@ -21,15 +32,8 @@ final class EtcdRequests {
    * @param data of a committed entry that carries a request
    */
   static List<byte[]> of(byte[] data) {
-    LogRequest request;
-    try {
-      CodedInputStream in = CodedInputStream.newInstance(data);
-      in.setRecursionLimit(NESTING_MAX);
-      request = LogRequest.parseFrom(in);
-    } catch (IOException unknown) {
-      // Shown as it is.
-      return List.of(data);
-    }
+    // An entry that cannot be parsed is shown as it is.
+    LogRequest request = parse(data).orElse(LogRequest.getDefaultInstance());
     if (request.hasLeaseExpiries()) {
       LogRequest.Builder one = LogRequest.newBuilder().setHeader(request.getHeader());
       return request.getLeaseExpiries().getIdsList().stream().map(id -> one.setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id)).build().toByteArray()).toList();

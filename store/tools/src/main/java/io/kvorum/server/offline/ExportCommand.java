@@ -1,15 +1,23 @@
 package io.kvorum.server.offline;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.bbolt.BoltWriter;
+import io.kvorum.mvcc.WorkListener;
 import io.kvorum.server.backup.DiskFullErrors;
+import io.kvorum.server.cli.GoQuoting;
 import io.kvorum.server.migrate.FrozenState;
 import io.kvorum.server.migrate.Progress;
 import io.kvorum.server.migrate.SnapshotWriter;
+import io.kvorum.server.offline.OfflineMember.Finding;
 import io.kvorum.server.runtime.DataDirectory;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.util.EnumMap;
+import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -26,8 +34,11 @@ public final class ExportCommand implements Callable<Integer> {
   @Parameters(index = "1", paramLabel = "FILE", description = "the snapshot file to create; only its owner can read it")
   private Path file;
 
-  @Option(names = "--wal-dir", paramLabel = "DIR", description = "the member's WAL directory, if it was started with --wal-dir")
+  @Option(names = "--wal-dir", paramLabel = "DIR", description = "the WAL directory, if it was moved after the member stopped")
   private Path walDir;
+
+  @Option(names = "--skip-damaged", description = "if current data is damaged, save all intact keys, and list the keys that are lost or uncertain")
+  private boolean skipDamaged;
 
   @Option(names = {"-h", "--help"}, usageHelp = true, description = "print this help")
   private boolean help;
@@ -46,8 +57,13 @@ public final class ExportCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, DataDirectory.RefusedException {
-    try (OfflineMember member = OfflineMember.open(dataDir, walDir);
+    try (DataDirectory directory = OfflineLog.lock(dataDir, walDir);
+        OfflineMember member = OfflineMember.open(directory, WorkListener.NONE);
         FrozenState state = member.freeze()) {
+      if (!skipDamaged && !member.damage().isEmpty()) {
+        throw new DamagedDataException(member.damage().getFirst() + ". Export another member, or add --skip-damaged to save the intact keys and list the others");
+      }
+      Stream.concat(member.damage().stream(), member.warnings().stream()).forEach(text -> err.println("export: warning: " + text));
       if (state.machine().getStandby().getSeeding()) {
         err.println("export: this member of a standby was stopped while it loaded a snapshot, so it has no consistent data; start it and let it finish");
         return 1;
@@ -64,10 +80,25 @@ public final class ExportCommand implements Callable<Integer> {
         throw DiskFullErrors.explain(failed, file, "the export", layout.bytes(), "file");
       }
       progress.end();
+      listFindings(member);
       out.printf(
           "exported revision %d, log index %d, content hash (HashKV) %d into %s%n", state.view().revision(), state.index(),
           Integer.toUnsignedLong(state.view().hash(0).hash()), file);
       return 0;
+    }
+  }
+
+  private void listFindings(OfflineMember member) {
+    Map<Finding, Long> counts = new EnumMap<>(Finding.class);
+    member.forEachFinding(
+        (finding, key) -> {
+          counts.merge(finding, 1L, Long::sum);
+          out.println(finding.name().toLowerCase(Locale.ROOT) + " " + GoQuoting.quote(ByteString.copyFrom(key)));
+        });
+    if (!member.damage().isEmpty()) {
+      err.printf(
+          "export: warning: the snapshot is incomplete: %d keys are lost, and %d are uncertain because a newer change to them may be lost%n",
+          counts.getOrDefault(Finding.LOST, 0L), counts.getOrDefault(Finding.UNCERTAIN, 0L));
     }
   }
 }

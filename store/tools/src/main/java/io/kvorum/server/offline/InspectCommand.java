@@ -48,7 +48,7 @@ public final class InspectCommand implements Callable<Integer> {
   public Integer call() throws Exception {
     try (ProgressPorts ports = ProgressPorts.ofCommand(Activity.INSPECTING, environment)) {
       return new DataReport(dataDirectory, walDirectory, out).inspect(ports.progress());
-    } catch (StoreCorruptException | LogCorruptException damaged) {
+    } catch (StoreCorruptException | LogCorruptException | DamagedDataException damaged) {
       // The operator tells damage from other failures by these words.
       throw new IOException(
           "data is damaged; replace this member: " + damaged.getMessage(), damaged);

@@ -31,7 +31,6 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -90,12 +89,9 @@ class DataReportTest {
     InspectCommand inspect = new InspectCommand(new PrintStream(new ByteArrayOutputStream()), Map.of());
     new CommandLine(inspect).parseArgs(root().toString());
     assertThat(inspect.call()).isZero();
-    try (DataDirectory running = DataDirectory.open(root(), null);
-        Stream<Path> files = Files.list(running.store())) {
+    try (DataDirectory running = DataDirectory.open(root(), null)) {
       assertThatThrownBy(inspect::call).hasMessageContaining("in use").hasMessageNotContaining("damaged");
-      for (Path file : files.toList()) {
-        Files.write(file, new byte[100]);
-      }
+      Files.write(running.store().resolve("MANIFEST"), new byte[100]);
     }
     assertThatThrownBy(inspect::call).hasMessageStartingWith("data is damaged; replace this member");
   }
