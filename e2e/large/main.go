@@ -4,6 +4,7 @@
 //
 //	large -server PATH/kvorum [-etcd DIR] [-objects 2000000] [-memory-mib 4096] [-steps a,b]
 //	large -server PATH/kvorum -replace
+//	large -server PATH/kvorum -objects 1000000 -repair
 //
 // It prints one column for each server, and fails if a result is wrong. It needs Linux, and root for -memory-mib.
 package main
@@ -31,6 +32,14 @@ type options struct {
 	memoryMiB int64
 	steps     []string
 	replace   bool
+	repair    bool
+}
+
+func (o options) members() int {
+	if o.replace || o.repair {
+		return 3
+	}
+	return 1
 }
 
 // A server is one column of the results.
@@ -50,6 +59,7 @@ func main() {
 	flag.IntVar(&o.objects, "objects", 2_000_000, "the number of objects, of 2 KiB each")
 	flag.Int64Var(&o.memoryMiB, "memory-mib", 0, "limits the memory of the servers and commands together, including the page cache")
 	flag.BoolVar(&o.replace, "replace", false, "instead of the steps, replace one of three members under 2 MiB/s of writes")
+	flag.BoolVar(&o.repair, "repair", false, "instead of the steps, let one of three members repair a damaged record")
 	flag.Parse()
 	o.steps = strings.Split(*names, ",")
 	unknown := slices.ContainsFunc(o.steps, func(name string) bool { return !slices.Contains(stepNames(), name) })
@@ -121,7 +131,7 @@ func checkSpace(dir string, servers []server, o options) error {
 		}
 		copies, largest = copies+factor, max(largest, factor)
 	}
-	if o.replace {
+	if o.members() > 1 {
 		copies *= 3
 	} else {
 		copies += 2 * largest

@@ -48,10 +48,7 @@ func start(ctx context.Context, s server, dir string, o options, group cgroup) (
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return nil, err
 	}
-	members := 1
-	if o.replace {
-		members = 3
-	}
+	members := o.members()
 	cluster, err := local.New(s.program, dir, members, "--quota-backend-bytes=100000000000")
 	if err != nil {
 		return nil, err

@@ -43,6 +43,9 @@ func selectedSteps(o options) []step {
 	if o.replace {
 		return []step{{"load", load}, {"replace", replace}}
 	}
+	if o.repair {
+		return []step{{"load", load}, {"repair", repair}}
+	}
 	selected := slices.DeleteFunc(slices.Clone(steps), func(s step) bool { return !slices.Contains(o.steps, s.name) })
 	return append([]step{{"load", load}}, selected...)
 }
