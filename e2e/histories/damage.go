@@ -1,171 +1,146 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"io/fs"
+	"math"
 	"math/rand"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
-	"time"
-
-	"kvorum.io/e2e/histories/history"
-	"kvorum.io/e2e/local"
 )
 
+// The types of damage to a file. A run counts them like the other kinds of faults.
 const (
-	damagedPort = 2389
-	// Within this time, a damaged member must either refuse to start or serve all its data.
-	damagedLimit = 60 * time.Second
+	flipped    kind = "bit flipped"
+	zeroed     kind = "block zeroed"
+	truncated  kind = "file truncated"
+	missing    kind = "file missing"
+	unreadable kind = "read error"
+
+	blockBytes = 4096
+	stateCopy  = "incoming-raft-state"
+	// After this many draws that would destroy a last copy, a member gets no further damage.
+	drawsMax = 200
 )
 
-// flipBit stops a member, flips one bit in a copy of its files, and starts that copy isolated from the other members. The copy may refuse to
-// start, exit, or fail requests. Any data that it does return is checked like all other responses. The member then continues with its original
-// files.
-func (w *world) flipBit(f fault, m *member) error {
-	if m.life.Load() > 0 { // what it told before a power cut, it has again only when it has found a quorum
-		if err := m.awaitReads(); err != nil {
-			return err
-		}
-	}
-	if err := m.Stop(stopLimit); err != nil {
-		return err
-	}
-	last := m.archive.seen.Load() // it has told this, so it must have it
-	at := filepath.Join(m.disk.at, "damaged")
-	if err := command("", "cp -a --sparse=always "+m.Dir+" "+at); err != nil {
-		return err
-	}
-	file, err := flipOne(filepath.Join(at, "member"), f.rng())
-	if err != nil {
-		return err
-	}
-	err = w.tryDamaged(m, at, last)
-	if err != nil {
-		err = fmt.Errorf("%s with a flipped bit in %s: %w", m.Name, file, err)
-	}
-	return errors.Join(err, os.RemoveAll(at), w.start(m))
+// damage is one fault in one file.
+type damage struct {
+	kind        kind
+	file        dataFile
+	offset, end int64
+	bit         byte
 }
 
-func (w *world) tryDamaged(m *member, at string, last int64) error {
-	hear, err := w.network.alone(m.Name)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = hear() }()
-	client := strings.Replace(m.Client, fmt.Sprint(":", clientPort), fmt.Sprint(":", damagedPort), 1)
-	damaged := &member{Member: &local.Member{Name: m.Name, Client: client, Peer: m.Peer, Dir: at, LogTo: m.LogTo + ".damaged"}}
-	if damaged.conn, err = connect(client); err != nil {
-		return err
-	}
-	defer damaged.conn.Close()
-	w.mu.Lock()
-	err = w.cluster.Start(damaged.Member, shortLived)
-	w.mu.Unlock()
-	if err != nil {
-		return err
-	}
-	defer damaged.Kill()
-	told := history.Watch{}
-	deadline := time.Now().Add(damagedLimit)
-	for shown := int64(0); shown < last; time.Sleep(pollPause) {
-		if !damaged.Running() {
-			w.count("damaged files refused")
-			return nil
-		}
-		if time.Now().After(deadline) {
-			return fmt.Errorf("it neither ends nor shows all up to revision %d, only up to %d: %s", last, shown, damaged.Tail())
-		}
-		if damaged.AwaitServing(time.Second) == nil {
-			told, shown = w.readBack(damaged, last)
+func (d damage) String() string { return fmt.Sprintf("%s at %d of %s", d.kind, d.offset, d.file.path) }
+
+// lost returns the first and the last revision or log entry that the damage destroys. It returns false if there is none.
+func (d damage) lost() (first, last int64, some bool) {
+	first = math.MaxInt64
+	// A WAL file cannot be read without its header.
+	whole := d.file.part == walPart && d.offset < d.file.records[0].end
+	for _, r := range d.file.records {
+		if r.first > 0 && (whole || r.offset < d.end && d.offset < r.end) {
+			first, last = min(first, r.first), max(last, r.last)
 		}
 	}
-	w.count("damaged files harmless")
-	told.Member += " with a flipped bit"
-	read := history.Call{Client: -1, Member: told.Member, Local: true, At: last, Then: []history.Action{{Key: history.RegisterPrefix, End: history.RegistersEnd}}}
-	read.Begin = w.now()
-	_, err = call(adminLimit, func(ctx context.Context) (any, error) { return nil, send(ctx, damaged, &read, true) })
-	if read.End = w.now(); err == nil {
-		read.Outcome = history.Answered
-	} else if !strings.Contains(err.Error(), "compacted") {
-		return err
+	if d.file.part == walPart && (whole || d.end >= d.file.size) {
+		last = math.MaxInt64 // A running member may append more to the file.
 	}
-	w.note(func(h *history.History) {
-		h.Watches = append(h.Watches, told)
-		if err == nil {
-			h.Calls = append(h.Calls, read)
-		}
-	})
-	return nil
+	return min(first, last), last, last > 0
 }
 
-// readBack watches a member's remaining history up to a revision, and returns how far it got. Later revisions are ignored, because an isolated
-// member may diverge.
-func (w *world) readBack(m *member, last int64) (history.Watch, int64) {
-	var told history.Watch
-	a := &archive{}
-	for cut := int64(1); cut > 0; {
-		ctx, cancel := context.WithTimeout(context.Background(), damagedLimit/4)
-		go func() {
-			for ctx.Err() == nil && a.seen.Load() < last {
-				time.Sleep(pollPause / 10)
-			}
-			cancel()
-		}()
-		from := cut
-		told, cut = w.watch(ctx, m, everything, everything, from, a)
-		cancel()
-		if cut > 0 {
-			cut++
-		}
-	}
-	behind := slices.IndexFunc(told.Batches, func(b history.Batch) bool {
-		return b.Revision > last && (len(b.Events) == 0 || b.Events[len(b.Events)-1].Mod > last)
-	})
-	if behind >= 0 {
-		told.Batches = told.Batches[:behind]
-	}
-	return told, a.seen.Load()
+// claim says that a member has lost a range of revisions or log entries.
+type claim struct {
+	member      string
+	part        part
+	first, last int64
 }
 
-// flipOne flips one bit in the written part of one file.
-func flipOne(dir string, rng *rand.Rand) (string, error) {
-	var files []string
-	if err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
-		if err == nil && entry.Type().IsRegular() && entry.Name() != "lock" {
-			files = append(files, path)
-		}
-		return err
-	}); err != nil {
-		return "", err
-	}
-	for _, i := range rng.Perm(len(files)) {
-		bytes, err := os.ReadFile(files[i])
-		if err != nil {
-			return "", err
-		}
-		var used []int
-		for at := 0; at < len(bytes); at += sector {
-			if strings.Trim(string(bytes[at:min(at+sector, len(bytes))]), "\x00") != "" {
-				used = append(used, at)
-			}
-		}
-		if len(used) == 0 {
+// copies draws the damage of one round so that everything keeps an intact copy. A revision or a log entry is damaged on one member at most, and a file
+// with a local copy is damaged in one of the two.
+type copies struct {
+	// Every member has the revisions and entries up to these numbers. Later ones may be on a bare majority, so only one member may lose any of them.
+	everywhere map[part]int64
+	claims     []claim
+	damaged    map[string]bool
+}
+
+// draw picks damage for the files of one member, or returns false if it finds none that leaves an intact copy.
+func (c *copies) draw(rng *rand.Rand, member string, files map[part][]dataFile, parts []part, kinds []kind) (damage, bool) {
+	for range drawsMax {
+		candidates := files[parts[rng.Intn(len(parts))]]
+		if len(candidates) == 0 {
 			continue
 		}
-		at := used[rng.Intn(len(used))]
-		at += rng.Intn(min(sector, len(bytes)-at))
-		f, err := os.OpenFile(files[i], os.O_WRONLY, 0)
-		if err != nil {
-			return "", err
+		f := candidates[rng.Intn(len(candidates))]
+		d := damage{kind: kinds[rng.Intn(len(kinds))], file: f, offset: rng.Int63n(f.size), bit: 1 << rng.Intn(8)}
+		if f.replicated() {
+			r := f.records[rng.Intn(len(f.records))]
+			d.offset = r.offset + rng.Int63n(r.end-r.offset)
 		}
-		defer f.Close()
-		_, err = f.WriteAt([]byte{bytes[at] ^ 1<<rng.Intn(8)}, int64(at))
-		name, _ := filepath.Rel(dir, files[i])
-		return fmt.Sprintf("%s at %d", name, at), err
+		switch d.kind {
+		case flipped:
+			d.end = d.offset + 1
+		case zeroed, unreadable:
+			d.offset -= d.offset % blockBytes
+			d.end = min(d.offset+blockBytes, f.size)
+		case truncated:
+			d.end = f.size
+		case missing:
+			d.offset, d.end = 0, f.size
+		}
+		if c.admit(member, d) {
+			return d, true
+		}
 	}
-	return "", errors.New("there is nothing written in " + dir)
+	return damage{}, false
+}
+
+func (c *copies) admit(member string, d damage) bool {
+	name := member + " " + d.file.original()
+	// The term and the vote in the WAL have their second copy in one small file.
+	wal, state := member+" WAL", member+" "+stateCopy
+	isWAL, isState := d.file.part == walPart, filepath.Base(d.file.path) == stateCopy
+	if c.damaged[name] || isWAL && c.damaged[state] || isState && c.damaged[wal] {
+		return false
+	}
+	if first, last, some := d.lost(); some {
+		wanted := claim{member, d.file.part, first, last}
+		if slices.ContainsFunc(c.claims, func(other claim) bool { return c.conflict(wanted, other) }) {
+			return false
+		}
+		c.claims = append(c.claims, wanted)
+	}
+	c.damaged[name], c.damaged[wal], c.damaged[state] = true, c.damaged[wal] || isWAL, c.damaged[state] || isState
+	return true
+}
+
+func (c *copies) conflict(a, b claim) bool {
+	bothRecent := a.last > c.everywhere[a.part] && b.last > c.everywhere[b.part]
+	return a.member != b.member && (bothRecent || a.part == b.part && a.first <= b.last && b.first <= a.last)
+}
+
+// apply changes the file durably. A read error needs no change, because preload/badblock.c causes it.
+func (d damage) apply() error {
+	if d.kind == missing {
+		return removeDurably(d.file.path)
+	}
+	f, err := os.OpenFile(d.file.path, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	content := make([]byte, min(d.end-d.offset, blockBytes))
+	switch d.kind {
+	case flipped:
+		if _, err = f.ReadAt(content, d.offset); err == nil {
+			_, err = f.WriteAt([]byte{content[0] ^ d.bit}, d.offset)
+		}
+	case zeroed:
+		_, err = f.WriteAt(content, d.offset)
+	case truncated:
+		err = f.Truncate(d.offset)
+	}
+	return errors.Join(err, f.Sync())
 }

@@ -4,8 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
+	"math"
 	"strings"
 	"sync"
 	"syscall"
@@ -27,6 +26,10 @@ const (
 
 // suffer injects the faults of a round, and waits until all members are healthy again.
 func (w *world) suffer(r round) error {
+	if r[0].kind == damaged {
+		_, err := w.damageFiles(r[0].rng(), math.MaxInt)
+		return err
+	}
 	errs := make([]error, len(r))
 	outages := make([]*history.Outage, len(r))
 	var running sync.WaitGroup
@@ -123,8 +126,6 @@ func (w *world) act(f fault, m *member) error {
 	case clock:
 		jump := time.Duration(1 + f.rng().Int63n(int64(longestJump)))
 		return m.suffers(trouble{ClockSeconds: int64(jump.Seconds()) * int64(f.pick%2*2-1)}, f.lasts)
-	case flip:
-		return w.flipBit(f, m)
 	case split, deaf, mute:
 		return w.separate(f, m)
 	case loss:
@@ -186,13 +187,7 @@ func (w *world) restartAll() error {
 
 // installed reports whether the member has received a snapshot since it was started.
 func installed(m *member) bool {
-	r, err := (&http.Client{Timeout: callLimit}).Get(m.Client + "/metrics")
-	if err != nil {
-		return false
-	}
-	defer r.Body.Close()
-	text, _ := io.ReadAll(r.Body)
-	return strings.Contains(string(text), "\netcd_network_snapshot_receive_success")
+	return strings.Contains(m.metrics(), "\netcd_network_snapshot_receive_success")
 }
 
 func undone(f fault, name string, do func(string) (func() error, error)) error {

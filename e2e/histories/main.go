@@ -2,6 +2,7 @@
 // members are replaced and history is compacted, several of these at a time. Then it checks the recorded history.
 //
 //	histories -server PROGRAM [-old PROGRAM] [-members N] [-faults N] [-seed N] [-duration TIME] [-clients N] [-kinds NAME,...] [-points NAME,...] [-dir DIR]
+//	histories -server PROGRAM -damage [-kinds NAME,...] ...        only damages files, several at a time, and counts each as a fault
 //	histories -server PROGRAM -stale ...        must find violations: serializable reads are recorded as linearizable
 //	histories -check FILE        checks again the history that a run has left
 //
@@ -15,6 +16,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -40,7 +42,8 @@ type settings struct {
 	duration                         time.Duration
 	kinds                            []kind
 	points                           []string
-	stale                            bool
+	stale, damageOnly                bool
+	damageKinds                      []string
 }
 
 func main() {
@@ -55,6 +58,7 @@ func main() {
 	flag.Int64Var(&s.seed, "seed", time.Now().UnixNano(), "of faults and calls")
 	flag.DurationVar(&s.duration, "duration", 0, "after which no other cluster begins, whatever faults are left (default: no limit)")
 	flag.BoolVar(&s.stale, "stale", false, "read locally what is written down as linearizable, to see that the checks notice")
+	flag.BoolVar(&s.damageOnly, "damage", false, "inject only damage to files, and count each damaged file as a fault")
 	kinds := flag.String("kinds", "", "comma-separated kinds of faults, as a run tells them (default: all)")
 	points := flag.String("points", defaultPoints, "comma-separated names of fail points")
 	check := flag.String("check", "", "file of a history to check, instead of a run")
@@ -67,7 +71,14 @@ func main() {
 		}
 		os.Exit(judge(h))
 	}
-	s.kinds = possible(s.members, strings.FieldsFunc(*kinds, func(r rune) bool { return r == ',' }))
+	wanted := strings.FieldsFunc(*kinds, func(r rune) bool { return r == ',' })
+	if s.damageOnly {
+		s.damageKinds, wanted = wanted, []string{string(damaged)}
+	}
+	s.kinds = possible(s.members, wanted)
+	if s.old != "" { // An older release can neither repair itself nor help its peers.
+		s.kinds = slices.DeleteFunc(s.kinds, func(k kind) bool { return k == damaged })
+	}
 	if s.server == "" || s.members < 1 || s.clients < 1 || s.faults < 0 || s.window < 1 || len(s.kinds) == 0 {
 		flag.Usage()
 		os.Exit(2)
@@ -101,6 +112,9 @@ func run(s settings) int {
 	}
 	if err == nil && s.old != "" {
 		s.old, err = filepath.Abs(s.old)
+	}
+	if err == nil {
+		err = os.Chdir(s.dir) // A JVM that crashes leaves its report there.
 	}
 	if err != nil {
 		fail(err)

@@ -6,11 +6,13 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -42,7 +44,7 @@ type member struct {
 	archive *archive
 	busy    bool // a fault has it
 	old     bool // it runs the older program
-	// Each power cut starts a new life. A member that then has no quorum may serve an older revision than before, but may lose nothing else.
+	// Each power cut, and each damage to the WAL, starts a new life. A member that then has no quorum may serve an older revision than before, but may lose nothing else.
 	life atomic.Int32
 }
 
@@ -86,6 +88,17 @@ func (m *member) awaitReads() error {
 	return fmt.Errorf("%s does not serve reads after %s: %w; log: %s", m.Name, backLimit, last, m.Tail())
 }
 
+// metrics returns the member's metrics, or the empty string if it does not respond.
+func (m *member) metrics() string {
+	r, err := (&http.Client{Timeout: callLimit}).Get(m.Client + "/metrics")
+	if err != nil {
+		return ""
+	}
+	defer r.Body.Close()
+	text, _ := io.ReadAll(r.Body)
+	return string(text)
+}
+
 // fatal returns the log line that says why the member's last process exited, or the empty string.
 func (m *member) fatal() string {
 	log, _ := os.ReadFile(m.LogTo)
@@ -112,11 +125,14 @@ type trouble struct{ ClockSeconds, SyncMicros, SyncHangs int64 }
 //go:embed preload/trouble.c
 var troubleSource []byte
 
+//go:embed preload/badblock.c
+var badBlockSource []byte
+
 // compiled builds the library that the members preload.
 func compiled(dir string) (string, error) {
 	at := filepath.Join(dir, "trouble.so")
 	c := exec.Command("gcc", "-shared", "-fPIC", "-O2", "-o", at, "-x", "c", "-", "-ldl")
-	c.Stdin = bytes.NewReader(troubleSource)
+	c.Stdin = bytes.NewReader(slices.Concat(troubleSource, badBlockSource))
 	if out, err := c.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("gcc has to compile what moves clocks and slows disks: %w: %s", err, out)
 	}

@@ -157,11 +157,6 @@ func (p *place) apply() error {
 	return p.command(text+" }\n}\n", "nft -f -")
 }
 
-// alone drops the packets from all other members to this one.
-func (n *network) alone(name string) (func() error, error) {
-	return n.drop(name, "ip saddr "+memberNetwork)
-}
-
 // silence drops the packets from one member to another.
 func (n *network) silence(name, other string) (func() error, error) {
 	n.mu.Lock()

@@ -56,16 +56,9 @@ func (w *world) live(s settings) error {
 		probes.Go(func() { w.session(probing, position) })
 	}
 
-	rounds := planned(s.seed, s.kinds, s.faults, s.members, s.points)
-	var err error
 	w.calm()
-	for i, r := range rounds {
-		if err = w.suffer(r); err != nil {
-			err = fmt.Errorf("round %d of %d: %w", i+1, len(rounds), err)
-			break
-		}
-		w.calm()
-	}
+	err := w.sufferAll(s)
+	w.countRepairs()
 	cancel()
 	running.Wait()
 	if err == nil {
@@ -88,6 +81,29 @@ func (w *world) live(s settings) error {
 	}
 	w.note(func(h *history.History) { h.End = w.now() })
 	return err
+}
+
+// sufferAll injects the faults of this cluster.
+func (w *world) sufferAll(s settings) error {
+	if s.damageOnly {
+		rng := rand.New(rand.NewSource(s.seed))
+		for left := s.faults; left > 0; {
+			done, err := w.damageFiles(rng, left)
+			if err != nil {
+				return err
+			}
+			left -= max(done, 1)
+		}
+		return nil
+	}
+	rounds := planned(s.seed, s.kinds, s.faults, s.members, s.points)
+	for i, r := range rounds {
+		if err := w.suffer(r); err != nil {
+			return fmt.Errorf("round %d of %d: %w", i+1, len(rounds), err)
+		}
+		w.calm()
+	}
+	return nil
 }
 
 // calm waits until the clients have made progress.

@@ -19,7 +19,7 @@ const (
 	full       kind = "disk full"
 	dull       kind = "disk slow"
 	hang       kind = "disk hangs"
-	flip       kind = "bit flipped"
+	damaged    kind = "files damaged"
 	clock      kind = "clock jumps"
 	split      kind = "partition"
 	deaf       kind = "hears nobody"
@@ -37,11 +37,11 @@ const (
 )
 
 var (
-	always = []kind{kill, pause, halt, cut, broken, full, dull, hang, flip, clock, compact, defragment, save, roll, replace}
+	always = []kind{kill, pause, halt, cut, broken, full, dull, hang, damaged, clock, compact, defragment, save, roll, replace}
 	// These kinds need more than one member.
 	among = []kind{dark, split, deaf, mute, loss, slow, renewed, move, away}
 	// These kinds start processes or write a lot, so they are chosen less often.
-	costly = []kind{kill, halt, cut, broken, flip, save, roll, replace, dark, away}
+	costly = []kind{kill, halt, cut, broken, damaged, save, roll, replace, dark, away}
 )
 
 // How often the other kinds come for each time that a costly one does.
@@ -156,7 +156,15 @@ func dealt(seed int64, kinds []kind, faults, members int, points []string) []rou
 				count:  1 + rng.Intn(passes),
 			})
 		}
-		rounds = append(rounds, r)
+		// Another fault could destroy the last intact copy of what is damaged, so damage gets a round of its own.
+		for len(r) > 0 {
+			length := slices.IndexFunc(r, func(f fault) bool { return f.kind == damaged })
+			if length < 0 {
+				length = len(r)
+			}
+			length = max(length, 1)
+			rounds, r = append(rounds, r[:length]), r[length:]
+		}
 		deck = deck[n:]
 	}
 	return rounds

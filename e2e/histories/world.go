@@ -54,6 +54,7 @@ type world struct {
 	renewing    sync.Mutex
 	log         *log.Logger // of the faults, to be read beside those of the members
 	backups     backups
+	damageKinds []string // empty if all are wanted
 }
 
 func newWorld(s settings) (*world, error) {
@@ -65,7 +66,7 @@ func newWorld(s settings) (*world, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &world{network: network, done: map[kind]int{}, notes: map[string]int{}, together: together(s.members), recorder: recorder{start: time.Now()}, server: s.server, old: s.old}
+	w := &world{network: network, done: map[kind]int{}, notes: map[string]int{}, together: together(s.members), recorder: recorder{start: time.Now()}, server: s.server, old: s.old, damageKinds: s.damageKinds}
 	if w.authority, err = newAuthority(); err != nil {
 		return nil, err
 	}
