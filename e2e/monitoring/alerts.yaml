@@ -20,6 +20,15 @@ tests:
   - expr: sum by (alertname, pod) (ALERTS{alertname=~"KvorumRepair.*",alertstate="firing"})
     eval_time: 6m
     exp_samples: [{labels: '{alertname="KvorumRepairStuck",pod="kv-1"}', value: 1}]
+- name: a member without disk space fires an alert
+  interval: 1m
+  input_series:
+  - {series: 'kvorum_space_exhausted{namespace="shop",service="kv-metrics",pod="kv-0"}', values: 0 0 1}
+  - {series: 'kvorum_space_exhausted{namespace="shop",service="kv-metrics",pod="kv-1"}', values: 0 1 1}
+  promql_expr_test:
+  - expr: sum by (pod) (ALERTS{alertname="KvorumMemberOutOfSpace",alertstate="firing"})
+    eval_time: 2m
+    exp_samples: [{labels: '{pod="kv-1"}', value: 1}]
 - name: the operator's condition fires an alert when it stays false
   interval: 1m
   input_series:

@@ -101,7 +101,7 @@ func (d deployed) damageWAL(member string) error {
 	if err != nil {
 		return err
 	}
-	files, _ := filepath.Glob(filepath.Join(folder, "data/member/log/*"))
+	files, _ := filepath.Glob(filepath.Join(folder, "data/member/log/*.log"))
 	if len(files) == 0 {
 		return fmt.Errorf("%s has no WAL", folder)
 	}

@@ -90,6 +90,15 @@
         for: "10m"
         labels:
           severity: "warning"
+      - alert: "KvorumMemberOutOfSpace"
+        annotations:
+          summary: "A member of kv has stopped replicating, because its volume is\
+            \ full."
+        expr: "kvorum_space_exhausted{namespace=\"shop\",service=\"kv-metrics\"} ==\
+          \ 1"
+        for: "1m"
+        labels:
+          severity: "critical"
       - alert: "KvorumRepairsRepeat"
         annotations:
           summary: "A member of kv has had damaged data more than once in 7 days,\

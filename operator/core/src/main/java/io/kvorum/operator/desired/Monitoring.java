@@ -56,6 +56,9 @@ public final class Monitoring {
                 "KvorumSlowLog", "histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket" + jobs + "[5m])) > 0.5", "10m", "warning",
                 "An fsync of the Raft log (WAL) of " + name + " takes more than half a second."),
             alert(
+                "KvorumMemberOutOfSpace", "kvorum_space_exhausted" + jobs + " == 1", "1m", "critical",
+                "A member of " + name + " has stopped replicating, because its volume is full."),
+            alert(
                 "KvorumRepairsRepeat", "kvorum_repair_incidents" + jobs + " > 1", "0m", "warning",
                 "A member of " + name + " has had damaged data more than once in 7 days, so its disk is probably failing."),
             alert(

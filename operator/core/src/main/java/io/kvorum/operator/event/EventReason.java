@@ -48,6 +48,7 @@ public enum EventReason {
   REPAIRS_REPEAT(true),
   QUOTA_EXCEEDED(true),
   VOLUME_FULL(true),
+  MEMBER_VOLUME_FULL(true),
   VOLUME_NEARLY_FULL(true),
   DISK_NEARLY_FULL(true),
   NO_SPACE_ALARM(true),

@@ -79,6 +79,7 @@ public final class HealthEvents {
               refusedBefore ? Optional.empty() : Optional.of(EventReason.NO_SPACE_ALARM);
           case STORAGE_CLASS_NOT_FOUND -> Optional.of(EventReason.STORAGE_CLASS_NOT_FOUND);
           case RESIZE_FAILED -> Optional.of(EventReason.RESIZE_FAILED);
+          case MEMBER_VOLUME_FULL -> Optional.of(EventReason.MEMBER_VOLUME_FULL);
           case VOLUME_NEARLY_FULL -> Optional.of(EventReason.VOLUME_NEARLY_FULL);
           case DISK_NEARLY_FULL -> Optional.of(EventReason.DISK_NEARLY_FULL);
           case VOLUME_RELIEVED, ENOUGH_SPACE -> Optional.empty();

@@ -75,6 +75,9 @@ public final class MemberDiagnosis {
     if (!pod.waitingReason().isEmpty()) {
       return name + ": " + pod.waitingReason();
     }
+    if (member.answer().filter(StorageHealth::isOutOfSpace).isPresent()) {
+      return name + " has stopped replicating, because its volume is full";
+    }
     Optional<String> damage = MemberRepairs.unrepaired(situation, member);
     if (damage.isPresent()) {
       return damage.get();

@@ -33,6 +33,8 @@ public record StorageHealth(State state, String message) {
     NO_SPACE_ALARM,
     STORAGE_CLASS_NOT_FOUND,
     RESIZE_FAILED,
+    /** A member has stopped replicating for lack of space, while a quorum keeps writing. */
+    MEMBER_VOLUME_FULL,
     VOLUME_NEARLY_FULL,
     /** The database is near its quota. */
     DISK_NEARLY_FULL,
@@ -55,6 +57,11 @@ public record StorageHealth(State state, String message) {
         situation.observation().store().alarms().stream()
             .anyMatch(one -> one.kind() == ActiveAlarm.Kind.NOSPACE);
     return alarm ? alarmed(situation) : writable(situation);
+  }
+
+  /** Whether the member reports that it has stopped replicating because its volume is full. */
+  static boolean isOutOfSpace(MemberAnswer answer) {
+    return answer.errors().stream().anyMatch(error -> error.contains("it has no disk space"));
   }
 
   /** Whether the last status gave this state's reason. */
@@ -137,6 +144,17 @@ public record StorageHealth(State state, String message) {
     Optional<String> stuck = resizeProblem(situation);
     if (stuck.isPresent()) {
       return new StorageHealth(State.RESIZE_FAILED, stuck.get());
+    }
+    List<MemberAnswer> stopped =
+        answers(situation).stream()
+            .filter(answer -> isOutOfSpace(answer) && answer.capacity().isPresent())
+            .toList();
+    if (!stopped.isEmpty()) {
+      return new StorageHealth(
+          State.MEMBER_VOLUME_FULL,
+          "only the other members accept writes, because "
+              + volumes(stopped, "full")
+              + "; free space on it, or raise spec.storage.size");
     }
     int percent =
         was(situation, State.VOLUME_NEARLY_FULL) ? RECOVERED_PERCENT : NEARLY_FULL_PERCENT;

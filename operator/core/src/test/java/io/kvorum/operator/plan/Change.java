@@ -9,6 +9,7 @@ import io.kvorum.operator.observe.StoreState.Capacity;
 import io.kvorum.operator.observe.StoreState.ClockReading;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 /** One thing changed in an observed record. */
@@ -107,5 +108,11 @@ final class Change {
     return new MemberAnswer(answer.member(), answer.at(), answer.clusterId(), answer.memberId(), answer.leaderId(), answer.term(), answer.term(),
         answer.raftIndex(), answer.appliedIndex(), answer.revision(), database, used, answer.learner(), answer.ready(), answer.kvorumVersion(),
         answer.clusterVersion(), answer.configHash(), answer.certificateFingerprints(), answer.errors());
+  }
+
+  static MemberAnswer errors(MemberAnswer answer, String... errors) {
+    return new MemberAnswer(answer.member(), answer.at(), answer.clusterId(), answer.memberId(), answer.leaderId(), answer.term(), answer.term(),
+        answer.raftIndex(), answer.appliedIndex(), answer.revision(), answer.databaseBytes(), answer.inUseBytes(), answer.learner(), answer.ready(),
+        answer.kvorumVersion(), answer.clusterVersion(), answer.configHash(), answer.certificateFingerprints(), List.of(errors));
   }
 }

@@ -73,6 +73,28 @@ class FullVolumeTest {
   }
 
   @Test
+  void oneFullVolumeIsNamedAndGrowsFirstWhileTheOthersWrite() {
+    free(30, false);
+    MemberAnswer full =
+        Change.errors(
+            Change.applied(scene.member(1).answer, 1),
+            "kvorum: this member has stopped replicating, because it has no disk space: 30 MiB are"
+                + " free");
+    scene.dead(1, "").member(1).answer =
+        Change.capacity(full, new Capacity(1024 * MIB, 30 * MIB, 72 * MIB, false, false));
+
+    assertThat(condition("Ready").message())
+        .isEqualTo("c-1 has stopped replicating, because its volume is full");
+    assertThat(condition("StorageHealthy").reason()).isEqualTo("MemberVolumeFull");
+    assertThat(WriteRefusal.of(scene.situation())).isEmpty();
+    assertThat(pass()).contains(EventReason.MEMBER_VOLUME_FULL);
+    assertThat(pass()).doesNotContain(EventReason.MEMBER_VOLUME_FULL);
+
+    scene.spec("storage", Map.of("size", "2Gi"));
+    assertThat(scene.plan().action()).contains(new Action.GrowClaim("c-1", 2048 * MIB));
+  }
+
+  @Test
   void aWarningComesBeforeAndDoesNotFlap() {
     free(180, false);
     assertThat(pass()).isEmpty();

@@ -39,11 +39,11 @@ final class RepairHistory {
     }
   }
 
-  /** A start verifies the whole WAL, and a repair can rename its files. Segments differ in both. */
+  /** A repair deletes the damaged WAL files, so new damage is in a file with another number. */
   private static String subject(Repair repair) {
-    return repair.getPart().equals(RepairLog.Part.WAL.label())
-        ? repair.getPart()
-        : repair.getPart() + " " + repair.getFile();
+    boolean wal = repair.getPart().equals(RepairLog.Part.WAL.label());
+    String file = wal ? repair.getFile().replaceFirst("^[0-9a-f]+", "") : repair.getFile();
+    return repair.getPart() + " " + file;
   }
 
   /** Adds a repair that has just finished. */

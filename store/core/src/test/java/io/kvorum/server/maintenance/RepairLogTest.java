@@ -111,6 +111,7 @@ class RepairLogTest {
 
   @Test
   void oneFaultIsOneIncidentHoweverManyFilesAndRestartsItsRepairTakes() {
+    repair(start(), Part.WAL, "incoming-raft-state");
     RepairLog log = repair(repair(start(), Part.WAL, "1.wal"), Part.MANIFEST, "MANIFEST");
     log.found(Part.SIDE_FILE, "1.side", "missing");
     repair(repair(log, Part.SEGMENT, "1.seg"), Part.SEGMENT, "1.seg");

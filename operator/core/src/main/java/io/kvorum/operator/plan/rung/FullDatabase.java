@@ -41,6 +41,7 @@ public final class FullDatabase implements Rung {
               && reclaim(situation, draft);
       case STORAGE_CLASS_NOT_FOUND,
           RESIZE_FAILED,
+          MEMBER_VOLUME_FULL,
           VOLUME_NEARLY_FULL,
           DISK_NEARLY_FULL,
           ENOUGH_SPACE ->
