@@ -22,6 +22,7 @@ import io.kvorum.protocol.etcdserverpb.WatchGrpc;
 import io.kvorum.protocol.etcdserverpb.WatchRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.server.backup.BackupWorld;
+import io.kvorum.server.base.FileTrees;
 import io.kvorum.server.base.FreePorts;
 import io.kvorum.server.config.CurrentConfig;
 import io.kvorum.server.config.Parsed;
@@ -234,6 +235,54 @@ class DamagedMemberTest {
     assertThat(value(2)).isEqualTo(VALUE);
     awaitRepair(leader, "segment");
     assertHealthy();
+  }
+
+  @Test
+  void two_members_with_damaged_logs_repair_each_other_by_entries_and_by_a_snapshot()
+      throws Exception {
+    size = 3;
+    start(0);
+    start(1);
+    put(0, KEY, VALUE);
+    put(1, "other", "SECOND=2");
+    put(0, "last", "");
+    stopWithoutCheckpoint(0, 1);
+    flip(0, "log", ".log", VALUE);
+    flip(1, "log", ".log", "SECOND=2");
+    start(0);
+    start(1);
+    awaitRepair(0, "wal");
+    awaitRepair(1, "wal");
+    assertThat(value(0)).isEqualTo(VALUE);
+
+    put(0, KEY, "BALANCE=2000");
+    put(1, "other", "");
+    stopWithoutCheckpoint(0);
+    stop(1);
+    flip(0, "log", ".log", "BALANCE=2000");
+    FileTrees.delete(temp.resolve("m1/member/log"));
+    start(0);
+    start(1);
+    put(0, "last", "");
+    assertThat(value(0)).isEqualTo("BALANCE=2000");
+    assertThat(get(0, "/metrics")).containsPattern("etcd_network_snapshot_receive_success\\S* 1");
+  }
+
+  /** Leaves the files of idle members as a kill would. */
+  private void stopWithoutCheckpoint(int... stopped) throws IOException {
+    for (int member : stopped) {
+      Path directory = temp.resolve("m" + member);
+      try (Stream<Path> files = Files.walk(directory)) {
+        for (Path file : files.toList()) {
+          Files.copy(file, temp.resolve("killed" + member).resolve(directory.relativize(file)));
+        }
+      }
+    }
+    for (int member : stopped) {
+      stop(member);
+      FileTrees.delete(temp.resolve("m" + member));
+      Files.move(temp.resolve("killed" + member), temp.resolve("m" + member));
+    }
   }
 
   private void writeWhileOneIsDown(String... flags) throws Exception {
