@@ -80,8 +80,8 @@ final class OfflineLog {
 
   /** A directory that cannot be read must not pass for one without data. */
   private static void requireAccess(Path directory) throws IOException {
-    try {
-      Files.newDirectoryStream(directory).close();
+    try (var _ = Files.newDirectoryStream(directory)) {
+      // It can be read.
     } catch (AccessDeniedException denied) {
       throw new IOException(
           "cannot access "
