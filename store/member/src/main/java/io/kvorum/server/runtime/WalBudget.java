@@ -27,8 +27,27 @@ final class WalBudget {
 
   private WalBudget() {}
 
+  /** Opens a log without a second copy of its state, such as one that a conversion stages. */
+  static SegmentedLog open(Path walDir, LogOptions options, Path storeDir, MvccStore store)
+      throws IOException {
+    LogVolume volume = volume(walDir, options, storeDir, store);
+    return SegmentedLog.open(walDir, sized(options, walDir), volume);
+  }
+
   static SegmentedLog open(
       Path walDir, LogOptions options, Path storeDir, MvccStore store, StateCopyOptions copy)
+      throws IOException {
+    LogVolume volume = volume(walDir, options, storeDir, store);
+    return SegmentedLog.open(walDir, sized(options, walDir), volume, copy);
+  }
+
+  private static LogOptions sized(LogOptions options, Path walDir) throws IOException {
+    return options
+        .withSegmentBytes(options.firstSegmentBytes(), VolumeBudget.of(walDir).fileBytes())
+        .withDisk(new FileDisk(new Preallocation()::tryAllocate));
+  }
+
+  private static LogVolume volume(Path walDir, LogOptions options, Path storeDir, MvccStore store)
       throws IOException {
     options.disk().createDirectory(walDir);
     VolumeBudget volume = VolumeBudget.of(walDir);
@@ -45,17 +64,11 @@ final class WalBudget {
     // without them.
     long indexedBytesMax = HELD_BYTES_PER_HEAP_BYTE * Runtime.getRuntime().maxMemory();
     LongSupplier heldBytesMax = () -> Math.min(freeBytes.getAsLong(), indexedBytesMax);
-    return SegmentedLog.open(
-        walDir,
-        options
-            .withSegmentBytes(options.firstSegmentBytes(), volume.fileBytes())
-            .withDisk(new FileDisk(new Preallocation()::tryAllocate)),
-        new LogVolume(
-            volume.fileBytes(),
-            () -> freeBytes.getAsLong() < headroom,
-            store::checkpointIndex,
-            heldBytesMax,
-            store::isCompacting),
-        copy);
+    return new LogVolume(
+        volume.fileBytes(),
+        () -> freeBytes.getAsLong() < headroom,
+        store::checkpointIndex,
+        heldBytesMax,
+        store::isCompacting);
   }
 }
