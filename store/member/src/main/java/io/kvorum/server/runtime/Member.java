@@ -73,6 +73,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -284,7 +285,8 @@ final class Member implements AutoCloseable {
       return alone;
     }
     long checkpoint = replica.machine().appliedIndex();
-    if (replica.members().view().members().size() == 1) {
+    // Until its first checkpoint, a member that has joined knows only the founders, of which there may be one.
+    if (replica.members().view().members().keySet().equals(Set.of(genesis.memberId()))) {
       WalDamage.requireEntriesOrPeers(opened.log, checkpoint);
     }
     // A damaged log may need its peers before it can be replayed.

@@ -16,9 +16,11 @@ import io.kvorum.operator.store.GrpcStoreAdmin;
 import io.kvorum.operator.store.StoreAdmin;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermission;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -182,5 +184,35 @@ class LocalClusterIT {
         status -> isReady(status, 3) && lab.operation("recovery").map(KvorumOperationStatus::phase).equals(Optional.of(KvorumOperationStatus.Phase.SUCCEEDED)));
     assertThat(lab.status().clusterID()).isNotEqualTo(clusterId);
     assertThat(lab.kv().get("kept")).isEqualTo("yes");
+  }
+
+  @Test
+  void a_member_repairs_its_wal_twice_and_is_replaced_after_the_third_time() throws Exception {
+    lab.healing("{recreateAfter: 1h, replaceAfter: 2h}");
+    lab.want(3, List.of());
+    lab.until("three voters", status -> isReady(status, 3));
+    lab.kv().put("kept", "yes");
+
+    for (String reason : List.of("Repaired", "RepairsRepeat")) {
+      damageWal("lab-1");
+      lab.until(reason, status -> isReady(status, 3) && status.condition("DataIntact").orElseThrow().reason().equals(reason));
+      assertThat(lab.memberNames()).containsExactly("lab-0", "lab-1", "lab-2");
+    }
+    // Each wait begins with a new operator, which must not announce a repair again.
+    int repairs = lab.observe().answers().stream().mapToInt(answer -> answer.repairs().finished().size()).sum();
+    assertThat(lab.events()).filteredOn("DataRepaired"::equals).hasSize(repairs).hasSizeGreaterThan(1);
+
+    damageWal("lab-1");
+    lab.until("replaced", status -> isReady(status, 3) && lab.memberNames().contains("lab-3"));
+    assertThat(lab.memberNames()).doesNotContain("lab-1");
+    assertThat(lab.kv().get("kept")).isEqualTo("yes");
+  }
+
+  private void damageWal(String member) throws Exception {
+    try (Stream<Path> files = Files.list(lab.kill(member).resolve("member/log"))) {
+      for (Path file : files.filter(one -> one.toString().endsWith(".log")).toList()) {
+        Files.writeString(file, "Z".repeat(32 << 10), StandardOpenOption.WRITE);
+      }
+    }
   }
 }

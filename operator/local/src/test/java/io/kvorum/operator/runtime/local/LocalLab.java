@@ -41,6 +41,7 @@ final class LocalLab implements AutoCloseable {
   private final List<String> events = new ArrayList<>();
   private final Crashes crashes = new Crashes();
   private String security = "tls: {client: {mode: Disabled}, peer: {mode: Disabled}}";
+  private String healing = "{recreateAfter: 1s, replaceAfter: 2s}";
   private KvorumCluster wanted;
   private LocalState state;
   private LocalRuntime runtime;
@@ -97,10 +98,10 @@ final class LocalLab implements AutoCloseable {
           version: "%s"
           storage: {size: 1Gi}
           update: {minReadySeconds: 0}
-          healing: {recreateAfter: 1s, replaceAfter: 2s}
+          healing: %s
           %s
         %s"""
-            .formatted(NAME, replicas, wanted.getSpec().version(), security, config.isEmpty() ? "" : "  config:\n" + config));
+            .formatted(NAME, replicas, wanted.getSpec().version(), healing, security, config.isEmpty() ? "" : "  config:\n" + config));
     try {
       wanted = ClusterFile.read(file, null, builds);
     } catch (ClusterFile.RefusedException e) {
@@ -114,6 +115,11 @@ final class LocalLab implements AutoCloseable {
   /** The lines of the specification about TLS, users and sleep; counts with the next {@link #want}. */
   void security(String lines) {
     security = lines;
+  }
+
+  /** Sets the healing times, which count with the next {@link #want}. */
+  void healing(String times) {
+    healing = times;
   }
 
   void crashEverywhere() {
@@ -215,12 +221,17 @@ final class LocalLab implements AutoCloseable {
 
   /** Kills a member and takes its volume away. */
   void destroyVolume(String member) throws IOException, InterruptedException {
+    Claims.deleteAll(kill(member));
+  }
+
+  /** Kills a member, and returns its data directory. */
+  Path kill(String member) throws InterruptedException {
     ProcessRecord record = runtime.process(member).orElseThrow();
     new Processes().kill(new Processes.Identity(record.pid(), record.startedMillis()));
     while (new Processes().isAlive(new Processes.Identity(record.pid(), record.startedMillis()))) {
       TimeUnit.MILLISECONDS.sleep(10);
     }
-    Claims.deleteAll(folder.resolve("data/claims").resolve(member).resolve("data"));
+    return folder.resolve("data/claims").resolve(member).resolve("data");
   }
 
   List<StoreAdmin.Endpoint> endpoints() {
