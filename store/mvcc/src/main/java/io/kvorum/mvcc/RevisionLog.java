@@ -201,7 +201,7 @@ public interface RevisionLog extends AutoCloseable {
     /** Ends the calling thread's transaction, which will never be published or made durable. */
     default void abandonTransaction() {}
 
-    /** Requests a {@link RevisionLog#rewrite}, and does not wait for it. */
+    /** Requests a {@link RevisionLog#rewrite} and a view of the newest segments, and does not wait for them. */
     default void dropDeadRecords() {}
   }
 

@@ -274,6 +274,10 @@ final class Segment {
     }
   }
 
+  boolean hasOneReference() {
+    return references.get() == 1;
+  }
+
   /** Whether its disk space was given back. */
   boolean deleted() {
     return deleted;

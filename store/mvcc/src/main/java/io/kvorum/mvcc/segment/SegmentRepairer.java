@@ -23,7 +23,8 @@ import java.util.concurrent.TimeUnit;
  *       segment wait for the repair, because they cannot be repeated.
  *   <li>A damaged side file is restored from its copy ({@link FileCopies}).
  *   <li>Damaged records are fetched from the other members ({@link RecordRepair}).
- *   <li>If the remaining damaged records are all compacted, a rewrite drops them.
+ *   <li>If the remaining damaged records are all compacted, a rewrite drops them. That repair ends
+ *       when the last reader of the old segment has left.
  *   <li>Otherwise the repair is tried again, after 100 ms at first and after 5 s at most.
  *   <li>The member must open the store again if an unsealed record cannot be fetched, because the
  *       WAL still has it. It must replace the store if a side file has no intact copy, or if a
@@ -46,6 +47,7 @@ final class SegmentRepairer {
       new ScheduledThreadPoolExecutor(
           1, Thread.ofPlatform().name("kvorum-segment-repair").daemon(true).factory());
   private volatile RevisionLog.Owner owner = RevisionLog.Owner.NONE;
+  private volatile Runnable requestCheckpoint = () -> {};
 
   // The monitor guards these fields, and the waiters and the missing records of each repair.
   private final Map<Segment, Repair> repairs = new HashMap<>();
@@ -80,7 +82,11 @@ final class SegmentRepairer {
     thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
   }
 
-  void ownedBy(RevisionLog.Owner newOwner) {
+  /**
+   * @param checkpoint requests a manifest, which lets go of the segments that were replaced
+   */
+  void ownedBy(RevisionLog.Owner newOwner, Runnable checkpoint) {
+    requestCheckpoint = checkpoint;
     owner = newOwner;
   }
 
@@ -206,14 +212,17 @@ final class SegmentRepairer {
           repair.written == 0
               ? "wrote the file again from its intact records"
               : "replaced " + repair.written + " damaged records");
-    } else if (!awaited && !chain.contains(segment)) {
+    } else if (segment.hasOneReference()) {
       finish(repair, "replaced the segment by one without the damaged records");
-    } else if (repair.attempts >= QUIET_ATTEMPTS && !segment.sealed()) {
+    } else if (repair.attempts >= QUIET_ATTEMPTS && !segment.sealed() && chain.contains(segment)) {
       giveUp(repair, false);
     } else if (repair.attempts >= QUIET_ATTEMPTS && awaited && result.compacted()) {
       giveUp(repair, true);
     } else {
       owner.dropDeadRecords();
+      if (!chain.contains(segment)) {
+        requestCheckpoint.run();
+      }
       int first = result.missing().nextSetBit(0);
       retry(
           repair,

@@ -386,7 +386,7 @@ public final class SegmentedRevisionLog implements RevisionLog {
 
   @Override
   public void ownedBy(Owner owner) {
-    repairer.ownedBy(owner);
+    repairer.ownedBy(owner, checkpointer::rewriteSwapped);
   }
 
   @Override

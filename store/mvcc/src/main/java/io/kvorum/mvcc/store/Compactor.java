@@ -105,7 +105,7 @@ final class Compactor implements AutoCloseable {
   /** Lets the log drop what earlier passes have found dead, unless a pass will do so. The caller takes no lock of the store. */
   synchronized void rewriteIfIdle() {
     if (!closed && !isBusy() && lastRewrite.isDone()) {
-      lastRewrite = CompletableFuture.completedFuture(null).thenComposeAsync(_ -> store.rewrite(false), worker);
+      lastRewrite = CompletableFuture.completedFuture(null).thenComposeAsync(_ -> store.rewrite(false), worker).whenCompleteAsync((_, _) -> store.republishIfIdle(), worker);
     }
   }
 

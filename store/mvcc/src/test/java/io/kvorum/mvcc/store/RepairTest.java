@@ -26,12 +26,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -235,9 +235,9 @@ class RepairTest {
     }
   }
 
-  private static void await(BooleanSupplier condition) throws InterruptedException {
+  private static void await(Callable<Boolean> condition) throws Exception {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (!condition.getAsBoolean()) {
+    while (!condition.call()) {
       assertThat(System.nanoTime() - deadline).as("the time past the deadline").isNegative();
       TimeUnit.MILLISECONDS.sleep(1);
     }
@@ -418,7 +418,7 @@ class RepairTest {
 
     put("account", "new");
     compact(store);
-    await(() -> store.damage().isEmpty());
+    checkpointUntilRepaired();
     assertThat(support.repaired.getLast()).contains("without the damaged records");
     checkpoint(store);
     assertIntactOnDisk();
@@ -433,9 +433,39 @@ class RepairTest {
     checkpoint(store);
     support.peerIsDown = true;
     flipBalance();
-    scrubAndAwaitRepairs();
+    store.scrub(ScrubPosition.FIRST, Long.MAX_VALUE);
+    checkpointUntilRepaired();
     checkpoint(store);
     assertIntactOnDisk();
+  }
+
+  @Test
+  void damageInAReplacedSegmentIsOneRepairThatEndsWithItsLastReader() throws Exception {
+    sealAccount();
+    put("filler", "");
+    support.peerIsDown = true;
+    Path replaced = files("[0-9a-f]{32}-.*\\.seg").getFirst();
+    try (ReadView old = store.view()) {
+      compact(store);
+      flip(replaced, Files.readString(replaced, ISO_8859_1).indexOf("BALANCE"), 0);
+      assertThatThrownBy(() -> range(old)).hasMessageContaining("revision 2.0");
+      await(() -> support.waiting.isDone() || !support.repaired.isEmpty());
+      assertThat(support.repaired).isEmpty();
+      assertThat(read(store, RepairTest::range)).isEqualTo(read(peer, RepairTest::range));
+    }
+    checkpointUntilRepaired();
+    assertThat(support.repaired).hasSize(1);
+  }
+
+  /** The manifest keeps a replaced segment until the checkpoint that the store asks for. */
+  private void checkpointUntilRepaired() throws Exception {
+    await(
+        () -> {
+          if (store.wantsCheckpoint()) {
+            checkpoint(store);
+          }
+          return store.damage().isEmpty();
+        });
   }
 
   @Test
