@@ -10,6 +10,7 @@ import java.util.regex.Pattern;
  * Which version may follow which: any patch of the same minor, and the next minor; never back across a minor, never across a major.
  *
  * <p>0.4 is an exception in both directions. Releases 0.1.0 to 0.3.0 all report 0.1.0, so that number may stand for the release just before it.
+ * 0.5 can go back to 0.4, because it has no new feature level.
  */
 public final class VersionPath {
   private static final Pattern NUMBERS = Pattern.compile("^(\\d{1,4})\\.(\\d{1,4})\\.(\\d{1,4}).*$");
@@ -35,7 +36,7 @@ public final class VersionPath {
     if (major != 0) {
       return Optional.of("cannot change from version " + agreed + " to " + wanted + ", which is another major version");
     }
-    if (isBefore04(agreed) && is04(wanted) || isRollbackFrom04(agreed, wanted)) {
+    if (isBefore04(agreed) && is04(wanted) || isRollbackFrom04(agreed, wanted) || agreed.startsWith("0.5.") && is04(wanted)) {
       return Optional.empty();
     }
     if (minor > 1) {

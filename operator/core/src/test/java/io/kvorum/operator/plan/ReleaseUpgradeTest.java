@@ -30,7 +30,8 @@ class ReleaseUpgradeTest {
     "0.2.0, 0.4.0",
     "0.4.0, 0.1.0",
     "0.4.0, 0.1.0-SNAPSHOT",
-    "0.4.0, 0.3.0"
+    "0.4.0, 0.3.0",
+    "0.5.0, 0.4.0"
   })
   void membersJobsAndAgentsGetTheNewImage(String from, String to) {
     Scene scene = scene(from, from, to);
@@ -43,7 +44,14 @@ class ReleaseUpgradeTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0.1.0, 0.5.0", "0.5.0, 0.4.0", "0.4.0, 0.6.0", "0.4.0, 0.0.1", "1.1.0, 1.4.0"})
+  @CsvSource({
+    "0.1.0, 0.5.0",
+    "0.5.0, 0.3.0",
+    "0.6.0, 0.5.0",
+    "0.4.0, 0.6.0",
+    "0.4.0, 0.0.1",
+    "1.1.0, 1.4.0"
+  })
   void otherVersionsStillMoveForwardOneMinorAtATime(String from, String to) {
     assertThat(scene(from, from, to).written().version().target()).isEqualTo(from);
   }
