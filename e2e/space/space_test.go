@@ -166,6 +166,24 @@ func TestADeleteThatDoesNotFitIsRefusedAndWorksInParts(t *testing.T) {
 	r.writesAgain()
 }
 
+func TestAMemberWithoutRoomForASegmentStartsAndRefusesADeleteInsteadOfExiting(t *testing.T) {
+	r := start(t, 1, 64)
+	m := r.cluster.Members[0]
+	r.mustWrite(load{prefix: "key/", perTxn: 1, clients: 1}, 2)
+	r.must(m.Stop(startLimit), "stop")
+	foreign := r.occupy(0)
+	r.killAndRestart()
+	// The start has deleted a spare WAL file. What is left suffices for the tombstones, but not for their file.
+	r.occupy(100 << 10)
+	_, err := r.client.Delete(r.ctx, "key/", clientv3.WithPrefix())
+	r.mustContain(fmt.Sprint(err), "nothing was deleted")
+	r.must(os.Remove(foreign), "remove the foreign file")
+	r.awaitWrites()
+	if left := r.count("key/"); left != 2 {
+		t.Fatalf("%d keys are left", left)
+	}
+}
+
 func TestAVolumeFilledByOthersFailsACompactionAndLosesNothing(t *testing.T) {
 	r := start(t, 1, 128)
 	values := load{prefix: "key/", valueBytes: 100_000, perTxn: 1, clients: 1}

@@ -97,6 +97,11 @@ public interface MvccStore extends AutoCloseable {
     return true;
   }
 
+  /** Whether a few records fit even on a full disk, because a file for them is allocated already. Any thread. */
+  default boolean takesSmallWrites() {
+    return canAllocate();
+  }
+
   /** The log index of the newest durable checkpoint, 0 if there is none. Any thread. */
   default long checkpointIndex() {
     return 0;

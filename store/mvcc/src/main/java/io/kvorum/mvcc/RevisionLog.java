@@ -158,6 +158,11 @@ public interface RevisionLog extends AutoCloseable {
     return true;
   }
 
+  /** Whether a few records fit even on a full disk, because a file for them is allocated already. Any thread. */
+  default boolean takesSmallWrites() {
+    return canAllocate();
+  }
+
   /** Much was sealed since the last checkpoint, or a rewrite waits for a manifest that lets the old files go; and a checkpoint is short now. */
   boolean wantsCheckpoint();
 

@@ -39,6 +39,9 @@ final class DiskAdmission {
   /** Such a delete fits into the files that are allocated already. */
   private static final long SMALL_DELETE_BYTES = 4 << 10;
 
+  /** The size of the smallest WAL file or segment file. */
+  static final long FILE_BYTES_MIN = 256 << 10;
+
   private final MvccStore store;
   private final LongUnaryOperator keysOfLease;
   private final AtomicLong putBytes = new AtomicLong();
@@ -74,7 +77,8 @@ final class DiskAdmission {
 
   private <T> Completion<T> admitDeletes(
       LogRequest.Builder request, DiskSpace space, Completion<T> completion) {
-    long availableBytes = availableBytes(space);
+    boolean hasFile = store.takesSmallWrites() || availableBytes(space) >= FILE_BYTES_MIN;
+    long availableBytes = hasFile ? availableBytes(space) : 0;
     if (space.tombstoneBytes() <= availableBytes) {
       return completion;
     }
@@ -90,7 +94,7 @@ final class DiskAdmission {
     }
     Completion<T> counted = new Counted<>(completion, tombstoneBytes, bytes);
     long bytesMax =
-        store.canAllocate() ? Math.max(availableBytes, SMALL_DELETE_BYTES) : availableBytes;
+        store.takesSmallWrites() ? Math.max(availableBytes, SMALL_DELETE_BYTES) : availableBytes;
     if (tombstoneBytes.addAndGet(bytes) > bytesMax) {
       counted.failed(tooLarge(space, bytesMax));
       return null;

@@ -39,9 +39,6 @@ public final class EntryAdmission implements DiskRoom {
   /** This much of the allocated WAL stays free for terms and votes. */
   private static final long VOTE_BYTES = 16 << 10;
 
-  /** The size of the smallest WAL file or segment file. */
-  private static final long FILE_BYTES_MIN = 256 << 10;
-
   /** This much fits into the segment files that are allocated already. */
   private static final long SMALL_BYTES = 32 << 10;
 
@@ -138,23 +135,25 @@ public final class EntryAdmission implements DiskRoom {
   }
 
   private boolean fitsHere(Need need, long pendingBytes, DiskSpace own) {
-    return fits(need, pendingBytes, own, allocatedWalBytes.getAsLong(), store.canAllocate());
+    return fits(need, pendingBytes, own, allocatedWalBytes.getAsLong(), store.takesSmallWrites());
   }
 
   private static boolean fits(
       Need need, long pendingBytes, DiskSpace space, long allocatedWalBytes, boolean hasSpares) {
     long walBytes = pendingBytes + need.walBytes();
     long storedBytes = need.dataBytes() + need.tombstoneBytes();
-    long newBytes = walBytes + VOTE_BYTES <= allocatedWalBytes ? 0 : walBytes + FILE_BYTES_MIN;
+    long newBytes =
+        walBytes + VOTE_BYTES <= allocatedWalBytes ? 0 : walBytes + DiskAdmission.FILE_BYTES_MIN;
     if (storedBytes > 0 && !(hasSpares && pendingBytes + storedBytes <= SMALL_BYTES)) {
-      newBytes += Math.max(pendingBytes + storedBytes, FILE_BYTES_MIN);
+      newBytes += Math.max(pendingBytes + storedBytes, DiskAdmission.FILE_BYTES_MIN);
     }
     return newBytes <= DiskAdmission.availableBytes(space);
   }
 
   private Need need(List<byte[]> requests, long walBytes, DiskSpace space) {
     boolean storesPuts = !alarmed.getAsBoolean();
-    boolean countsDeletes = space.tombstoneBytes() > DiskAdmission.availableBytes(space);
+    boolean countsDeletes =
+        !store.takesSmallWrites() || space.tombstoneBytes() > DiskAdmission.availableBytes(space);
     long dataBytes = 0;
     long deletedKeys = 0;
     for (byte[] data : requests) {

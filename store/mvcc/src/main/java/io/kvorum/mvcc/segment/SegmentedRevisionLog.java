@@ -59,6 +59,8 @@ public final class SegmentedRevisionLog implements RevisionLog {
   /** A new segment file takes at most one of so many parts of the free space. */
   private static final int FREE_PARTS = 8;
 
+  private static final int SMALL_WRITE_BYTES = 32 << 10;
+
   private static final long STOP_SECONDS_MAX = 60;
 
   private final SegmentFiles files;
@@ -80,7 +82,7 @@ public final class SegmentedRevisionLog implements RevisionLog {
   /** Guards the rest: a rewrite of everything may cut the active segment from its own thread. Uncontended otherwise. */
   private final Object appending = new Object();
 
-  private ActiveSegment active;
+  private volatile ActiveSegment active;
   private long lastMain = Long.MIN_VALUE;
   private int lastSub;
   private long forcedBytes;
@@ -299,6 +301,16 @@ public final class SegmentedRevisionLog implements RevisionLog {
   private long stateBytes() {
     Manifest durable = manifest;
     return durable == null ? 0 : durable.machineState().length;
+  }
+
+  @Override
+  public boolean takesSmallWrites() {
+    if (canAllocate() || spares.hasFile()) {
+      return true;
+    }
+    // The lock may be held across disk access. A stale answer is off by one batch at most.
+    ActiveSegment current = active;
+    return current != null && current.fits(SMALL_WRITE_BYTES, lastMain + 1);
   }
 
   @Override

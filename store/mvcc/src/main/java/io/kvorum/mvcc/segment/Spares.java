@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.function.LongSupplier;
 
 /**
@@ -18,8 +19,8 @@ final class Spares implements AutoCloseable {
   private final SpaceWatch space;
   private final Executor executor;
   private final LongSupplier nanoTime;
-  private CompletableFuture<ActiveSegment> next;
-  private CompletableFuture<ActiveSegment> reserve;
+  private volatile CompletableFuture<ActiveSegment> next;
+  private volatile CompletableFuture<ActiveSegment> reserve;
   private long triedAt;
 
   Spares(SegmentFiles files, SpaceWatch space, Executor executor, LongSupplier nanoTime) {
@@ -53,6 +54,15 @@ final class Spares implements AutoCloseable {
       next = null;
       files.discard(ready);
     }
+  }
+
+  /** Whether an allocated file is at hand. Any thread may ask, and does not wait. */
+  boolean hasFile() {
+    return isReady(next) || isReady(reserve);
+  }
+
+  private static boolean isReady(CompletableFuture<ActiveSegment> file) {
+    return file != null && file.state() == Future.State.SUCCESS;
   }
 
   private static boolean absent(CompletableFuture<ActiveSegment> file) {

@@ -580,6 +580,11 @@ public final class VersionedStore implements MvccStore {
   }
 
   @Override
+  public boolean takesSmallWrites() {
+    return log.takesSmallWrites();
+  }
+
+  @Override
   public boolean canAllocate() {
     return log.canAllocate();
   }
