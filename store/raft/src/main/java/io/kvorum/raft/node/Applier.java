@@ -177,8 +177,12 @@ final class Applier {
     MembershipChange change = MembershipChange.decode(entry.data());
     lock.acquire();
     try {
-      Membership after = core.status().membership().with(change);
-      boolean accepted = machine.applyMembership(entry, change, after);
+      Membership before = core.status().membership();
+      boolean accepted = machine.applyMembership(entry, change, before.with(change));
+      if (accepted && before.voters().size() == 1) {
+        // A start with a damaged WAL needs a checkpoint that names a peer to ask.
+        timer.applied(CheckpointTimer.WORTHWHILE_BYTES);
+      }
       core.applyMembership(change, accepted);
       removed |= accepted && change.kind() == MembershipChange.Kind.REMOVE && change.memberId() == id;
     } finally {

@@ -4,9 +4,12 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.protocol.etcdserverpb.ClusterGrpc;
+import io.kvorum.protocol.etcdserverpb.MemberAddRequest;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.server.base.FileTrees;
+import io.kvorum.server.base.FreePorts;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -135,6 +138,28 @@ class WalRepairIT {
       flip(cluster, 0, keys.getLast());
       assertThat(cluster.start(0).waitFor(60, TimeUnit.SECONDS)).isTrue();
       assertThat(Files.readString(cluster.log(0))).contains("data is damaged; replace this member");
+    }
+  }
+
+  @Test
+  void aFounderRemembersThatItHasAddedAPeerAlthoughItsWalIsDamagedBeforeThat() throws Exception {
+    try (Processes cluster = new Processes(temp, 1)) {
+      cluster.start(0);
+      put(cluster, 0, 3, 100);
+      String peerUrl = "http://127.0.0.1:" + FreePorts.some(1).getFirst();
+      ClusterGrpc.newBlockingStub(cluster.channel(0))
+          .memberAdd(MemberAddRequest.newBuilder().addPeerURLs(peerUrl).setIsLearner(true).build());
+      Path manifest = cluster.dataDirectory(0).resolve("member/store/MANIFEST");
+      long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
+      while (!Files.readString(manifest, ISO_8859_1).contains(peerUrl)) {
+        assertThat(System.nanoTime() - deadline).as("the wait for a checkpoint").isNegative();
+        TimeUnit.MILLISECONDS.sleep(50);
+      }
+      cluster.kill(0);
+      flip(cluster, 0, keys.get(1));
+      cluster.start(0);
+      assertRepaired(cluster, 0);
+      assertAllKeys(cluster, 0);
     }
   }
 
