@@ -23,10 +23,11 @@ public interface RepairSupport {
    * The result of a {@link #fetch}.
    *
    * @param encodings the records that were found, each with the wanted length and checksum
-   * @param compacted whether another member has compacted one of the other records
+   * @param gone whether waiting cannot help, because another member has compacted one of the other
+   *     records, or because there is no other member
    * @param failure why the other records are missing
    */
-  record Fetched(Map<Wanted, byte[]> encodings, boolean compacted, String failure) {}
+  record Fetched(Map<Wanted, byte[]> encodings, boolean gone, String failure) {}
 
   /** Asks each other member at most once for these records, and waits a bounded time for each. */
   Fetched fetch(List<Wanted> records);

@@ -239,7 +239,7 @@ public final class KvService {
       return;
     }
     Runnable propose = () -> write(LogRequest.newBuilder().setPut(request), observer, answer -> answer.toBuilder().setHeader(completed(answer.getHeader())).build());
-    if (request.getPrevKv()) {
+    if (request.getPrevKv() || request.getIgnoreValue()) {
       prepare(access.caller(), TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestPut(request)).build(), observer, propose, false);
     } else {
       propose.run();

@@ -1,5 +1,6 @@
 package io.kvorum.server.kv;
 
+import io.kvorum.mvcc.Record;
 import io.kvorum.protocol.etcdserverpb.Compare.CompareTarget;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
@@ -31,17 +32,20 @@ final class WriteResponseCheck {
 
   /**
    * Whether the transaction may read values when it is applied. Running the check first brings them
-   * into the page cache, so that the Raft thread does not wait for the disk.
+   * into the page cache, so that the Raft thread does not wait for the disk or for a repair.
    */
   static boolean readsValues(TxnRequest txn) {
-    return mostPairs(txn) > 0 || comparesValues(txn);
+    return mostPairs(txn) > 0 || comparesOrKeepsValues(txn);
   }
 
-  private static boolean comparesValues(TxnRequest txn) {
+  private static boolean comparesOrKeepsValues(TxnRequest txn) {
     return txn.getCompareList().stream()
             .anyMatch(compare -> compare.getTarget() == CompareTarget.VALUE)
         || Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())
-            .anyMatch(op -> op.hasRequestTxn() && comparesValues(op.getRequestTxn()));
+            .anyMatch(
+                op ->
+                    op.getRequestPut().getIgnoreValue()
+                        || (op.hasRequestTxn() && comparesOrKeepsValues(op.getRequestTxn())));
   }
 
   private static long mostPairs(TxnRequest txn) {
@@ -96,6 +100,13 @@ final class WriteResponseCheck {
     ResponseBudget.Reservation measured = new ResponseBudget(limitBytes).open();
     path.run(
         op -> {
+          Record kept =
+              op.getRequestPut().getIgnoreValue()
+                  ? reader.get(op.getRequestPut().getKey().toByteArray())
+                  : null;
+          if (kept != null) {
+            reader.fetch(kept, Record.Part.VALUE);
+          }
           RangeRequest range = returned(op);
           if (range != null) {
             try (ResponseBudget.Reservation held = sorting.open()) {

@@ -111,12 +111,10 @@ public final class RepairClient {
         failures.add(name + " cannot be asked (" + e.getMessage() + ")");
       }
     }
-    String failure =
-        failures.isEmpty()
-            ? "the cluster has no other member; overwrite or delete the keys and compact, or"
-                + " restore a backup"
-            : String.join("; ", failures);
-    return new Fetched(found, compacted && found.size() < wanted.size(), failure);
+    return failures.isEmpty()
+        ? new Fetched(found, true, "the cluster has no other member")
+        : new Fetched(
+            found, compacted && found.size() < wanted.size(), String.join("; ", failures));
   }
 
   private RepairRecordsResponse ask(Member member, List<Wanted> records) throws IOException {

@@ -14,6 +14,7 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.SnapshotFiles;
+import io.kvorum.mvcc.StoreCorruptException;
 import io.kvorum.protocol.internal.MachineState;
 import io.kvorum.protocol.internal.PeerGrpc;
 import io.kvorum.protocol.internal.SnapshotChunk;
@@ -130,7 +131,7 @@ public final class SnapshotSender implements Consumer<Message>, AutoCloseable {
       installed = transfer(message);
     } catch (IOException | StatusException | StatusRuntimeException e) {
       LOG.warn("failed to send database snapshot", "remote-peer-id", MemberIds.hex(message.to()), "error", String.valueOf(e.getMessage()));
-      if (Status.fromThrowable(e).getCode() == Status.Code.RESOURCE_EXHAUSTED) {
+      if (Status.fromThrowable(e).getCode() == Status.Code.RESOURCE_EXHAUSTED || StoreCorruptException.in(e).isPresent()) {
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(REFUSED_PAUSE_MILLIS));
       }
     } catch (TimeoutException e) {

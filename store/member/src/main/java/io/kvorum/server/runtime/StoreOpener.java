@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreCorruptException;
+import io.kvorum.mvcc.segment.NoSpaceException;
 import io.kvorum.mvcc.segment.StoreDirectory;
 import io.kvorum.mvcc.store.VersionedStore;
 import io.kvorum.protocol.internal.MachineState;
@@ -40,13 +41,15 @@ import java.util.stream.Stream;
  *   <li>Each member in turn is asked for a checkpoint that the own WAL continues. It needs no
  *       leader. If none has one, the start waits, says why, and asks again every two seconds.
  *   <li>The checkpoint becomes a complete store in {@code member/replacement}. A crash leaves the
- *       damaged store as it was, and the next start begins again.
+ *       damaged store as it was, and the next start begins again. Only if the volume cannot hold
+ *       both, and two other members have offered a checkpoint, are the old segments deleted first.
  *   <li>Its files then move into the store's directory, with the manifest last.
  * </ol>
  */
 final class StoreOpener {
   private static final Duration RETRY_PAUSE = Duration.ofSeconds(2);
   private static final long MEMBERS_MILLIS = 3_000;
+  private static final int COPIES_ELSEWHERE_MIN = 2;
 
   private final ServerConfig config;
   private final DataDirectory directory;
@@ -124,6 +127,7 @@ final class StoreOpener {
     long indexMin = firstLogIndex() - 1;
     while (true) {
       List<String> failures = new ArrayList<>();
+      int offersTooLarge = 0;
       for (Member member : currentMembers(urls)) {
         String name = "member " + MemberIds.hex(member.id());
         try {
@@ -132,10 +136,14 @@ final class StoreOpener {
           repairs.repaired(Part.DATABASE, file, "installed the checkpoint of " + name, bytes);
           return;
         } catch (IOException e) {
+          offersTooLarge += e instanceof NoSpaceException ? 1 : 0;
           failures.add("the checkpoint of " + name + " cannot be fetched (" + e.getMessage() + ")");
         } finally {
           deleteStaging();
         }
+      }
+      if (offersTooLarge >= COPIES_ELSEWHERE_MIN) {
+        StoreDirectory.deleteSegments(directory.store());
       }
       repairs.waiting(
           Part.DATABASE,

@@ -3,6 +3,8 @@ package io.kvorum.mvcc.segment;
 import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.StoreCorruptException;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -85,6 +87,9 @@ final class Checkpointer {
   }
 
   void fail(Throwable cause) {
+    if (cause instanceof NoSuchFileException missing) {
+      files.repairer().vanished(Path.of(missing.getFile()));
+    }
     if (failure.compareAndSet(null, cause)) {
       LOG.log(System.Logger.Level.ERROR, "the store failed", cause);
     }
@@ -139,7 +144,7 @@ final class Checkpointer {
         () -> {
           try {
             files.forceEarly(active);
-          } catch (java.nio.file.NoSuchFileException e) {
+          } catch (NoSuchFileException e) {
             // Sealed and renamed meanwhile, which forces it.
           } catch (IOException | RuntimeException e) {
             fail(e);

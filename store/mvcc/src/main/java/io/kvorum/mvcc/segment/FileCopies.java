@@ -31,9 +31,6 @@ final class FileCopies {
   private static final String FROM_ORIGINAL = "wrote the second copy again";
   private static final int BLOCK_BYTES = 64 << 10;
 
-  /** Copies of side files exist only while the volume has this many reserves free. */
-  private static final int FREE_RESERVES_MIN = 4;
-
   private final Path directory;
   private final SpaceWatch space;
   private final Optional<RepairSupport> support;
@@ -158,8 +155,8 @@ final class FileCopies {
   }
 
   /**
-   * Copies a verified side file unless its copy exists. If the volume is short of space, all such
-   * copies are deleted instead, so that they never take the room of a write or a delete.
+   * Copies a verified side file unless its copy exists. If that would take from the reserve, all
+   * such copies are deleted instead, so that they never take the room of a delete.
    */
   void copySideFile(SegmentInfo info, MemorySegment bytes) {
     if (support.isEmpty()) {
@@ -167,7 +164,7 @@ final class FileCopies {
     }
     Path copy = copyOf(directory.resolve(info.sideName()));
     try {
-      if (!space.has(FREE_RESERVES_MIN * space.reserveBytes() + info.sideBytes())) {
+      if (!space.has(space.reserveBytes() + info.sideBytes())) {
         try (DirectoryStream<Path> all =
             Files.newDirectoryStream(directory, "*" + FileNames.SIDE + SUFFIX)) {
           all.forEach(SegmentFiles::delete);

@@ -5,6 +5,7 @@ import io.kvorum.mvcc.RepairSupport;
 import io.kvorum.mvcc.RepairSupport.Fetched;
 import io.kvorum.mvcc.RepairSupport.Wanted;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -41,11 +42,10 @@ final class RecordRepair {
    *
    * @param written the positions of the records that were written again
    * @param missing the positions of the records that nobody could supply
-   * @param compacted whether another member has compacted one of those
+   * @param gone whether one of those is {@linkplain Fetched#gone gone}
    * @param failure why they are missing
    */
-  record Result(
-      BitSet written, long fetchedBytes, BitSet missing, boolean compacted, String failure) {}
+  record Result(BitSet written, long fetchedBytes, BitSet missing, boolean gone, String failure) {}
 
   RecordRepair(Segment segment, RepairSupport support) {
     this.segment = segment;
@@ -59,12 +59,12 @@ final class RecordRepair {
       writeFromMapping(path);
     }
     try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
-      setLength(file, segment.bytes().byteSize());
+      setLength(path, segment.bytes().byteSize());
       BitSet missing = segment.damagedRecords();
       BitSet written = (BitSet) missing.clone();
       encodeTombstones(file, missing);
       long fetchedBytes = 0;
-      boolean compacted = false;
+      boolean gone = false;
       String failure = "";
       for (int next = missing.nextSetBit(0); next >= 0 && !support.isStopping(); ) {
         Map<Wanted, Integer> batch = new LinkedHashMap<>();
@@ -83,12 +83,12 @@ final class RecordRepair {
           missing.clear(position);
           fetchedBytes += record.getValue().length;
         }
-        compacted |= fetched.compacted();
+        gone |= fetched.gone();
         failure = fetched.encodings().size() < batch.size() ? fetched.failure() : failure;
       }
       file.force(true);
       written.andNot(missing);
-      return new Result(written, fetchedBytes, missing, compacted, failure);
+      return new Result(written, fetchedBytes, missing, gone, failure);
     }
   }
 
@@ -107,11 +107,13 @@ final class RecordRepair {
   }
 
   /** The lost part of a short file then reads as zeros, instead of causing a page fault. */
-  static void setLength(FileChannel file, long bytes) throws IOException {
-    if (file.size() < bytes) {
-      file.write(ByteBuffer.allocate(1), bytes - 1);
+  static void setLength(Path existing, long bytes) throws IOException {
+    // This makes a hole, which needs no free space.
+    try (RandomAccessFile file = new RandomAccessFile(existing.toFile(), "rw")) {
+      if (file.length() != bytes) {
+        file.setLength(bytes);
+      }
     }
-    file.truncate(bytes);
   }
 
   private void writeFromMapping(Path path) throws IOException {

@@ -203,9 +203,8 @@ final class SegmentFiles {
       if (!repairer.isEnabled()) {
         throw damage;
       }
-      try (FileChannel file = PrivateFiles.overwrite(data)) {
-        RecordRepair.setLength(file, bytes);
-      }
+      PrivateFiles.overwrite(data).close();
+      RecordRepair.setLength(data, bytes);
       ManifestFile.syncDirectory(directory);
       return Optional.of(damage);
     }

@@ -1,5 +1,7 @@
 package io.kvorum.mvcc.segment;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.kvorum.mvcc.RepairSupport;
 import io.kvorum.mvcc.RepairSupport.Part;
 import io.kvorum.mvcc.RevisionLog;
@@ -9,6 +11,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -28,10 +31,13 @@ import java.util.concurrent.TimeUnit;
  *   <li>Otherwise the repair is tried again, after 100 ms at first and after 5 s at most.
  *   <li>The member must open the store again if an unsealed record cannot be fetched, because the
  *       WAL still has it. It must replace the store if a side file has no intact copy, or if a
- *       transaction waits for a record that the other members have compacted.
+ *       transaction waits for a record that no other member will ever supply.
  * </ol>
  */
 final class SegmentRepairer {
+  private static final System.Logger LOG = System.getLogger(SegmentRepairer.class.getName());
+  private static final int LOGGED_KEYS_MAX = 20;
+  private static final int LOGGED_KEY_BYTES_MAX = 256;
   private static final long RETRY_MILLIS_MIN = 100;
   private static final long RETRY_MILLIS_MAX = 5_000;
   private static final long STOP_CHECK_MILLIS = 100;
@@ -216,20 +222,46 @@ final class SegmentRepairer {
       finish(repair, "replaced the segment by one without the damaged records");
     } else if (repair.attempts >= QUIET_ATTEMPTS && !segment.sealed() && chain.contains(segment)) {
       giveUp(repair, false);
-    } else if (repair.attempts >= QUIET_ATTEMPTS && awaited && result.compacted()) {
+    } else if (repair.attempts >= QUIET_ATTEMPTS && awaited && result.gone()) {
       giveUp(repair, true);
     } else {
       owner.dropDeadRecords();
       if (!chain.contains(segment)) {
         requestCheckpoint.run();
       }
-      int first = result.missing().nextSetBit(0);
+      if (repair.attempts == QUIET_ATTEMPTS && segment.sealed()) {
+        logKeys(segment, result.missing());
+      }
       retry(
           repair,
-          "no intact copy can be fetched of %d records, the first at revision %d: %s"
+          "no intact copy of %s can be fetched%s: %s"
               .formatted(
-                  result.missing().cardinality(), segment.table().main(first), result.failure()));
+                  describe(segment, result.missing()),
+                  awaited ? ", so the member applies no further log entries" : "",
+                  result.failure()));
     }
+  }
+
+  private static String describe(Segment segment, BitSet records) {
+    int others = records.cardinality() - 1;
+    return "the record at revision "
+        + segment.table().main(records.nextSetBit(0))
+        + (others == 0 ? "" : " and " + others + " more");
+  }
+
+  /** The reason of a wait has no keys, because callers without a permission can read it. */
+  private static void logKeys(Segment segment, BitSet records) {
+    List<String> keys =
+        records.stream()
+            .limit(LOGGED_KEYS_MAX)
+            .mapToObj(segment::keyInSideFile)
+            .map(key -> new String(key, 0, Math.min(key.length, LOGGED_KEY_BYTES_MAX), UTF_8))
+            .toList();
+    LOG.log(
+        System.Logger.Level.WARNING,
+        "these keys have damaged values; if no member has an intact copy, overwrite or delete them"
+            + " and compact, or restore a backup: "
+            + keys);
   }
 
   private void retry(Repair repair, String reason) {
@@ -263,6 +295,12 @@ final class SegmentRepairer {
       unrepairable = repair.damage;
     }
     end(repair);
+  }
+
+  /** A file that the store is still writing was deleted. The WAL has its content. */
+  void vanished(Path file) {
+    support.ifPresent(
+        member -> member.reopen(new StoreCorruptException(file, "the file is missing"), false));
   }
 
   /** Waits for the running attempt, and abandons all repairs. */

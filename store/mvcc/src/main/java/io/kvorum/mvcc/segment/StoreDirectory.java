@@ -2,6 +2,7 @@ package io.kvorum.mvcc.segment;
 
 import io.kvorum.mvcc.StoreCorruptException;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -53,6 +54,14 @@ public final class StoreDirectory {
     ManifestFile.syncDirectory(damaged);
     move(manifest, damaged);
     ManifestFile.syncDirectory(damaged);
+  }
+
+  /** Deletes the segments of a store that is being replaced. Its manifest still names the peers. */
+  public static void deleteSegments(Path directory) throws IOException {
+    try (DirectoryStream<Path> files =
+        Files.newDirectoryStream(directory, "*{" + FileNames.DATA + "," + FileNames.SIDE + "}*")) {
+      files.forEach(SegmentFiles::delete);
+    }
   }
 
   private static void move(Path file, Path directory) throws IOException {

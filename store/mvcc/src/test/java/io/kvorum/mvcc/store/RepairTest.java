@@ -486,6 +486,16 @@ class RepairTest {
   }
 
   @Test
+  void aDeletedActiveSegmentIsLeftToTheWal() throws Exception {
+    put("account", "BALANCE=1000");
+    for (Path file : files("active-.*")) {
+      Files.delete(file);
+    }
+    assertThatThrownBy(() -> checkpoint(store)).hasMessageContaining("active-");
+    assertThat(support.replace).isCompletedWithValue(false);
+  }
+
+  @Test
   void aSideFileWithoutAnIntactCopyIsRefused() throws Exception {
     sealAccount();
     store.close();

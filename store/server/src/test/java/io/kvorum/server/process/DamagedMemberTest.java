@@ -199,6 +199,9 @@ class DamagedMemberTest {
     flip(0, "store", ".seg", VALUE);
     start(0);
     assertThatThrownBy(() -> value(0)).hasMessageContainingAll("UNAVAILABLE", "is damaged");
+    PutRequest.Builder keepValue = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(KEY));
+    assertThatThrownBy(() -> kv(0).put(keepValue.setIgnoreValue(true).build()))
+        .hasMessageContainingAll("UNAVAILABLE", "is damaged");
     assertThat(firstEvent(0, "second")).isEqualTo("SECOND");
     assertThat(get(0, "/readyz")).startsWith("ok");
     BackupWorld backups = new BackupWorld(temp.resolve("backups"));
