@@ -21,6 +21,9 @@ FROM ${BASE_IMAGE} AS runtime
 COPY --from=build /src/images/target/runtime /
 ENV JAVA_HOME=/opt/java LANG=C.UTF-8
 USER 1001:1001
+# The base may have no shell, so the advice is an argument, which Docker prints if the step fails.
+RUN ["/opt/java/bin/java", "-Dadvice=If Java cannot start, choose a BASE_IMAGE with glibc in at least the version of BUILD_IMAGE", \
+    "-XX:-UsePerfData", "-version"]
 
 FROM runtime AS console
 COPY --from=build /src/operator/target/kvorum-operator /opt/kvorum

@@ -10,6 +10,8 @@
   <artifactId>kvorum-images</artifactId>
   <name>Kvorum images</name>
   <properties>
+    <!-- This module has no classes. -->
+    <kvorum.jar.phase>none</kvorum.jar.phase>
     <!-- It must have the libraries that the JDK needs, which tools/LinkCheck.java checks. tar:///path of an archive works too. -->
     <kvorum.image.base>debian:trixie-slim</kvorum.image.base>
     <!-- Of the building machine, whose runtime the images have. -->
@@ -253,6 +255,10 @@
                   <fileset dir="${project.basedir}/../operator/target/kvorum-operator/lib" excludes="kvorum-operator.jdk"/>
                 </copy>
                 <echo file="${operator}/lib/jvm.options" message="${operator.options}${line.separator}"/>
+                <!-- jlink writes read-only files, whose time only root could change. -->
+                <exec executable="chmod" failonerror="true">
+                  <arg line="-R u+w '${project.build.directory}/runtime'"/>
+                </exec>
                 <touch datetime="${project.build.outputTimestamp}" pattern="yyyy-MM-dd'T'HH:mm:ssXXX">
                   <fileset dir="${project.build.directory}/runtime"/>
                   <fileset dir="${project.build.directory}/store"/>

@@ -44,9 +44,11 @@ outdated() { # OUTPUT INPUT...
 }
 
 pack_distributions() {
-	local start=$SECONDS
+	local start=$SECONDS as_user=()
+	# Users do not build as root, so file permissions must apply to this build too.
+	[ "$(id -u)" != 0 ] || as_user=(setpriv "--bounding-set=-dac_override,-dac_read_search,-fowner,-chown")
 	IMAGE_ENV=$image_env "$HERE/base.sh" "$temporary/base.tar"
-	JAVA_TOOL_OPTIONS=$java_options "$root/mvnw" -B --no-transfer-progress -Pimage -DskipTests package -pl images "${options[@]}" \
+	JAVA_TOOL_OPTIONS=$java_options "${as_user[@]}" "$root/mvnw" -B --no-transfer-progress -Pimage -DskipTests package -pl images "${options[@]}" \
 		-Dkvorum.image.{base,native.base}="tar://$temporary/base.tar" \
 		-Djib.useOnlyProjectCache -Djib.disableUpdateChecks >"$out/maven.log" 2>&1 || {
 		tail -n 30 "$out/maven.log" >&2
