@@ -137,5 +137,5 @@ build_locked() {
 	delete_unused_builds
 }
 
-mkdir -p "$state" || fail "cannot build, because $here is not writable"
+(mkdir -p "$state" && : >>"$state/lock") || fail "cannot build, because this user cannot write $state; change its owner, or use a clone of your own"
 build_locked 9>>"$state/lock"

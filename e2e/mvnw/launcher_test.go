@@ -164,6 +164,15 @@ func TestTheFirstCommandBuildsQuietlyAndTheSecondSaysNothing(t *testing.T) {
 	tree.expect("kvorum one put\n", 1, "env", "KVORUM_REBUILD=1", "./kvorum", "put")
 }
 
+func TestTheLauncherWorksThroughALinkAndWithCDPATH(t *testing.T) {
+	tree := newTree(t)
+	link := filepath.Join(t.TempDir(), "kvorum")
+	must(t, os.Symlink(tree.path("kvorum"), link))
+	tree.expect("kvorum one put\n", 1, link, "put")
+	must(t, os.Symlink(".", tree.path("clone")))
+	tree.expect("kvorum one put\n", 0, "env", "CDPATH=.", "clone/kvorum", "put")
+}
+
 func TestEveryChangeOfTheSourcesIsBuilt(t *testing.T) {
 	tree := newTree(t)
 	tree.expect("kvorum-up one\n", 1, "./kvorum", "up")
@@ -297,6 +306,34 @@ func TestMavenRecordsNoSourcesThatChangedWhileItRan(t *testing.T) {
 	tree.expect("", 0, ".mvn/sources", "record", "store", tree.path("record"))
 	if content, err := os.ReadFile(tree.path("record")); err == nil {
 		t.Errorf("it recorded %q", bytes.TrimSpace(content))
+	}
+}
+
+func TestMavenStartsAgainFromTheSourcesAfterAChangeThatItWouldOverlook(t *testing.T) {
+	const classes, resource = "store/core/target/classes/A", "store/core/src/main/resource"
+	tree := newTree(t)
+	classesSurvive := func(change func()) bool {
+		tree.write(classes, "compiled")
+		tree.expect("", 0, ".mvn/sources", "prepare", "all")
+		change()
+		tree.expect("", 0, ".mvn/sources", "prepare", "all")
+		return tree.read(classes) != ""
+	}
+	writeAt := func(content string, offset time.Duration) func() {
+		return func() {
+			tree.write(storeSource, content)
+			must(t, os.Chtimes(tree.path(storeSource), time.Time{}, time.Now().Add(offset)))
+		}
+	}
+	tree.write(resource, "one")
+	if !classesSurvive(writeAt("edited", time.Minute)) {
+		t.Error("an ordinary edit has deleted the classes")
+	}
+	if classesSurvive(writeAt("restored", -time.Hour)) {
+		t.Error("the classes have survived a file with an old time")
+	}
+	if classesSurvive(func() { tree.remove(resource) }) {
+		t.Error("the classes have survived a deleted resource")
 	}
 }
 
