@@ -56,7 +56,8 @@ class OperatorUpgradeTest {
   void aMemberThatMountsTheUsersSecretIsRestartedWhenTheSpecLeavesIt(Release release)
       throws IOException {
     if (!KvorumClusterSpec.isBefore04(release.version())) {
-      assertThat(MemberPod.directMounts(release.members().stream().map(Release.Member::pod).toList()))
+      assertThat(
+              MemberPod.directMounts(release.members().stream().map(Release.Member::pod).toList()))
           .as("since 0.4.0, members mount the operator's copy")
           .isEmpty();
       return;

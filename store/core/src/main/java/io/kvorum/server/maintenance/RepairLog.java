@@ -7,6 +7,7 @@ import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -72,7 +73,7 @@ public final class RepairLog implements MetricSource {
   /** Has at most one entry for each file of the member, oldest first. */
   private final Map<Key, Damage> unrepaired = new LinkedHashMap<>();
 
-  private final long[] repairsByPart = new long[Part.values().length];
+  private final Map<Part, Long> repairsByPart = new EnumMap<>(Part.class);
   private long fetchedBytesTotal;
 
   private RepairLog(Repairs stored, Consumer<Repairs> save, LongSupplier currentTimeMillis) {
@@ -155,7 +156,7 @@ public final class RepairLog implements MetricSource {
   private synchronized Repairs finish(Part part, String file, String how, long fetchedBytes) {
     Repair.Builder repair = damageOf(part, file).repair;
     unrepaired.remove(new Key(part, file));
-    repairsByPart[part.ordinal()]++;
+    repairsByPart.merge(part, 1L, Long::sum);
     fetchedBytesTotal += fetchedBytes;
     long now = currentTimeMillis.getAsLong();
     history.add(
@@ -223,7 +224,7 @@ public final class RepairLog implements MetricSource {
           "kvorum_repairs_total",
           "Damaged files that this member has repaired since it started.",
           MetricsText.labels("part", part.label()),
-          repairsByPart[part.ordinal()]);
+          repairsByPart.getOrDefault(part, 0L));
     }
     out.counter(
         "kvorum_repair_fetched_bytes_total",

@@ -1,5 +1,6 @@
 package io.kvorum.server.peer;
 
+import io.kvorum.mvcc.DiskSpace;
 import io.kvorum.mvcc.IncomingSnapshot;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.SnapshotFiles;
@@ -39,6 +40,7 @@ final class StubStore {
                     yield new Files();
                   }
                   case "receive" -> new Incoming((List<?>) arguments[0]);
+                  case "diskSpace" -> DiskSpace.UNLIMITED;
                   default -> throw new UnsupportedOperationException(method.getName());
                 });
   }
