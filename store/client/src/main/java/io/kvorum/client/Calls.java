@@ -54,9 +54,10 @@ public final class Calls {
       // A terminated channel has no executor for the listener. gRPC may wrap that rejection.
       answer.completeExceptionally(
           terminated instanceof StatusRuntimeException
+                  && !(terminated.getCause() instanceof RejectedExecutionException)
               ? terminated
               : Status.UNAVAILABLE
-                  .withDescription("the channel has been closed")
+                  .withDescription("Channel shutdown has completed")
                   .withCause(terminated)
                   .asRuntimeException());
     }
