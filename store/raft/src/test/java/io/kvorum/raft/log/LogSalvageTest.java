@@ -238,8 +238,8 @@ class LogSalvageTest {
   }
 
   private void forEachSeed(Scenario scenario) throws IOException {
-    Long only = Long.getLong("kvorum.seed");
-    for (long seed : only == null ? LongStream.range(0, SEEDS).toArray() : new long[] {only}) {
+    long first = Long.getLong("kvorum.seed", 0);
+    for (long seed = first; seed < first + SEEDS; seed++) {
       disk = new DamagingDisk();
       written.clear();
       state = HardState.EMPTY;
