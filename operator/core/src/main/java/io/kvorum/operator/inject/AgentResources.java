@@ -205,7 +205,7 @@ final class AgentResources {
           LimitRangeBounds.exceeds(limit, request, ratio) ? request.add(BigDecimal.ONE) : request;
     }
     check(bounds, resource, floor, limit);
-    check(bounds, resource, request, bounds.request());
+    check(bounds, resource, request.max(bounds.minimum()), bounds.request());
     if (limits.containsKey(resource)
         && limit.compareTo(LimitRangeBounds.units(resource, wanted)) < 0) {
       reductions.add(

@@ -107,6 +107,28 @@ class AgentResourcesTest {
   }
 
   @Test
+  void aPodWhoseRequestsLeaveLessThanTheMinimumGoesWithoutAnAgent() {
+    LimitRange range =
+        LimitRanger.range(
+            "few", "{type: Container, min: {memory: 100Mi}}", "{type: Pod, max: {memory: 400Mi}}");
+    Pod pod =
+        Pods.web(
+            "",
+            """
+              containers:
+              - {name: web, image: a, resources: {limits: {memory: 100Mi}}}
+              - {name: cache, image: a, resources: {requests: {memory: 250Mi}}}
+            """);
+
+    assertThat(
+            Pods.reasons(
+                new Namespace(List.of(range)).decide(LimitRanger.defaulted(pod, List.of(range)))))
+        .containsExactly(
+            "an agent needs 100Mi of memory, but the namespace's LimitRange few allows it only"
+                + " 50Mi; raise the limit there");
+  }
+
+  @Test
   void whoAskedForMoreIsTold() {
     List<LimitRange> ranges =
         List.of(
