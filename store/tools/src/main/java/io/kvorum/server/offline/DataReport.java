@@ -39,11 +39,11 @@ public final class DataReport {
     }
   }
 
-  /** Prints who the member is and how far it is, as one JSON object. It fails if damage has cost current data. */
+  /** Prints who the member is and how far it is, as one JSON object. It then fails if damage has cost current data. */
   public int inspect(WorkListener work) throws IOException, DataDirectory.RefusedException {
     try (DataDirectory directory = OfflineLog.lock(dataDirectory, walDirectory)) {
       OfflineLog log = OfflineLog.intact(directory);
-      long sizeBytes = verifyStore(directory, work);
+      StoreCheck store = verifyStore(directory, work);
       ReadOnlyLog wal = log.wal();
       RevisionLog.Manifest checkpoint = log.checkpoint();
       MachineState machine = MachineState.parseFrom(checkpoint.machineState());
@@ -53,26 +53,28 @@ public final class DataReport {
           MemberIds.hex(log.genesis().clusterId()), MemberIds.hex(log.genesis().memberId()), log.summary().term(), log.committed(),
           wal.firstIndex(), wal.lastIndex(), wal.lastIndex() < wal.firstIndex() ? checkpoint.term() : wal.term(wal.lastIndex()),
           checkpoint.index(), checkpoint.term(), checkpoint.revision(), machine.getMembersCount(),
-          checkpoint.revision(), checkpoint.compactRevision(), sizeBytes);
+          checkpoint.revision(), checkpoint.compactRevision(), store.sizeBytes());
+      out.flush();
+      if (!store.damage().isEmpty()) {
+        throw new DamagedDataException(store.damage().getFirst());
+      }
     }
-    out.flush();
     return 0;
   }
 
-  /** Returns the size of the store. */
-  private static long verifyStore(DataDirectory directory, WorkListener work) throws IOException, DataDirectory.RefusedException {
+  /** The size of the store, and the damage that has cost current data. */
+  private record StoreCheck(long sizeBytes, List<String> damage) {}
+
+  private static StoreCheck verifyStore(DataDirectory directory, WorkListener work) throws IOException, DataDirectory.RefusedException {
     ReadOnlyRevisionLog segments = ReadOnlyRevisionLog.open(directory.store(), work);
     try (MvccStore store = VersionedStore.open(segments, directory.store(), work)) {
       if (segments.gaps().isEmpty() && OfflineMember.currentLostPuts(segments, store).isEmpty()) {
-        return segments.sizeBytes();
+        return new StoreCheck(segments.sizeBytes(), List.of());
       }
     }
     // The WAL may have replaced or deleted the damaged values.
     try (OfflineMember member = OfflineMember.open(directory, work)) {
-      if (!member.damage().isEmpty()) {
-        throw new DamagedDataException(member.damage().getFirst());
-      }
-      return segments.sizeBytes();
+      return new StoreCheck(segments.sizeBytes(), member.damage());
     }
   }
 }

@@ -51,7 +51,11 @@ public final class InspectCommand implements Callable<Integer> {
     } catch (StoreCorruptException | LogCorruptException | DamagedDataException damaged) {
       // The operator tells damage from other failures by these words.
       throw new IOException(
-          "data is damaged; replace this member: " + damaged.getMessage(), damaged);
+          "data is damaged; replace this member: "
+              + damaged.getMessage()
+              + "; if another member has intact data, start both first, so that this one can repair"
+              + " itself; if this is the last copy, save it with kvorum export --skip-damaged",
+          damaged);
     }
   }
 }

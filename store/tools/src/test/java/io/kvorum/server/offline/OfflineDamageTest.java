@@ -284,6 +284,17 @@ class OfflineDamageTest {
   }
 
   @Test
+  void inspectPrintsTheRaftPositionsBeforeItReportsADamagedValue() throws Exception {
+    String intact = inspect().out();
+    assertThat(intact).contains("last_index");
+    flip("TWICE-2", ".seg");
+    Result damaged = inspect();
+    assertThat(damaged.out()).isEqualTo(intact);
+    assertThat(damaged.status()).isEqualTo(1);
+    assertThat(damaged.err()).contains("data is damaged; replace this member", "--skip-damaged");
+  }
+
+  @Test
   void aMissingSegmentLosesItsKeysButBringsNoDeletedKeyBack() throws Exception {
     Files.delete(holding("TWICE-2", ".seg"));
     assertThat(salvage().keys("lost")).contains("twice", "leased");
