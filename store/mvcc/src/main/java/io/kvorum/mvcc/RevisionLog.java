@@ -208,6 +208,11 @@ public interface RevisionLog extends AutoCloseable {
 
     /** Requests a {@link RevisionLog#rewrite} and a view of the newest segments, and does not wait for them. */
     default void dropDeadRecords() {}
+
+    /** Whether the record at this revision holds the key's current value. */
+    default boolean isCurrent(byte[] key, long main, int sub) {
+      return true;
+    }
   }
 
   /** The newest checkpoint's files, pinned until closed; its checkpoint is that manifest. Any thread. */

@@ -105,6 +105,13 @@ public final class Server implements AutoCloseable {
 
   /** Starts a member again that was closed because its {@link #failure} was this damage, and repairs it meanwhile. */
   public static Server restart(CurrentConfig current, Optional<String> rootPassword, StoreDamagedException damage) throws StartException, IOException {
+    ServerConfig config = current.get();
+    if (config.cluster().forceNew() && config.cluster().forceNewToken().isEmpty()) {
+      throw new StartException("cannot repair damaged data", damage.getMessage() + "; the repair needs a restart, which would drop all other members; start this member without --force-new-cluster");
+    }
+    if (!DataDirectory.isMember(config.dataDir())) {
+      throw new StartException("data is damaged; replace this member", config.dataDir() + " was deleted while the member was running");
+    }
     try (ProgressPorts starting = ProgressPorts.begin(Activity.STARTING, System.getenv())) {
       return start(current, rootPassword, starting, Optional.of(damage));
     }

@@ -8,6 +8,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -80,7 +81,12 @@ final class SegmentFiles {
   ActiveSegment create(SegmentSize size) throws IOException {
     long number = nextNumber.getAndIncrement();
     Path path = directory.resolve("active-" + number + FileNames.DATA);
-    return ActiveSegment.create(path, number, size, allocator, repairer, segment -> free(segment, path, null));
+    try {
+      return ActiveSegment.create(path, number, size, allocator, repairer, segment -> free(segment, path, null));
+    } catch (NoSuchFileException deleted) {
+      repairer.vanished(path);
+      throw deleted;
+    }
   }
 
   /**

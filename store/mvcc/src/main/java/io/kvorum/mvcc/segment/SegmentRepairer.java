@@ -9,6 +9,7 @@ import io.kvorum.mvcc.StoreCorruptException;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
@@ -45,6 +46,12 @@ final class SegmentRepairer {
 
   /** Until then, a peer may still be applying the record, or a rewrite may be dropping it. */
   private static final int QUIET_ATTEMPTS = 3;
+
+  /** The keys are logged after six seconds, when the peers have had their chance. */
+  private static final int KEYS_FIRST_ATTEMPT = 7;
+
+  /** They are logged again every five minutes, because the list is cut and can change. */
+  private static final int KEYS_PERIOD_ATTEMPTS = 60;
 
   private final Optional<RepairSupport> support;
   private final SegmentChain chain;
@@ -229,7 +236,7 @@ final class SegmentRepairer {
       if (!chain.contains(segment)) {
         requestCheckpoint.run();
       }
-      if (repair.attempts == QUIET_ATTEMPTS && segment.sealed()) {
+      if (repair.attempts % KEYS_PERIOD_ATTEMPTS == KEYS_FIRST_ATTEMPT && segment.sealed()) {
         logKeys(segment, result.missing());
       }
       retry(
@@ -250,18 +257,24 @@ final class SegmentRepairer {
   }
 
   /** The reason of a wait has no keys, because callers without a permission can read it. */
-  private static void logKeys(Segment segment, BitSet records) {
-    List<String> keys =
+  private void logKeys(Segment segment, BitSet records) {
+    OffsetTable table = segment.table();
+    int[] current =
         records.stream()
+            .filter(at -> owner.isCurrent(segment.keyInSideFile(at), table.main(at), table.sub(at)))
+            .toArray();
+    List<String> keys =
+        Arrays.stream(current)
             .limit(LOGGED_KEYS_MAX)
             .mapToObj(segment::keyInSideFile)
             .map(key -> new String(key, 0, Math.min(key.length, LOGGED_KEY_BYTES_MAX), UTF_8))
             .toList();
-    LOG.log(
-        System.Logger.Level.WARNING,
-        "these keys have damaged values; if no member has an intact copy, overwrite or delete them"
-            + " and compact, or restore a backup: "
-            + keys);
+    String advice =
+        keys.isEmpty()
+            ? "only earlier revisions of keys are damaged; if no member has an intact copy, compact"
+            : "these keys have damaged values (%d of %d are listed); if no member has an intact copy, overwrite or delete them and compact, or restore a backup: %s"
+                .formatted(keys.size(), current.length, keys);
+    LOG.log(System.Logger.Level.WARNING, advice);
   }
 
   private void retry(Repair repair, String reason) {

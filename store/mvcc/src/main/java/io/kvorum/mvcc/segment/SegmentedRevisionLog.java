@@ -93,7 +93,8 @@ public final class SegmentedRevisionLog implements RevisionLog {
 
   private SegmentedRevisionLog(Path directory, MvccOptions options) throws IOException {
     this.volume = VolumeBudget.of(directory);
-    this.space = new SpaceWatch(directory, Math.min(options.reserveBytes(), volume.reserveBytes()), System::nanoTime);
+    Runnable deleted = () -> options.repairs().ifPresent(member -> member.reopen(new StoreCorruptException(directory, "the directory is missing"), false));
+    this.space = new SpaceWatch(directory, Math.min(options.reserveBytes(), volume.reserveBytes()), System::nanoTime, deleted);
     this.copies = new FileCopies(directory, space, options.repairs());
     ManifestFile found = readOrCreateManifest(directory, options);
     copies.checkManifest(found);

@@ -1,6 +1,7 @@
 package io.kvorum.mvcc.segment;
 
 import java.io.File;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.LongSupplier;
 
@@ -15,11 +16,14 @@ final class SpaceWatch {
   private final long reserveBytes;
   private final long intervalNanos;
   private final LongSupplier nanoTime;
+  private final Runnable deleted;
   private volatile long asked;
   private volatile long usableBytes;
   private volatile boolean allocationFailed;
 
-  SpaceWatch(Path directory, long reserveBytes, LongSupplier nanoTime) {
+  /** @param deleted called if the directory alone is gone, which would otherwise pass for a full disk */
+  SpaceWatch(Path directory, long reserveBytes, LongSupplier nanoTime, Runnable deleted) {
+    this.deleted = deleted;
     this.directory = directory.toFile();
     this.reserveBytes = reserveBytes;
     this.intervalNanos = reserveBytes == 0 ? INTERVAL_NANOS_MAX : Math.min(INTERVAL_NANOS_MAX, reserveBytes / RESERVED_BYTES_PER_NANO);
@@ -74,6 +78,10 @@ final class SpaceWatch {
   }
 
   private long ask() {
-    return directory.getUsableSpace();
+    long free = directory.getUsableSpace();
+    if (free == 0 && Files.notExists(directory.toPath()) && directory.getAbsoluteFile().getParentFile().isDirectory()) {
+      deleted.run();
+    }
+    return free;
   }
 }

@@ -11,7 +11,6 @@ import io.kvorum.mvcc.index.KeyIndex;
 import io.kvorum.mvcc.index.RevisionCursor;
 import io.kvorum.mvcc.index.Scan;
 import io.kvorum.mvcc.segment.Prefetcher;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -122,7 +121,7 @@ final class Transaction implements WriteTxn {
     }
     try {
       records.appendAll(tombstones);
-    } catch (UncheckedIOException e) {
+    } catch (RuntimeException e) {
       store.abandon();
       throw e;
     }
@@ -160,7 +159,7 @@ final class Transaction implements WriteTxn {
   private void store(Change change) {
     try {
       records.append(change.main(), change.sub(), change.key(), change.encoded(), change.delete(), change.lease());
-    } catch (UncheckedIOException e) {
+    } catch (RuntimeException e) {
       store.abandon();
       throw e;
     }

@@ -161,6 +161,14 @@ public final class VersionedStore implements MvccStore {
     public void dropDeadRecords() {
       compactor.rewriteIfIdle();
     }
+
+    @Override
+    public boolean isCurrent(byte[] key, long main, int sub) {
+      try (ReadView view = view()) {
+        Record current = view.get(key);
+        return current != null && current.main() == main && current.sub() == sub;
+      }
+    }
   }
 
   private void load(Path directory, Consumer<Checkpoint> beforePublish) throws StoreCorruptException {
@@ -265,6 +273,9 @@ public final class VersionedStore implements MvccStore {
     } catch (IOException failed) {
       abandon();
       throw new UncheckedIOException(failed);
+    } catch (RuntimeException failed) {
+      abandon();
+      throw failed;
     }
     byte[] next = null;
     do {
@@ -318,8 +329,10 @@ public final class VersionedStore implements MvccStore {
 
   /** Lets go of the lock, which the compactor and {@link #close} would wait for in vain. */
   void abandon() {
-    abandoned = true;
-    writer.unlock();
+    if (!abandoned) {
+      abandoned = true;
+      writer.unlock();
+    }
   }
 
   void ended(long newRevision) {

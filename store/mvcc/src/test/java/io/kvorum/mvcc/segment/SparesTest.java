@@ -14,7 +14,8 @@ class SparesTest {
   @ValueSource(booleans = {true, false})
   void aFileForALargerStoreIsGivenBackWhenSpaceIsLow(boolean low, @TempDir Path directory) {
     FileCopies copies =
-        new FileCopies(directory, new SpaceWatch(directory, 0, System::nanoTime), Optional.empty());
+        new FileCopies(
+            directory, new SpaceWatch(directory, 0, System::nanoTime, () -> {}), Optional.empty());
     SegmentFiles files =
         new SegmentFiles(
             directory,
@@ -24,7 +25,7 @@ class SparesTest {
             Runnable::run,
             copies,
             new SegmentRepairer(Optional.empty(), new SegmentChain(), copies));
-    SpaceWatch space = new SpaceWatch(directory, low ? Long.MAX_VALUE : 0, () -> 0);
+    SpaceWatch space = new SpaceWatch(directory, low ? Long.MAX_VALUE : 0, () -> 0, () -> {});
     try (Spares spares = new Spares(files, space, Runnable::run, () -> 0)) {
       spares.prepare(
           SegmentSize.next(2 << 20, 0, SegmentSize.CHUNKS_PER_RECORD_GUESS, Long.MAX_VALUE));

@@ -20,6 +20,7 @@ import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -34,12 +35,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.logging.Logger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A store repairs its files from their second copies, and from a peer with other segments. */
 class RepairTest {
@@ -188,9 +192,13 @@ class RepairTest {
   }
 
   private void flipBalance() throws IOException {
+    flipText("BALANCE");
+  }
+
+  private void flipText(String text) throws IOException {
     int flipped = 0;
     for (Path file : files(".*\\.seg")) {
-      int at = Files.readString(file, ISO_8859_1).indexOf("BALANCE");
+      int at = Files.readString(file, ISO_8859_1).indexOf(text);
       if (at >= 0) {
         flip(file, at, 0);
         flipped++;
@@ -493,6 +501,56 @@ class RepairTest {
     }
     assertThatThrownBy(() -> checkpoint(store)).hasMessageContaining("active-");
     assertThat(support.replace).isCompletedWithValue(false);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aStoreThatHasFailedUnderATransactionCanBeOpenedAgain(boolean deletes) throws Exception {
+    aDeletedActiveSegmentIsLeftToTheWal();
+    CompletableFuture<Void> applied =
+        CompletableFuture.runAsync(
+            () ->
+                write(
+                    store,
+                    deletes
+                        ? txn -> txn.deleteRange(bytes("a"), bytes("z"))
+                        : txn -> txn.put(bytes("later"), bytes(""), 0)),
+            task -> Thread.ofPlatform().start(task));
+    assertThatThrownBy(applied::join).hasMessageContaining("the store failed");
+    MvccStore failed = store;
+    store = VersionedStore.open(temp.resolve("another"), PLAIN);
+    assertThat(CompletableFuture.runAsync(failed::close)).succeedsWithin(Duration.ofSeconds(30));
+    store.close();
+    open();
+  }
+
+  @Test
+  void aSegmentThatCannotBeCreatedBecauseItsDirectoryIsGoneReopensTheStore() throws Exception {
+    put("account", "BALANCE=1000");
+    Files.move(directory, temp.resolve("moved"));
+    // No allocated file is large enough for this record.
+    assertThatThrownBy(() -> put("large", "x".repeat(1 << 20))).hasMessageContaining("active-");
+    assertThat(support.replace).isCompletedWithValue(false);
+  }
+
+  @Test
+  @Tag("integration")
+  void theLogAdvisesOverwritingOnlyTheKeysWhoseCurrentValuesAreDamaged() throws Exception {
+    put("replaced", "OLD-VALUE");
+    put("replaced", "intact");
+    sealAccount();
+    support.peerIsDown = true;
+    flipBalance();
+    flipText("OLD-VALUE");
+    CompletableFuture<String> advice = new CompletableFuture<>();
+    Logger log = Logger.getLogger("io.kvorum.mvcc.segment.SegmentRepairer");
+    log.setFilter(line -> advice.complete(line.getMessage()));
+    try {
+      store.scrub(ScrubPosition.FIRST, Long.MAX_VALUE);
+      assertThat(advice.get()).endsWith(": [account]");
+    } finally {
+      log.setFilter(null);
+    }
   }
 
   @Test
