@@ -45,7 +45,7 @@ func rotation() []turn {
 		of("apiserver", 300, `^operator/(kubernetes|src)/`, operatorFiles),
 		of("agent", 60, `^(e2e|store)/agent/`),
 		of("java-exhaustive", 420, `^store/(raft|mvcc|core|migration|repository)/|^operator/(core|engine)/`),
-		of("space", 300, `^e2e/space/`, storageFiles, `/propose/|/server/lease/`),
+		of("space", 360, `^e2e/space/`, storageFiles, `/propose/|/server/lease/`),
 		of("migration", 40, `^e2e/migration/`, convertFiles),
 		of("console", 125, `^(e2e|operator)/console/`),
 		of("java-operator-processes", 420, `^operator/(core|engine|local)/`, libraryFiles),

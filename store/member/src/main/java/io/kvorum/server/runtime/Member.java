@@ -153,6 +153,8 @@ final class Member implements AutoCloseable {
     Tokens tokens = tokens(config, simple);
     this.replica = Replica.open(genesis, opened.store, opened.ledger, simple, limits, config.maintenance().warningApplyDuration(), threads, random, telemetry.listeners());
     replica.members().listen(view -> directory.noteFeatureLevel(view.featureLevel()));
+    PeerUrlsFile peerUrls = new PeerUrlsFile(directory.member());
+    replica.members().listen(view -> peerUrls.update(view.members().values().stream().filter(peer -> peer.id() != genesis.memberId()).flatMap(peer -> peer.peerUrls().stream()).toList()));
     current.listen(() -> replica.meter().warnAfter(current.get().maintenance().warningApplyDuration()));
     this.identity = new PeerIdentity(genesis.clusterId(), genesis.memberId(), this::ownPeerUrls, genesis.initialState());
     this.storeRepairs = opened.storeRepairs;

@@ -10,11 +10,13 @@ import io.kvorum.mvcc.store.VersionedStore;
 import io.kvorum.protocol.internal.MachineState;
 import io.kvorum.raft.log.LogReader;
 import io.kvorum.server.base.FileTrees;
+import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.Member;
 import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.cluster.Members;
 import io.kvorum.server.config.ServerConfig;
+import io.kvorum.server.logging.Log;
 import io.kvorum.server.maintenance.RepairLog;
 import io.kvorum.server.maintenance.RepairLog.Part;
 import io.kvorum.server.peer.GrpcPeerDirectory;
@@ -36,17 +38,20 @@ import java.util.stream.Stream;
  * The WAL and the vote stay, so the member forgets nothing that it has acknowledged.
  *
  * <ol>
- *   <li>The peers that the manifest names, or else those of the genesis and the flags, are asked
- *       for the current members. Without any peer, the start is refused.
+ *   <li>The peers in the {@link PeerUrlsFile} and in the manifest are asked for the current
+ *       members. Without a manifest, those of the genesis and the flags are asked too. Without any
+ *       peer, the start is refused.
  *   <li>Each member in turn is asked for a checkpoint that the own WAL continues. It needs no
  *       leader. If none has one, the start waits, says why, and asks again every two seconds.
  *   <li>The checkpoint becomes a complete store in {@code member/replacement}. A crash leaves the
- *       damaged store as it was, and the next start begins again. Only if the volume cannot hold
- *       both, and two other members have offered a checkpoint, are the old segments deleted first.
+ *       damaged store as it was, and the next start begins again. Only if the volume can hold one
+ *       but not both, and two other members have offered a checkpoint, are the old segments deleted
+ *       first.
  *   <li>Its files then move into the store's directory, with the manifest last.
  * </ol>
  */
 final class StoreOpener {
+  private static final Log LOG = Log.of(StoreOpener.class);
   private static final Duration RETRY_PAUSE = Duration.ofSeconds(2);
   private static final long MEMBERS_MILLIS = 3_000;
   private static final int COPIES_ELSEWHERE_MIN = 2;
@@ -116,6 +121,7 @@ final class StoreOpener {
       throw damage;
     }
     String file = directory.store().toString();
+    PrivateFiles.makeDirectories(directory.store());
     repairs.found(Part.DATABASE, file, damage.getMessage());
     PeerIdentity self =
         new PeerIdentity(
@@ -127,7 +133,7 @@ final class StoreOpener {
     long indexMin = firstLogIndex() - 1;
     while (true) {
       List<String> failures = new ArrayList<>();
-      int offersTooLarge = 0;
+      int offersThatNeedOurSpace = 0;
       for (Member member : currentMembers(urls)) {
         String name = "member " + MemberIds.hex(member.id());
         try {
@@ -136,14 +142,25 @@ final class StoreOpener {
           repairs.repaired(Part.DATABASE, file, "installed the checkpoint of " + name, bytes);
           return;
         } catch (IOException e) {
-          offersTooLarge += e instanceof NoSpaceException ? 1 : 0;
+          if (e instanceof NoSpaceException full
+              && full.missingBytes() <= StoreDirectory.segmentBytes(directory.store())) {
+            offersThatNeedOurSpace++;
+          }
           failures.add("the checkpoint of " + name + " cannot be fetched (" + e.getMessage() + ")");
         } finally {
           deleteStaging();
         }
       }
-      if (offersTooLarge >= COPIES_ELSEWHERE_MIN) {
+      if (offersThatNeedOurSpace >= COPIES_ELSEWHERE_MIN) {
+        LOG.warn("deleting the damaged database to make room for a peer's", "directory", file);
         StoreDirectory.deleteSegments(directory.store());
+        pause();
+        continue;
+      }
+      if (offersThatNeedOurSpace > 0) {
+        failures.addFirst(
+            "the damaged database makes room for another only when two members offer theirs; start"
+                + " all members, or enlarge the volume");
       }
       repairs.waiting(
           Part.DATABASE,
@@ -187,7 +204,8 @@ final class StoreOpener {
         known.orElse(genesis.contacts()).stream()
             .filter(member -> member.id() != genesis.memberId())
             .flatMap(member -> member.peerUrls().stream());
-    return Stream.concat(stored, listed).distinct().toList();
+    Stream<String> noted = new PeerUrlsFile(directory.member()).read().stream();
+    return Stream.concat(noted, Stream.concat(stored, listed)).distinct().toList();
   }
 
   private static Optional<List<Member>> membersOf(byte[] machineState) {

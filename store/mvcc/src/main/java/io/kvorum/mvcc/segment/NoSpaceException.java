@@ -6,8 +6,20 @@ import java.io.IOException;
 public final class NoSpaceException extends IOException {
   private static final long serialVersionUID = 1L;
 
+  private final long missingBytes;
+
   NoSpaceException(String message) {
+    this(message, 1);
+  }
+
+  NoSpaceException(String message, long missingBytes) {
     super(message);
+    this.missingBytes = missingBytes;
+  }
+
+  /** The call needs at least this many more free bytes. */
+  public long missingBytes() {
+    return missingBytes;
   }
 
   /** The same failure, as a NoSpaceException if the system's message says so (Java gives no code). */

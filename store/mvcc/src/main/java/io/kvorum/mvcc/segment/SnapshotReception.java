@@ -157,7 +157,8 @@ final class SnapshotReception implements IncomingSnapshot {
           "No space left on device: the rest of the snapshot needs at least %d free bytes in %s,"
                   .formatted(needed, files.directory())
               + " and the volume has %d; enlarge the volume, or replace this member"
-                  .formatted(free));
+                  .formatted(free),
+          needed - free);
     }
   }
 

@@ -58,10 +58,24 @@ public final class StoreDirectory {
 
   /** Deletes the segments of a store that is being replaced. Its manifest still names the peers. */
   public static void deleteSegments(Path directory) throws IOException {
-    try (DirectoryStream<Path> files =
-        Files.newDirectoryStream(directory, "*{" + FileNames.DATA + "," + FileNames.SIDE + "}*")) {
+    try (DirectoryStream<Path> files = segmentFiles(directory)) {
       files.forEach(SegmentFiles::delete);
     }
+  }
+
+  /** Returns the space that {@link #deleteSegments} would free. */
+  public static long segmentBytes(Path directory) throws IOException {
+    long bytes = 0;
+    try (DirectoryStream<Path> files = segmentFiles(directory)) {
+      for (Path file : files) {
+        bytes += file.toFile().length();
+      }
+    }
+    return bytes;
+  }
+
+  private static DirectoryStream<Path> segmentFiles(Path directory) throws IOException {
+    return Files.newDirectoryStream(directory, "*{" + FileNames.DATA + "," + FileNames.SIDE + "}*");
   }
 
   private static void move(Path file, Path directory) throws IOException {
