@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.concurrent.CompletionException;
 
 /** A file that the manifest names is missing or damaged. Nothing is cut or guessed. */
 public final class StoreCorruptException extends IOException {
@@ -27,9 +28,10 @@ public final class StoreCorruptException extends IOException {
     return what;
   }
 
-  /** Returns the damage that made an operation fail, if the failure or its cause is one. */
+  /** Returns the damage that made an operation fail, if the failure or its cause is one. A future's wrapper does not count. */
   public static Optional<StoreCorruptException> in(Throwable failure) {
-    for (Throwable cause : new Throwable[] {failure, failure.getCause()}) {
+    Throwable thrown = failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+    for (Throwable cause : new Throwable[] {thrown, thrown.getCause()}) {
       if (cause instanceof StoreCorruptException damage) {
         return Optional.of(damage);
       }

@@ -36,6 +36,7 @@ import io.kvorum.server.auth.Access;
 import io.kvorum.server.auth.Caller;
 import io.kvorum.server.auth.Principal;
 import io.kvorum.server.base.Completion;
+import io.kvorum.server.base.DamageStatus;
 import io.kvorum.server.base.Kernel;
 import java.time.Duration;
 import java.util.concurrent.CompletionException;
@@ -390,8 +391,9 @@ public final class KvService {
 
   private static StatusRuntimeException notRemoved(CompactionRequest request, Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-    return Status.UNKNOWN
-        .withDescription("kvorum: revision " + request.getRevision() + " is compacted, but this member could not remove the old revisions from its disk: " + cause.getMessage())
+    Status status = DamageStatus.of(cause);
+    return status
+        .withDescription("kvorum: revision " + request.getRevision() + " is compacted, but this member could not remove the old revisions from its disk: " + status.getDescription())
         .asRuntimeException();
   }
 

@@ -8,11 +8,13 @@ import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.BlockingClientCall;
+import io.kvorum.protocol.etcdserverpb.ClusterGrpc;
 import io.kvorum.protocol.etcdserverpb.CompactionRequest;
 import io.kvorum.protocol.etcdserverpb.DefragmentRequest;
 import io.kvorum.protocol.etcdserverpb.HashKVRequest;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
+import io.kvorum.protocol.etcdserverpb.MemberAddRequest;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.SnapshotRequest;
@@ -82,7 +84,8 @@ class DamagedMemberTest {
     ".seg,hash",
     ".seg,defrag",
     ".side,snapshot",
-    ".side,defrag"
+    ".side,defrag",
+    ".side,compact"
   })
   void an_operation_that_meets_damage_succeeds_when_it_is_retried(String suffix, String operation)
       throws Exception {
@@ -99,6 +102,7 @@ class DamagedMemberTest {
                     .snapshot(SnapshotRequest.getDefaultInstance())
                     .forEachRemaining(part -> {});
             case "hash" -> hash(0);
+            case "compact" -> compact(put(0, "filler1", "new"));
             default -> maintenance(0).defragment(DefragmentRequest.getDefaultInstance());
           }
         };
@@ -152,16 +156,38 @@ class DamagedMemberTest {
     long id = members[0].memberId();
     stop(0);
     stop(2);
-    try (Stream<Path> files = Files.list(temp.resolve("m0/member/store"))) {
-      for (Path file :
-          files.filter(one -> one.getFileName().toString().matches(lostFiles)).toList()) {
-        Files.delete(file);
-      }
-    }
+    deleteFromStore(lostFiles);
     start(0);
     assertThat(members[0].memberId()).isEqualTo(id);
     awaitRepair(0, "database");
     assertHealthy();
+  }
+
+  @Test
+  void a_founder_without_its_manifest_finds_a_member_that_has_joined_later() throws Exception {
+    startWithSealedSegments(1);
+    ClusterGrpc.newBlockingStub(channels[0])
+        .memberAdd(MemberAddRequest.newBuilder().addPeerURLs(peerUrl(1)).build());
+    size = 2;
+    start(1, "--initial-cluster-state=existing");
+    put(1, "joined", "");
+    assertHealthy();
+    stop(0);
+    deleteFromStore("MANIFEST.*");
+    size = 1;
+    start(0);
+    size = 2;
+    awaitRepair(0, "database");
+    assertHealthy();
+  }
+
+  private void deleteFromStore(String pattern) throws IOException {
+    try (Stream<Path> files = Files.list(temp.resolve("m0/member/store"))) {
+      for (Path file :
+          files.filter(one -> one.getFileName().toString().matches(pattern)).toList()) {
+        Files.delete(file);
+      }
+    }
   }
 
   @Test
@@ -181,14 +207,29 @@ class DamagedMemberTest {
     start(2);
     Throwable damage = members[2].failure().get(DEADLINE_SECONDS, TimeUnit.SECONDS);
     members[2].close();
-    ServerConfig config = config(2);
-    members[2] =
-        Server.restart(
-            new CurrentConfig(config, () -> new Parsed.Serve(config, List.of())),
-            Optional.empty(),
-            (StoreDamagedException) damage);
+    members[2] = restart(config(2), damage);
     awaitRepair(2, "database");
     assertHealthy();
+  }
+
+  private static Server restart(ServerConfig config, Throwable damage) throws Exception {
+    return Server.restart(
+        new CurrentConfig(config, () -> new Parsed.Serve(config, List.of())),
+        Optional.empty(),
+        (StoreDamagedException) damage);
+  }
+
+  @Test
+  void a_restart_for_a_repair_never_forces_or_founds_a_new_cluster() throws Exception {
+    startWithSealedSegments(1);
+    FileTrees.delete(temp.resolve("m0/member/store"));
+    Throwable damage = members[0].failure().get(DEADLINE_SECONDS, TimeUnit.SECONDS);
+    stop(0);
+    assertThatThrownBy(() -> members[0] = restart(config(0, "--force-new-cluster"), damage))
+        .hasMessageContaining("without --force-new-cluster");
+    FileTrees.delete(temp.resolve("m0"));
+    assertThatThrownBy(() -> members[0] = restart(config(0), damage))
+        .hasMessageContaining("was deleted while the member was running");
   }
 
   @Test
