@@ -205,8 +205,10 @@ class FirstAnswerIT {
       CompletableFuture<String> healthy = new CompletableFuture<>();
       Thread.ofPlatform().daemon().start(() -> untilHealthy(metrics, healthy));
       assertThat(firstAnswers(processes, 0)).hasSize(4).containsOnly(newest);
+      // The member is published after its replay. It lets clients in before it logs that it is
+      // ready.
       assertThat(healthy.get(DEADLINE_SECONDS, TimeUnit.SECONDS))
-          .contains("ready to serve client requests");
+          .contains("published local member to cluster through raft");
     }
   }
 
