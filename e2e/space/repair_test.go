@@ -3,6 +3,7 @@ package space
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -21,7 +22,7 @@ func (r *rig) storeFiles(m *local.Member, pattern string) []string {
 func (r *rig) deleteFromStore(m *local.Member, pattern string) {
 	r.Helper()
 	for _, file := range r.storeFiles(m, pattern) {
-		r.must(os.RemoveAll(file), "delete")
+		r.must(os.Remove(file), "delete")
 	}
 }
 
@@ -70,12 +71,27 @@ func TestAMemberKeepsItsDamagedDatabaseIfAnotherWouldNotFitInItsPlace(t *testing
 	r.awaitRecovery(damaged)
 }
 
-func TestARunningMemberSurvivesTheDeletionOfTheFilesThatItIsWriting(t *testing.T) {
+// writeToActiveSegment writes again if a checkpoint has just sealed the segment.
+func (r *rig) writeToActiveSegment(m *local.Member) {
+	r.await("the active segment holds a write", func() bool {
+		r.mustWrite(load{prefix: "unsealed/", valueBytes: 100, perTxn: 1, clients: 1}, 1)
+		r.awaitSameData(m)
+		return slices.ContainsFunc(r.storeFiles(m, "active-*"), func(file string) bool {
+			content, err := os.ReadFile(file)
+			return err == nil && strings.Contains(string(content), "unsealed/")
+		})
+	})
+}
+
+func TestARunningMemberSurvivesTheLossOfTheFilesThatItIsWriting(t *testing.T) {
 	r, _, _, damaged := startLedByFirst(t, 256)
-	for i, pattern := range []string{"active-*", "active-*", ""} {
-		r.mustWrite(load{prefix: "small/", valueBytes: 1_000, perTxn: 1, clients: 1}, 5)
-		r.awaitSameData(damaged)
-		r.deleteFromStore(damaged, pattern)
+	deleteActive := func() { r.deleteFromStore(damaged, "active-*") }
+	loseDirectory := func() {
+		r.must(os.Rename(filepath.Join(damaged.Dir, "member/store"), damaged.Dir+".lost"), "move the store away")
+	}
+	for i, lose := range []func(){deleteActive, deleteActive, loseDirectory} {
+		r.writeToActiveSegment(damaged)
+		lose()
 		r.mustWrite(load{prefix: "medium/", valueBytes: 100_000, perTxn: 5, clients: 1}, 100)
 		r.awaitLogged(damaged, "ready to serve client requests", i+2)
 		r.awaitRecovery(damaged)
