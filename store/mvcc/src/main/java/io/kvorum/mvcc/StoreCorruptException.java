@@ -28,7 +28,7 @@ public final class StoreCorruptException extends IOException {
     return what;
   }
 
-  /** Returns the damage that made an operation fail, if the failure or its cause is one. A future's wrapper does not count. */
+  /** Returns the damage that made an operation fail, if the failure or its cause is one. A {@link CompletionException} is unwrapped first. */
   public static Optional<StoreCorruptException> in(Throwable failure) {
     Throwable thrown = failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     for (Throwable cause : new Throwable[] {thrown, thrown.getCause()}) {

@@ -6,6 +6,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -58,24 +59,21 @@ public final class StoreDirectory {
 
   /** Deletes the segments of a store that is being replaced. Its manifest still names the peers. */
   public static void deleteSegments(Path directory) throws IOException {
-    try (DirectoryStream<Path> files = segmentFiles(directory)) {
-      files.forEach(SegmentFiles::delete);
-    }
+    segmentFiles(directory).forEach(SegmentFiles::delete);
   }
 
   /** Returns the space that {@link #deleteSegments} would free. */
   public static long segmentBytes(Path directory) throws IOException {
-    long bytes = 0;
-    try (DirectoryStream<Path> files = segmentFiles(directory)) {
-      for (Path file : files) {
-        bytes += file.toFile().length();
-      }
-    }
-    return bytes;
+    return segmentFiles(directory).stream().mapToLong(file -> file.toFile().length()).sum();
   }
 
-  private static DirectoryStream<Path> segmentFiles(Path directory) throws IOException {
-    return Files.newDirectoryStream(directory, "*{" + FileNames.DATA + "," + FileNames.SIDE + "}*");
+  private static List<Path> segmentFiles(Path directory) throws IOException {
+    List<Path> found = new ArrayList<>();
+    try (DirectoryStream<Path> files =
+        Files.newDirectoryStream(directory, "*{" + FileNames.DATA + "," + FileNames.SIDE + "}*")) {
+      files.forEach(found::add);
+    }
+    return found;
   }
 
   private static void move(Path file, Path directory) throws IOException {
