@@ -493,20 +493,17 @@ class RepairTest {
     assertThat(support.replace).isCompletedWithValue(false);
   }
 
-  @Test
-  void aDeletedActiveSegmentIsLeftToTheWal() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aDeletedActiveSegmentIsLeftToTheWalEvenIfATransactionFails(boolean deletes)
+      throws Exception {
     put("account", "BALANCE=1000");
     for (Path file : files("active-.*")) {
       Files.delete(file);
     }
     assertThatThrownBy(() -> checkpoint(store)).hasMessageContaining("active-");
     assertThat(support.replace).isCompletedWithValue(false);
-  }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void aStoreThatHasFailedUnderATransactionCanBeOpenedAgain(boolean deletes) throws Exception {
-    aDeletedActiveSegmentIsLeftToTheWal();
     CompletableFuture<Void> applied =
         CompletableFuture.runAsync(
             () ->
