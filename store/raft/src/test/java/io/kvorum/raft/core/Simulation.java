@@ -370,6 +370,7 @@ final class Simulation {
     long limit = now + HEAL_TICKS * TICK;
     long proposed = now;
     long restored = now;
+    long checkpointed = now;
     while (!converged()) {
       Checker.require(now < limit, "liveness: not converged " + HEAL_TICKS + " ticks after all faults healed: " + picture());
       next();
@@ -378,6 +379,11 @@ final class Simulation {
         damage.restoreLastCopies();
       }
       SimMember leader = leader();
+      // As DamagedFileCleanup does, so that a snapshot can replace an entry that the peers have deleted.
+      if (leader != null && !leader.view.damaged.isEmpty() && now - checkpointed > 15 * TICK) {
+        checkpointed = now;
+        checkpoint(leader);
+      }
       if (leader != null && now - proposed > 5 * TICK) {
         proposed = now;
         at(leader, leader.incarnation, () -> propose(leader, 1));
