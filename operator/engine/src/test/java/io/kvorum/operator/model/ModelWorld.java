@@ -71,6 +71,8 @@ final class ModelWorld implements ClusterRuntime {
   /** A volume with its claim. */
   static final class Claim {
     boolean lost;
+    /** The PVC was deleted, and only its pod keeps it. */
+    boolean terminating;
     long requested;
     String storageClass;
     boolean copied;
@@ -187,6 +189,16 @@ final class ModelWorld implements ClusterRuntime {
     return down;
   }
 
+  /** Deletes a PVC as Kubernetes does: it stays while its pod exists, then vanishes with its data, and no new pod can use it. */
+  void deleteClaim(String member) {
+    Optional.ofNullable(claims.get(member)).ifPresent(claim -> claim.terminating = true);
+    collectClaims();
+  }
+
+  private void collectClaims() {
+    claims.entrySet().removeIf(claim -> claim.getValue().terminating && !pods.containsKey(claim.getKey()));
+  }
+
   void tick(int seconds) {
     now = now.plusSeconds(seconds);
     pods.values().forEach(pod -> {
@@ -199,6 +211,7 @@ final class ModelWorld implements ClusterRuntime {
       }
     });
     pods.values().removeIf(pod -> pod.goneIn == 0);
+    collectClaims();
     trust.ifPresent(ModelTrust::tick);
     mute = faults && random.nextInt(6) == 0 && !pods.isEmpty() ? Set.of(pods.keySet().iterator().next()) : Set.of();
     pods.forEach((name, pod) -> {
@@ -229,7 +242,7 @@ final class ModelWorld implements ClusterRuntime {
     podStates.removeIf(pod -> !members.containsKey(pod.member()));
     List<ClaimState> claimStates = new ArrayList<>();
     claims.forEach((name, claim) ->
-        claimStates.add(new ClaimState(name, name, name, true, claim.lost, false, claim.requested, claim.requested, false, claim.copied, Optional.empty(), otherClass(claim))));
+        claimStates.add(new ClaimState(name, name, name, true, claim.lost, claim.terminating, claim.requested, claim.requested, false, claim.copied, Optional.empty(), otherClass(claim))));
     List<KvorumOperation> open =
         operations.values().stream().filter(operation -> operation.getStatus() == null || !operation.getStatus().phase().isFinal()).toList();
     return new Observation(
@@ -241,6 +254,7 @@ final class ModelWorld implements ClusterRuntime {
     List<Inventory.Volume> volumes = new ArrayList<>();
     claims.forEach((name, claim) -> volumes.add(
         new Inventory.Volume(name, name, Inventory.State.LIVE, claim.clusterId, claim.creator, Inventory.BootstrapMatch.SAME, "", claim.created)));
+    volumes.removeIf(volume -> claims.get(volume.name()).terminating);
     return new Inventory(volumes, recordedClusterId, false);
   }
 
@@ -325,6 +339,7 @@ final class ModelWorld implements ClusterRuntime {
 
   @Override
   public void startPod(Action.StartPod action) {
+    collectClaims();
     if (pods.containsKey(action.member()) || !members.containsKey(action.member()) || !claims.containsKey(action.member())) {
       return;
     }
