@@ -164,6 +164,24 @@ public final class History {
     return false;
   }
 
+  /** The user asks for a pod template that never starts. Returns the revert. */
+  Runnable breakTemplate() {
+    String before = world.template;
+    world.template = "bad" + ++serial;
+    world.badTemplates.add(world.template);
+    note("template " + world.template);
+    return () -> world.template = before;
+  }
+
+  /** The user sets a reloadable option to a value that no member accepts. Returns the revert. */
+  Runnable breakConfig() {
+    String before = world.config;
+    world.config = "bad" + ++serial;
+    world.badConfigs.add(world.config);
+    note("config " + world.config);
+    return () -> world.config = before;
+  }
+
   void note(String what) {
     log.add(world.now + " ---- " + what);
   }

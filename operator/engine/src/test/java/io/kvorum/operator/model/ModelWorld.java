@@ -62,6 +62,10 @@ final class ModelWorld implements ClusterRuntime {
     int goneIn = -1;
     boolean serves;
     boolean broken;
+    /** The configuration in its file, which the process reads at each start and reload. */
+    String file;
+    /** The process has started with a file that it rejects, and exits until the file changes. */
+    boolean rejectsFile;
     boolean demandsCertificates;
     /** Evicted: it never runs again. */
     boolean ended;
@@ -102,7 +106,10 @@ final class ModelWorld implements ClusterRuntime {
   final List<PlannedEvent> events = new ArrayList<>();
   final Map<String, String> configs = new HashMap<>();
   final Set<String> ordinals = new HashSet<>();
+  /** A pod of one of these templates never starts. */
   final Set<String> badTemplates = new HashSet<>();
+  /** A running member refuses to reload one of these, and a process does not start with it. */
+  final Set<String> badConfigs = new HashSet<>();
   /** Present in the tests that model certificates. */
   Optional<ModelTrust> trust = Optional.empty();
 
@@ -145,7 +152,7 @@ final class ModelWorld implements ClusterRuntime {
 
   boolean running(String name) {
     Pod pod = pods.get(name);
-    return pod != null && trust.map(model -> model.hasFiles(name)).orElse(true) && isUsable(claims.get(name)) && !name.equals(neverRuns) && pod.goneIn < 0 && pod.notReadyFor == 0 && !pod.broken && !pod.ended && nodes.get(pod.node).ready();
+    return pod != null && trust.map(model -> model.hasFiles(name)).orElse(true) && isUsable(claims.get(name)) && !name.equals(neverRuns) && pod.goneIn < 0 && pod.notReadyFor == 0 && !pod.broken && !pod.rejectsFile && !pod.ended && nodes.get(pod.node).ready();
   }
 
   private static boolean isUsable(Claim claim) {
@@ -176,7 +183,14 @@ final class ModelWorld implements ClusterRuntime {
   }
 
   void reloaded(String name) {
-    configs.put(name, config);
+    if (!badConfigs.contains(pods.get(name).file)) {
+      configs.put(name, pods.get(name).file);
+    }
+  }
+
+  /** The members whose pod or configuration file is of a revision that never starts. */
+  Set<String> reachedByBadRevision() {
+    return pods.keySet().stream().filter(name -> badTemplates.contains(pods.get(name).hash) || badConfigs.contains(pods.get(name).file)).collect(Collectors.toSet());
   }
 
   boolean refuses() {
@@ -201,7 +215,11 @@ final class ModelWorld implements ClusterRuntime {
 
   void tick(int seconds) {
     now = now.plusSeconds(seconds);
-    pods.values().forEach(pod -> {
+    pods.forEach((name, pod) -> {
+      if (pod.notReadyFor > 0 || pod.rejectsFile) {
+        pod.rejectsFile = badConfigs.contains(pod.file);
+        reloaded(name);
+      }
       if (pod.notReadyFor > 0) {
         pod.notReadyFor--;
       }
@@ -237,8 +255,8 @@ final class ModelWorld implements ClusterRuntime {
   public Observation surroundings() {
     List<PodState> podStates = new ArrayList<>();
     pods.forEach((name, pod) -> podStates.add(new PodState(
-        name, pod.uid, pod.created, pod.hash, pod.version, running(name) && (store.list.containsKey(name)), !pod.broken && isUsable(claims.get(name)), pod.goneIn >= 0, pod.node,
-        pod.ended ? "Evicted" : pod.broken ? "CrashLoopBackOff" : "", 0, pod.serves, pod.ended, "", termination(name), 0)));
+        name, pod.uid, pod.created, pod.hash, pod.version, running(name) && (store.list.containsKey(name)), !pod.broken && !pod.rejectsFile && isUsable(claims.get(name)), pod.goneIn >= 0, pod.node,
+        pod.ended ? "Evicted" : pod.broken || pod.rejectsFile ? "CrashLoopBackOff" : "", 0, pod.serves, pod.ended, "", termination(name), 0)));
     podStates.removeIf(pod -> !members.containsKey(pod.member()));
     List<ClaimState> claimStates = new ArrayList<>();
     claims.forEach((name, claim) ->
@@ -287,6 +305,7 @@ final class ModelWorld implements ClusterRuntime {
   @Override
   public void applyBase(Observation observation) {
     trust.ifPresent(model -> model.apply(observation));
+    pods.values().stream().filter(pod -> pod.hash.equals(template)).forEach(pod -> pod.file = config);
     long id = cluster.getStatus() == null || recovering() ? 0 : Api.id(cluster.getStatus().clusterID());
     members.forEach((name, member) -> {
       if (id != 0 && claims.containsKey(name) && member.getStatus() != null && member.getStatus().role() != null) {
@@ -372,6 +391,7 @@ final class ModelWorld implements ClusterRuntime {
     pod.restore = action.restore();
     pod.notReadyFor = 1 + random.nextInt(4);
     pod.broken = badTemplates.contains(template);
+    pod.file = config;
     pod.serves = false;
     pod.created = now;
     List<String> usable = nodes.values().stream().filter(node -> node.ready() && !node.cordoned()).map(NodeState::name).toList();
