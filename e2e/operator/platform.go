@@ -88,19 +88,19 @@ func podPolicy(w *world) error {
 }
 
 // networkVolumes offers three volumes that every node can mount, because the nodes share this machine's directories.
-func (w *world) networkVolumes() error {
-	yaml := "apiVersion: storage.k8s.io/v1\nkind: StorageClass\nmetadata: {name: network}\nprovisioner: kubernetes.io/no-provisioner\nvolumeBindingMode: WaitForFirstConsumer\n"
+func (w *world) networkVolumes(class string) error {
+	yaml := "apiVersion: storage.k8s.io/v1\nkind: StorageClass\nmetadata: {name: " + class + "}\nprovisioner: kubernetes.io/no-provisioner\nvolumeBindingMode: WaitForFirstConsumer\n"
 	for n := range 3 {
-		dir := filepath.Join(w.run, fmt.Sprint("volumes/network/", n))
+		dir := filepath.Join(w.run, fmt.Sprint("volumes/", class, "/", n))
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			return err
 		}
 		yaml += fmt.Sprintf(`---
 apiVersion: v1
 kind: PersistentVolume
-metadata: {name: network-%d}
-spec: {capacity: {storage: %s}, accessModes: [ReadWriteOnce], storageClassName: network, local: {path: %s}, nodeAffinity: {required: %s}}
-`, n, volumeSize, dir, anyNode)
+metadata: {name: %s-%d}
+spec: {capacity: {storage: %s}, accessModes: [ReadWriteOnce], storageClassName: %s, local: {path: %s}, nodeAffinity: {required: %s}}
+`, class, n, volumeSize, class, dir, anyNode)
 	}
 	return w.apply(yaml)
 }
@@ -131,7 +131,7 @@ func (d deployed) evict(pod string) error {
 // autoscaler takes the cluster autoscaler's steps for the leader's node: it reads the annotation, taints the node and evicts the pod.
 func autoscaler(w *world) error {
 	d := deployed{w, "autoscaled", "kv"}
-	if err := w.networkVolumes(); err != nil {
+	if err := w.networkVolumes("network"); err != nil {
 		return err
 	}
 	kept, err := d.startWithData(strings.Replace(d.manifest(3, "Delete"), "storageClassName: local", "storageClassName: network", 1))

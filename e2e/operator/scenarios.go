@@ -69,6 +69,8 @@ var scenarios = []scenario{
 	{name: "slow-restore", nodes: 1, run: slowRestore, needs: "install-operator"},
 	{name: "pod-policy", nodes: 1, run: podPolicy, needs: "install-operator"},
 	{name: "autoscaler", nodes: 3, run: autoscaler, needs: "install-operator", alone: true},
+	{name: "spread-by-restart", nodes: 3, run: spreadByRestart, needs: "install-operator", alone: true},
+	{name: "spread-by-replacement", nodes: 3, run: spreadByReplacement, needs: "install-operator", alone: true},
 	{name: "drain", nodes: 3, run: drain, needs: "install", alone: true},
 	{name: "plug", nodes: 3, run: plug, needs: "install", alone: true},
 	{name: "claim", nodes: 3, run: claim, needs: "install"},

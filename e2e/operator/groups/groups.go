@@ -73,6 +73,9 @@ func All() []Group {
 			{{"install-operator"}},
 			{{"slow-start"}, {"slow-restore"}},
 		}},
+		{"spread", 3, 420 * time.Second, [][][]string{
+			{{"install-operator", "spread-by-restart", "spread-by-replacement"}},
+		}},
 		{"platforms", 3, 270 * time.Second, [][][]string{
 			{{"install-operator", "pod-policy", "autoscaler"}},
 		}},

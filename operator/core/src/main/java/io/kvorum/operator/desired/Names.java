@@ -75,6 +75,9 @@ public final class Names {
   /** Annotation of clusters: how long clients get for each step of a change of the CA. */
   public static final String CA_OVERLAP = Api.GROUP + "/ca-overlap";
 
+  /** Annotation of clusters: how long a node must be usable before a member is moved to it, or "never". */
+  public static final String REBALANCE_AFTER = Api.GROUP + "/rebalance-after";
+
   /** Annotation of an authority's secret: phase of its rotation. */
   public static final String ROTATION_PHASE = Api.GROUP + "/rotation-phase";
 

@@ -1,22 +1,143 @@
 package io.kvorum.operator.desired;
 
+import io.fabric8.kubernetes.api.model.Affinity;
+import io.fabric8.kubernetes.api.model.AffinityBuilder;
+import io.fabric8.kubernetes.api.model.NodeAffinity;
+import io.fabric8.kubernetes.api.model.NodeAffinityBuilder;
+import io.fabric8.kubernetes.api.model.NodeSelector;
+import io.fabric8.kubernetes.api.model.NodeSelectorRequirement;
+import io.fabric8.kubernetes.api.model.NodeSelectorTerm;
+import io.fabric8.kubernetes.api.model.NodeSelectorTermBuilder;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodAffinityTerm;
+import io.fabric8.kubernetes.api.model.PodBuilder;
+import io.fabric8.kubernetes.api.model.PreferredSchedulingTerm;
 import io.fabric8.kubernetes.api.model.TopologySpreadConstraint;
 import io.fabric8.kubernetes.api.model.TopologySpreadConstraintBuilder;
+import io.fabric8.kubernetes.api.model.WeightedPodAffinityTerm;
+import io.fabric8.kubernetes.api.model.WeightedPodAffinityTermBuilder;
+import io.kvorum.operator.api.PodTemplate;
 import io.kvorum.operator.crd.KvorumCluster;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
-/** Where the scheduler puts members when the user said nothing: zones apart if it can be, hosts apart always when asked. */
-final class Spread {
+/**
+ * Tells the scheduler how to spread the members. Nothing here is part of the template hash, because
+ * it matters only at the moment when a pod is scheduled.
+ */
+public final class Spread {
+  public static final String HOST = "kubernetes.io/hostname";
+  public static final String ZONE = "topology.kubernetes.io/zone";
+
+  private static final int WEIGHT = 100;
+
   private Spread() {}
 
+  /** Returns the user's constraints, or else the default ones by zone and by host. */
   static List<TopologySpreadConstraint> constraints(KvorumCluster cluster, boolean hostsRequired) {
-    List<TopologySpreadConstraint> own = cluster.getSpec().podTemplate().topologySpreadConstraints();
+    List<TopologySpreadConstraint> own =
+        cluster.getSpec().podTemplate().topologySpreadConstraints();
     if (!own.isEmpty()) {
       return own;
     }
     String name = cluster.getMetadata().getName();
-    return List.of(constraint(name, "topology.kubernetes.io/zone", false), constraint(name, "kubernetes.io/hostname", hostsRequired));
+    return List.of(constraint(name, ZONE, false), constraint(name, HOST, hostsRequired));
+  }
+
+  /** Returns the node labels by which the members are spread. */
+  public static List<String> topologyKeys(PodTemplate template) {
+    List<String> keys = new ArrayList<>(List.of(HOST, ZONE));
+    template.topologySpreadConstraints().forEach(one -> keys.add(one.getTopologyKey()));
+    if (template.affinity() != null && template.affinity().getPodAntiAffinity() != null) {
+      var apart = template.affinity().getPodAntiAffinity();
+      Stream.concat(
+              apart.getRequiredDuringSchedulingIgnoredDuringExecution().stream(),
+              apart.getPreferredDuringSchedulingIgnoredDuringExecution().stream()
+                  .flatMap(weighted -> Stream.ofNullable(weighted.getPodAffinityTerm())))
+          .map(PodAffinityTerm::getTopologyKey)
+          .forEach(keys::add);
+    }
+    return keys.stream().flatMap(Stream::ofNullable).distinct().toList();
+  }
+
+  /**
+   * Adapts the default constraints to nodes of which some have no zone label.
+   *
+   * <p>The scheduler gives the lowest spread score to a node that lacks the key of any
+   * ScheduleAnyway constraint. The zone constraint would therefore disable the host constraint, and
+   * make an occupied node with a zone look better than a free one without. A preferred
+   * anti-affinity takes its place, because there a missing label costs nothing.
+   */
+  public static Pod forUnlabelledNodes(Pod pod, KvorumCluster cluster) {
+    if (!cluster.getSpec().podTemplate().topologySpreadConstraints().isEmpty()) {
+      return pod;
+    }
+    Pod adapted = new PodBuilder(pod).build();
+    adapted.getSpec().getTopologySpreadConstraints().removeIf(c -> c.getTopologyKey().equals(ZONE));
+    Affinity own = affinity(pod);
+    if (own.getPodAffinity() == null) {
+      String name = cluster.getMetadata().getName();
+      adapted
+          .getSpec()
+          .setAffinity(
+              new AffinityBuilder(own)
+                  .editOrNewPodAntiAffinity()
+                  .addToPreferredDuringSchedulingIgnoredDuringExecution(
+                      apart(name, HOST), apart(name, ZONE))
+                  .endPodAntiAffinity()
+                  .build());
+    }
+    return adapted;
+  }
+
+  /**
+   * Steers a pod to some hosts, within the limits of its own node affinity.
+   *
+   * @param hosts values of the label {@value #HOST}
+   * @param required whether the pod stays pending if none of them can take it
+   */
+  public static Pod towards(Pod pod, List<String> hosts, boolean required) {
+    NodeSelectorRequirement there = new NodeSelectorRequirement(HOST, "In", hosts);
+    Affinity affinity = affinity(pod);
+    NodeAffinity nodes = new NodeAffinityBuilder(affinity.getNodeAffinity()).build();
+    if (required) {
+      NodeSelector own = nodes.getRequiredDuringSchedulingIgnoredDuringExecution();
+      List<NodeSelectorTerm> terms =
+          own == null ? List.of(new NodeSelectorTerm()) : own.getNodeSelectorTerms();
+      nodes.setRequiredDuringSchedulingIgnoredDuringExecution(
+          new NodeSelector(terms.stream().map(term -> with(term, there)).toList()));
+    } else {
+      nodes =
+          new NodeAffinityBuilder(nodes)
+              .addToPreferredDuringSchedulingIgnoredDuringExecution(
+                  new PreferredSchedulingTerm(with(new NodeSelectorTerm(), there), WEIGHT))
+              .build();
+    }
+    Pod steered = new PodBuilder(pod).build();
+    steered.getSpec().setAffinity(new AffinityBuilder(affinity).withNodeAffinity(nodes).build());
+    return steered;
+  }
+
+  private static NodeSelectorTerm with(NodeSelectorTerm term, NodeSelectorRequirement more) {
+    return new NodeSelectorTermBuilder(term).addToMatchExpressions(more).build();
+  }
+
+  private static Affinity affinity(Pod pod) {
+    return pod.getSpec().getAffinity() == null ? new Affinity() : pod.getSpec().getAffinity();
+  }
+
+  private static WeightedPodAffinityTerm apart(String cluster, String key) {
+    return new WeightedPodAffinityTermBuilder()
+        .withWeight(WEIGHT)
+        .withNewPodAffinityTerm()
+        .withTopologyKey(key)
+        .withNewLabelSelector()
+        .withMatchLabels(Map.of(Names.CLUSTER, cluster))
+        .endLabelSelector()
+        .endPodAffinityTerm()
+        .build();
   }
 
   private static TopologySpreadConstraint constraint(String cluster, String key, boolean required) {

@@ -19,6 +19,7 @@ public enum EventReason {
   MEMBER_RECOVERED(false),
   POD_RECREATED(false),
   MEMBER_REPLACING(true),
+  MEMBER_MOVING(false),
   RESTARTING(false),
   RESTARTED(false),
   DOWNTIME(true),

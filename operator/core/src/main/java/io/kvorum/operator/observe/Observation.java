@@ -25,10 +25,12 @@ import java.util.Optional;
  * @param facts what else rungs need to know of the surroundings
  * @param inventory what is known about existing data without the status
  * @param work the progress of members that do not serve
+ * @param placement where the members could run
  */
 public record Observation(
     Instant at, KvorumCluster cluster, List<KvorumMember> members, List<PodState> pods, List<ClaimState> claims, List<NodeState> nodes,
-    List<KvorumOperation> operations, List<DataReport> data, Backups backups, StoreState store, Facts facts, Inventory inventory, LongWork work) {
+    List<KvorumOperation> operations, List<DataReport> data, Backups backups, StoreState store, Facts facts, Inventory inventory, LongWork work,
+    Placement placement) {
 
   public Observation {
     members = List.copyOf(members);
@@ -43,11 +45,15 @@ public record Observation(
   public Observation(
       Instant at, KvorumCluster cluster, List<KvorumMember> members, List<PodState> pods, List<ClaimState> claims, List<NodeState> nodes,
       List<KvorumOperation> operations, List<DataReport> data, Backups backups, StoreState store, Facts facts, Inventory inventory) {
-    this(at, cluster, members, pods, claims, nodes, operations, data, backups, store, facts, inventory, LongWork.NONE);
+    this(at, cluster, members, pods, claims, nodes, operations, data, backups, store, facts, inventory, LongWork.NONE, Placement.NONE);
   }
 
   public Observation withWork(LongWork other) {
-    return new Observation(at, cluster, members, pods, claims, nodes, operations, data, backups, store, facts, inventory, other);
+    return new Observation(at, cluster, members, pods, claims, nodes, operations, data, backups, store, facts, inventory, other, placement);
+  }
+
+  public Observation withPlacement(Placement other) {
+    return new Observation(at, cluster, members, pods, claims, nodes, operations, data, backups, store, facts, inventory, work, other);
   }
 
   /** Of a runtime without an inventory. */
@@ -61,7 +67,7 @@ public record Observation(
     Facts changed = new Facts(
         facts.templateHash, facts.templateByUser, facts.configHash, facts.configPublished, facts.missingSecrets, certificates, facts.holdsLease,
         facts.fleetRollouts, facts.namespaceEnds, facts.workloadProblems, facts.turn, facts.storageClassMissing, facts.credentials, facts.podRejection);
-    return new Observation(at, cluster, members, pods, claims, nodes, operations, data, backups, store, changed, inventory, work);
+    return new Observation(at, cluster, members, pods, claims, nodes, operations, data, backups, store, changed, inventory, work, placement);
   }
 
   /**

@@ -2,6 +2,7 @@ package io.kvorum.operator.plan;
 
 import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.api.CurrentActionBuilder;
+import java.util.List;
 
 /**
  * A typed view of the fields {@code target}, {@code term} and {@code revision} of a {@link
@@ -60,6 +61,19 @@ public sealed interface ActionParameters {
           .term(seenRevision)
           .revision(seenRevision)
           .build();
+    }
+  }
+
+  /**
+   * The move of a member by a restart or an addition. {@link MoveState#destination} reads it.
+   *
+   * @param nodes the nodes that would improve the spread, stored in {@code done}
+   * @param podUid the pod that leaves its node
+   */
+  record Destination(List<String> nodes, String podUid) implements ActionParameters {
+    @Override
+    public CurrentAction into(CurrentAction action) {
+      return CurrentActionBuilder.builder(action).done(nodes).podUID(podUid).build();
     }
   }
 

@@ -266,7 +266,13 @@ public final class Situation {
   /** Voters that are wanted now. One that is the only one and shall be replaced needs a second beside it first. */
   public int wantedVoters() {
     boolean lastIsDeleted = voterCount() == 1 && voters().stream().anyMatch(MemberView::deletedByUser);
-    return lastIsDeleted ? Math.max(2, spec().replicas()) : spec().replicas() + (replacementJoins() ? 1 : 0);
+    return lastIsDeleted ? Math.max(2, spec().replicas()) : spec().replicas() + (replacementJoins() || movedMemberJoins() ? 1 : 0);
+  }
+
+  /** A member is being added on a better node, before a crowded one leaves. */
+  private boolean movedMemberJoins() {
+    return voterCount() == spec().replicas()
+        && currentAction().filter(action -> action.type() == CurrentAction.Type.ADD_MEMBER).flatMap(MoveState::destination).isPresent();
   }
 
   /** A member of the new storage class has begun to join, before one of the former class leaves. */

@@ -25,8 +25,12 @@ public final class VictimChoice {
   private static List<MemberView> order(Situation situation) {
     List<MemberView> candidates = situation.members().stream().filter(member -> member.listed().isPresent()).toList();
     boolean oneLeft = candidates.stream().filter(MemberView::otherStorageClass).count() == 1;
+    // A move is for nothing unless a crowded voter leaves, even if that is the leader or a backup reads from it.
+    boolean moved = MoveState.of(situation.status()).equals(Optional.of(MoveState.MOVED)) && candidates.stream().allMatch(situation::healthy);
+    Moves moves = new Moves(situation);
     return candidates.stream()
         .sorted(Comparator.comparing((MemberView member) -> member.deletedByUser())
+            .thenComparing(member -> moved ? moves.crowding(member) : 0)
             .thenComparing(member -> !situation.leads(member) || (oneLeft && member.otherStorageClass()))
             .thenComparing(member -> member.listed().get().learner())
             .thenComparing(member -> member.broken())

@@ -28,6 +28,7 @@ import io.kvorum.operator.plan.rung.ClusterQuotas;
 import io.kvorum.operator.plan.rung.DataComparison;
 import io.kvorum.operator.plan.rung.Identity;
 import io.kvorum.operator.plan.rung.QuorumLoss;
+import io.kvorum.operator.plan.rung.Rebalancing;
 import io.kvorum.operator.plan.rung.StorageClassChange;
 import io.kvorum.operator.users.InheritedUsers;
 import java.time.Duration;
@@ -72,6 +73,7 @@ final class Conditions {
     all.credentials();
     ClusterQuotas.finding(situation).ifPresent(quotas -> all.set(ClusterQuotas.APPLIED, quotas.status(), Api.word(quotas.reason()), quotas.message()));
     all.spread();
+    Rebalancing.condition(situation, plan.currentAction()).ifPresent(all.found::add);
     all.workloads();
     all.attention();
     return List.copyOf(all.found);

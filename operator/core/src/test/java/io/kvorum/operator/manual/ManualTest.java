@@ -19,6 +19,7 @@ import io.kvorum.operator.inject.Wishes;
 import io.kvorum.operator.manual.Manual.Example;
 import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.plan.GuardId;
+import io.kvorum.operator.plan.MoveState;
 import io.kvorum.operator.plan.Plan;
 import io.kvorum.operator.plan.SpecCheck;
 import io.kvorum.operator.plan.StandbyFacts;
@@ -132,6 +133,7 @@ class ManualTest {
         .results()
         .forEach(found -> reasons.add(found.group(1)));
     reasons.addAll(words(Plan.Reason.values()));
+    reasons.addAll(words(MoveState.values()));
     reasons.addAll(words(SpecCheck.Reason.values()));
     reasons.addAll(words(Identity.Problem.values()));
     reasons.addAll(words(StandbyFacts.Reason.values()));

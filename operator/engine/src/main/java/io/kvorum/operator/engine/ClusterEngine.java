@@ -144,7 +144,7 @@ public final class ClusterEngine {
     Observation around = runtime.surroundings();
     Observation seen = new Observation(
         around.at(), around.cluster(), around.members(), around.pods(), around.claims(), around.nodes(), around.operations(), around.data(), around.backups(),
-        runtime.recognise(store.observe(runtime.endpoints())), around.facts(), around.inventory());
+        runtime.recognise(store.observe(runtime.endpoints())), around.facts(), around.inventory()).withPlacement(around.placement());
     Map<String, LongWork.Advance> advances = tracker.update(new Situation(seen), runtime::metricsUrls);
     return seen.withWork(new LongWork(advances, runtime.inspectionProblems(), tracker.unrepaired()));
   }

@@ -27,6 +27,7 @@ import io.kvorum.operator.observe.Observation.ClaimState;
 import io.kvorum.operator.observe.Observation.DataReport;
 import io.kvorum.operator.observe.Observation.NodeState;
 import io.kvorum.operator.observe.Observation.PodState;
+import io.kvorum.operator.observe.Placement;
 import io.kvorum.operator.observe.RepairReport;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.plan.Action;
@@ -113,6 +114,9 @@ final class ModelWorld implements ClusterRuntime {
   /** Present in the tests that model certificates. */
   Optional<ModelTrust> trust = Optional.empty();
 
+  /** Present in the tests that model where pods and volumes are. */
+  Optional<ModelScheduler> scheduler = Optional.empty();
+
   String template = "t0";
   String config = "c0";
   Instant now = Instant.parse("2026-01-01T00:00:00Z");
@@ -152,7 +156,7 @@ final class ModelWorld implements ClusterRuntime {
 
   boolean running(String name) {
     Pod pod = pods.get(name);
-    return pod != null && trust.map(model -> model.hasFiles(name)).orElse(true) && isUsable(claims.get(name)) && !name.equals(neverRuns) && pod.goneIn < 0 && pod.notReadyFor == 0 && !pod.broken && !pod.rejectsFile && !pod.ended && nodes.get(pod.node).ready();
+    return pod != null && trust.map(model -> model.hasFiles(name)).orElse(true) && isUsable(claims.get(name)) && !name.equals(neverRuns) && pod.goneIn < 0 && pod.notReadyFor == 0 && !pod.broken && !pod.rejectsFile && !pod.ended && !pod.node.isEmpty() && nodes.get(pod.node).ready();
   }
 
   private static boolean isUsable(Claim claim) {
@@ -224,7 +228,7 @@ final class ModelWorld implements ClusterRuntime {
         pod.notReadyFor--;
       }
       // Only the kubelet can confirm that a pod has stopped.
-      if (pod.goneIn > 0 && nodes.get(pod.node).ready()) {
+      if (pod.goneIn > 0 && (pod.node.isEmpty() || nodes.get(pod.node).ready())) {
         pod.goneIn--;
       }
     });
@@ -265,7 +269,8 @@ final class ModelWorld implements ClusterRuntime {
         operations.values().stream().filter(operation -> operation.getStatus() == null || !operation.getStatus().phase().isFinal()).toList();
     return new Observation(
         now, cluster, List.copyOf(members.values()), podStates, claimStates, List.copyOf(nodes.values()), open, data, new Observation.Backups(List.copyOf(backups.values()), List.of()), StoreState.UNKNOWN,
-        new Observation.Facts(template, true, config, true, List.of(), Certificates.NONE, true, 0), inventory());
+        new Observation.Facts(template, true, config, true, List.of(), Certificates.NONE, true, 0), inventory())
+        .withPlacement(scheduler.map(ModelScheduler::observe).orElse(Placement.NONE));
   }
 
   private Inventory inventory() {
@@ -396,6 +401,7 @@ final class ModelWorld implements ClusterRuntime {
     pod.created = now;
     List<String> usable = nodes.values().stream().filter(node -> node.ready() && !node.cordoned()).map(NodeState::name).toList();
     pod.node = usable.isEmpty() ? "node0" : usable.get(random.nextInt(usable.size()));
+    scheduler.ifPresent(model -> pod.node = model.schedule(action.member()));
     pods.put(action.member(), pod);
     configs.put(action.member(), config);
   }

@@ -14,6 +14,7 @@ import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Guard.Blocked;
 import io.kvorum.operator.plan.MemberProgress;
 import io.kvorum.operator.plan.MemberView;
+import io.kvorum.operator.plan.MoveState;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.Steps;
@@ -41,6 +42,9 @@ public final class AddMember implements Procedure {
   static final String CATCH_UP = "CatchUp";
   static final String PROMOTE = "Promote";
   private static final int CAUGHT_UP = 2;
+
+  /** How long a member that only improves the spread may wait for a node. */
+  private static final Duration MOVE_SCHEDULING = Duration.ofMinutes(3);
 
   /** Begins with a member that does not exist yet. */
   public static void begin(Situation situation, Draft draft, String why) {
@@ -104,7 +108,7 @@ public final class AddMember implements Procedure {
       draft.failed();
       return;
     }
-    if (situation.voterCount() >= situation.wantedVoters()) {
+    if (situation.voterCount() >= situation.wantedVoters() || isOverdueMove(situation, action)) {
       draft.ended();
       return;
     }
@@ -130,8 +134,15 @@ public final class AddMember implements Procedure {
     if (member.otherStorageClass()) {
       return Optional.of("its volume is of a storage class that is no longer wanted");
     }
+    if (isOverdueMove(situation, action) && member.pod().filter(pod -> !pod.node().isEmpty()).isEmpty()) {
+      return Optional.of("it got no place on a node that would improve the spread: " + member.pod().map(PodState::waitingReason).orElse(action.outcome()));
+    }
     boolean late = MemberProgress.isLate(situation, action);
     return faultOf(situation, member).or(() -> late ? Optional.of("it did not catch up with the leader before the deadline") : Optional.empty());
+  }
+
+  private static boolean isOverdueMove(Situation situation, CurrentAction action) {
+    return MoveState.destination(action).isPresent() && situation.since(action.startedAt()).compareTo(MOVE_SCHEDULING) >= 0;
   }
 
   /** Says why a new member can never vote. */

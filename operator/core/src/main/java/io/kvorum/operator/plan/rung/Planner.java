@@ -60,6 +60,7 @@ public final class Planner {
           new ScaleDown(),
           new StorageClassChange(),
           new Maintenance(),
+          new Rebalancing(),
           new DataComparison(),
           new Upkeep());
 

@@ -1,16 +1,13 @@
 package io.kvorum.operator.runtime.kubernetes;
 
-import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.operator.api.Api;
 import io.kvorum.operator.plan.EvictionSafety;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.runtime.RefusedException;
 import io.kvorum.operator.status.Refusal;
-import java.net.HttpURLConnection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -85,14 +82,6 @@ final class AutoscalerAnnotations {
   }
 
   private boolean canMove(String name) {
-    try {
-      PersistentVolume volume = client.persistentVolumes().withName(name).get();
-      return volume != null && LocalVolumes.canMove(volume);
-    } catch (KubernetesClientException e) {
-      if (e.getCode() != HttpURLConnection.HTTP_FORBIDDEN) {
-        throw e;
-      }
-      return false;
-    }
+    return LocalVolumes.read(client, name).filter(LocalVolumes::canMove).isPresent();
   }
 }

@@ -1,5 +1,6 @@
 package io.kvorum.operator.runtime.kubernetes;
 
+import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaimBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
@@ -93,6 +94,10 @@ final class ClusterReader {
 
   List<PersistentVolumeClaim> cachedClaims() {
     return caches.claims(target.namespace(), target.name());
+  }
+
+  List<Node> nodes() {
+    return caches.nodes();
   }
 
   /** Reads a PVC from the API server. */

@@ -24,9 +24,11 @@ import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.Observation.Certificates;
 import io.kvorum.operator.observe.Observation.NodeState;
 import io.kvorum.operator.observe.Observation.PodState;
+import io.kvorum.operator.observe.Placement;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.Situation;
+import io.kvorum.operator.plan.rung.Rebalancing;
 import io.kvorum.operator.runtime.CertificateKeeper;
 import io.kvorum.operator.runtime.ClusterRuntime;
 import io.kvorum.operator.runtime.RefusedException;
@@ -35,8 +37,10 @@ import io.kvorum.operator.store.StoreAccess;
 import io.kvorum.operator.store.StoreAdmin;
 import java.security.SecureRandom;
 import java.time.Clock;
+import java.time.Instant;
 import java.util.Base64;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -68,6 +72,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
   private final RolloutCoordinator rollouts;
   private final MemberLifecycle lifecycle;
   private final MemberPods memberPods;
+  private final NodePlacement placement;
   private volatile StoreAccess access = StoreAccess.PLAIN;
   private KvorumCluster cluster;
   private List<KvorumMember> members = List.of();
@@ -135,6 +140,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     this.rollouts = new RolloutCoordinator(installation, target, writes);
     this.lifecycle = new MemberLifecycle(client, target, reader, writes, adopter, hold);
     this.memberPods = new MemberPods(reader, applier, writes, base);
+    this.placement = new NodePlacement(name -> LocalVolumes.read(client, name));
     this.events = new EventPublisher(client, installation.clock(), installation.instance());
   }
 
@@ -163,7 +169,18 @@ public final class KubernetesRuntime implements ClusterRuntime {
     List<NodeState> nodes = Surroundings.nodes(installation.caches().nodes(), podStates, cluster.getSpec().podTemplate().tolerations());
     return new Observation(
         installation.clock().instant(), cluster, members, podStates, reader.claimStates(cluster, members, seenClaims, podStates, nodes), nodes, reader.operations(),
-        reports(), reader.backups(), StoreState.UNKNOWN, facts(pods, seenClaims), AdoptionAnnotations.inventory(cluster, members, seenClaims, adopter.isOrphaned(cluster, members)));
+        reports(), reader.backups(), StoreState.UNKNOWN, facts(pods, seenClaims), AdoptionAnnotations.inventory(cluster, members, seenClaims, adopter.isOrphaned(cluster, members)))
+        .withPlacement(placement(pods));
+  }
+
+  private Placement placement(List<Pod> pods) {
+    Instant now = installation.clock().instant();
+    Map<String, PersistentVolumeClaim> claims = new HashMap<>();
+    members.forEach(member -> seenClaims.stream().filter(claim -> claim.getMetadata().getName().equals(member.getSpec().volumeClaimName()))
+        .forEach(claim -> claims.put(member.getSpec().memberName(), claim)));
+    Optional<String> rejection =
+        Rebalancing.mayBegin(cluster, now) ? PodPreflight.rejection(client, cluster, members, pods, rollouts.defaults()) : Optional.empty();
+    return placement.observe(cluster, rollouts.defaults(), reader.nodes(), pods, claims, rejection, now);
   }
 
   /** Directories are read only while the cluster has no quorum. */

@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -60,20 +61,22 @@ final class LocalVolumes {
 
   /** Without the permission to read PVs, such a member is replaced after {@code replaceAfter}. */
   private List<NodeSelectorTerm> affinity(String name) {
+    return read(client, name)
+        .map(volume -> volume.getSpec().getNodeAffinity())
+        .map(affinity -> affinity.getRequired())
+        .map(required -> required.getNodeSelectorTerms())
+        .orElse(List.of());
+  }
+
+  /** Returns a PV, or nothing if it does not exist or the operator may not read it. */
+  static Optional<PersistentVolume> read(KubernetesClient client, String name) {
     try {
-      PersistentVolume volume = client.persistentVolumes().withName(name).get();
-      boolean pinned =
-          volume != null
-              && volume.getSpec().getNodeAffinity() != null
-              && volume.getSpec().getNodeAffinity().getRequired() != null;
-      return pinned
-          ? volume.getSpec().getNodeAffinity().getRequired().getNodeSelectorTerms()
-          : List.of();
+      return Optional.ofNullable(client.persistentVolumes().withName(name).get());
     } catch (KubernetesClientException e) {
       if (e.getCode() != HttpURLConnection.HTTP_FORBIDDEN) {
         throw e;
       }
-      return List.of();
+      return Optional.empty();
     }
   }
 

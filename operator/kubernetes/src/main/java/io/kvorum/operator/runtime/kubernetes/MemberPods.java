@@ -61,6 +61,7 @@ final class MemberPods {
     MemberPod.Start start = new MemberPod.Start(beginning, mayServe, !bound, action.restore());
     Pod pod = MemberPod.pod(cluster, member, Owners.controlledBy(member), defaults, start);
     PullSettings.record(pod, cluster, defaults);
+    pod = NodePlacement.place(pod, cluster, members, reader.nodes());
     writes.create(
         StorageClasses.ignoringReplacedMember(
             pod, cluster, member, members, reader.cachedClaims()));

@@ -109,12 +109,13 @@ final class StorageClasses {
         !votes(starting)
             && members.stream().filter(StorageClasses::votes).count()
                 >= cluster.getSpec().replicas();
-    if (next.isEmpty() || !surplus) {
-      return pod;
-    }
+    return next.isEmpty() || !surplus ? pod : ignoring(pod, next.get().getSpec().memberName());
+  }
+
+  /** Returns the pod with spread constraints that do not count this member. */
+  static Pod ignoring(Pod pod, String member) {
     LabelSelectorRequirement others =
-        new LabelSelectorRequirement(
-            Names.MEMBER, "NotIn", List.of(next.get().getSpec().memberName()));
+        new LabelSelectorRequirement(Names.MEMBER, "NotIn", List.of(member));
     Pod placed = new PodBuilder(pod).build();
     for (TopologySpreadConstraint constraint : placed.getSpec().getTopologySpreadConstraints()) {
       if (constraint.getLabelSelector() != null) {

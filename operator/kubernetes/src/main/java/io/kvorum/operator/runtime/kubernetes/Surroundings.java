@@ -274,7 +274,7 @@ final class Surroundings {
     return states;
   }
 
-  private static NodeState node(Node node, List<Toleration> tolerations) {
+  static NodeState node(Node node, List<Toleration> tolerations) {
     Map<String, String> labels = node.getMetadata().getLabels() == null ? Map.of() : node.getMetadata().getLabels();
     boolean ready =
         node.getStatus() != null
@@ -294,7 +294,7 @@ final class Surroundings {
         noExecute);
   }
 
-  private static boolean tolerates(Toleration toleration, Taint taint) {
+  static boolean tolerates(Toleration toleration, Taint taint) {
     boolean effect = toleration.getEffect() == null || toleration.getEffect().isEmpty() || toleration.getEffect().equals(taint.getEffect());
     boolean anyKey = toleration.getKey() == null || toleration.getKey().isEmpty();
     boolean exists = "Exists".equals(toleration.getOperator());
