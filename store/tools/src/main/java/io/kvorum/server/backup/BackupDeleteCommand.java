@@ -3,6 +3,7 @@ package io.kvorum.server.backup;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import io.kvorum.mvcc.FailPoint;
+import io.kvorum.server.backup.repository.ContentCorruptException;
 import io.kvorum.server.backup.repository.Repository;
 import io.kvorum.server.config.GoSyntax;
 import java.io.IOException;
@@ -37,7 +38,7 @@ public final class BackupDeleteCommand extends RepositoryCommand {
   protected JsonObject run() throws IOException {
     try (Repository repository = Repository.manage(destination.openForWriting(environment, failPoint), destination.settings(failPoint))) {
       List<String> deleted = new ArrayList<>(repository.delete(id, cascade));
-      Repository.Collected collected = repository.collect(GoSyntax.duration(grace));
+      Repository.Collected collected = collect(repository);
       boolean deferred = !deleted.contains(id) && repository.hasBackup(id);
       if (deferred) {
         tell("the storage still locks backup %s; a later backup delete in this destination removes it once the lock has ended", id);
@@ -54,6 +55,16 @@ public final class BackupDeleteCommand extends RepositoryCommand {
       json.addProperty("objects", collected.objects());
       json.addProperty("bytes", collected.bytes());
       return json;
+    }
+  }
+
+  /** The backup is already deleted, so another unreadable manifest only postpones the garbage collection. */
+  private Repository.Collected collect(Repository repository) throws IOException {
+    try {
+      return repository.collect(GoSyntax.duration(grace));
+    } catch (ContentCorruptException unreadable) {
+      err.println("backup delete: warning: " + unreadable.getMessage());
+      return new Repository.Collected(0, 0, 0);
     }
   }
 }

@@ -30,7 +30,7 @@ public final class BackupListCommand extends RepositoryCommand {
     try (Repository repository =
         key.isPresent() ? Repository.open(objects, key, destination.settings(FailPoint.NONE)) : Repository.manage(objects, destination.settings(FailPoint.NONE))) {
       Repository.Listing listing = repository.backups();
-      listing.damaged().forEach((id, why) -> err.println("backup list: backup " + id + ": " + why));
+      listing.warnings().forEach(warning -> err.println("backup list: " + warning));
       List<String> deferred = repository.deferredDeletions();
       JsonArray backups = new JsonArray();
       for (PublishedBackup backup : listing.backups()) {

@@ -80,7 +80,7 @@ final class BackupRun {
     boolean newDelta = settings.type == BackupManifest.Type.DELTA && !repository.hasBackup(settings.id);
     Repository.Listing listing = newDelta ? repository.recentBackups() : repository.backups();
     known = listing.backups();
-    listing.damaged().forEach((id, why) -> settings.err.println("backup: warning: backup " + id + ": " + why));
+    listing.warnings().forEach(warning -> settings.err.println("backup: warning: " + warning));
     Optional<PublishedBackup> there = known.stream().filter(backup -> backup.id().equals(settings.id)).findFirst();
     if (there.isPresent()) {
       requireOwn(there.get());

@@ -4,8 +4,8 @@ import io.kvorum.raft.Entry;
 import io.kvorum.server.backup.repository.BackupManifest;
 import io.kvorum.server.backup.repository.Chain;
 import io.kvorum.server.backup.repository.Repository;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -66,9 +66,7 @@ final class ChainLog {
 
   private List<Entry> read(BackupManifest.LogChunk chunk) throws IOException {
     List<Entry> entries = new ArrayList<>();
-    try (InputStream in = Restoring.open(repository, chunk)) {
-      LogChunks.read(in, entries::add);
-    }
+    LogChunks.read(new ByteArrayInputStream(Restoring.readWhole(repository, chunk)), entries::add);
     return entries;
   }
 }

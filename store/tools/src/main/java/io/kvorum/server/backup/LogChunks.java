@@ -94,7 +94,7 @@ final class LogChunks {
     } catch (EOFException e) {
       throw new IOException("the log chunk is truncated", e);
     }
-    while (true) {
+    for (int count = 1; ; count++) {
       BackupLogEntry entry;
       try {
         entry = BackupLogEntry.parseDelimitedFrom(in);
@@ -103,6 +103,9 @@ final class LogChunks {
       }
       if (entry == null) {
         return true;
+      }
+      if (count > ENTRIES) {
+        throw new IOException("the log chunk has more than the limit of " + ENTRIES + " entries");
       }
       if (!visitor.visit(entry(entry))) {
         return false;

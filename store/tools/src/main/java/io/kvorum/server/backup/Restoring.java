@@ -157,8 +157,8 @@ public final class Restoring {
 
   private BackupState state() throws IOException {
     BackupManifest.State object = chain.full().manifest().state().orElseThrow();
-    try (InputStream in = open(repository, object)) {
-      return BackupState.parseFrom(in.readAllBytes());
+    try {
+      return BackupState.parseFrom(readWhole(repository, object));
     } catch (InvalidProtocolBufferException damaged) {
       throw new BackupException(Reason.CONTENT_CORRUPT, "state/" + object.hex() + ": the file does not contain the state of a backup", damaged);
     }
@@ -169,11 +169,21 @@ public final class Restoring {
     try {
       return repository.read(object);
     } catch (BackupException missing) {
-      if (missing.reason() == Reason.NOT_FOUND) {
-        throw new BackupException(Reason.CONTENT_CORRUPT, missing.getMessage(), missing);
-      }
-      throw missing;
+      throw damageIfMissing(missing);
     }
+  }
+
+  /** As {@link #open}, for an object that is needed in memory. */
+  static byte[] readWhole(Repository repository, ObjectReference object) throws IOException {
+    try {
+      return repository.readWhole(object);
+    } catch (BackupException missing) {
+      throw damageIfMissing(missing);
+    }
+  }
+
+  private static BackupException damageIfMissing(BackupException failed) {
+    return failed.reason() == Reason.NOT_FOUND ? new BackupException(Reason.CONTENT_CORRUPT, failed.getMessage(), failed) : failed;
   }
 
   private void fetch(BackupState state, MvccStore store, Path received) throws IOException {
@@ -221,10 +231,7 @@ public final class Restoring {
   /** Applies the log of one backup, and returns whether the target needs more. */
   private boolean replay(PublishedBackup backup, LogReplay replay, Progress progress) throws IOException {
     for (BackupManifest.LogChunk chunk : backup.manifest().log()) {
-      byte[] content;
-      try (InputStream in = open(repository, chunk)) {
-        content = in.readAllBytes();
-      }
+      byte[] content = readWhole(repository, chunk);
       progress.advance(content.length);
       work.advance(WorkStep.DOWNLOAD, content.length);
       // Older releases noted too low a revision for the chunks of a standby.

@@ -5,6 +5,7 @@ import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -50,7 +51,7 @@ public final class ResultOptions {
     JsonObject result = new JsonObject();
     int code = 0;
     try {
-      JsonObject fields = work.run();
+      JsonObject fields = checked(work);
       result.addProperty("ok", true);
       result.addProperty("command", command);
       fields.entrySet().forEach(field -> result.add(field.getKey(), field.getValue()));
@@ -71,6 +72,14 @@ public final class ResultOptions {
       err.println(command + ": " + result.get("message").getAsString());
     }
     return tell(result, out, err, command) ? code : Math.max(code, FAILED);
+  }
+
+  private static JsonObject checked(Work work) throws IOException {
+    try {
+      return work.run();
+    } catch (UncheckedIOException failed) {
+      throw failed.getCause();
+    }
   }
 
   private boolean tell(JsonObject result, PrintStream out, PrintStream err, String command) {

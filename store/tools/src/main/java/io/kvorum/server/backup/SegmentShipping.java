@@ -7,6 +7,7 @@ import io.kvorum.server.backup.repository.BackupManifest.Segment;
 import io.kvorum.server.backup.repository.Content;
 import io.kvorum.server.backup.repository.Kind;
 import io.kvorum.server.backup.repository.ObjectEncoder;
+import io.kvorum.server.backup.repository.ObjectReference;
 import io.kvorum.server.backup.repository.PublishedBackup;
 import io.kvorum.server.backup.repository.Repository;
 import io.kvorum.server.migrate.Progress;
@@ -19,6 +20,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -50,8 +52,8 @@ final class SegmentShipping {
   private final RunningBackup running;
   private final BackupRun.Settings settings;
   private final LongConsumer onSent;
+  private final List<PublishedBackup> known;
   private final Map<String, Segment> earlier = new HashMap<>();
-  private final Set<String> namedObjects;
   private final Map<String, Segment> shipped = new ConcurrentHashMap<>();
 
   private record Downloaded(
@@ -71,16 +73,28 @@ final class SegmentShipping {
     this.running = running;
     this.settings = settings;
     this.onSent = onSent;
-    List<Segment> all =
-        known.stream().flatMap(backup -> backup.manifest().segments().stream()).toList();
-    all.forEach(segment -> earlier.put(segment.name(), segment));
-    this.namedObjects = all.stream().map(Segment::hex).collect(Collectors.toSet());
+    this.known = known;
   }
 
   /** Returns the manifest's entries for the files, in their order. */
   List<Segment> ship(List<BackupFile> files) throws IOException {
-    boolean leftovers =
-        !repository.compresses() && !namedObjects.containsAll(repository.hexes(Kind.SEGMENT));
+    Set<String> names = files.stream().map(BackupFile::getName).collect(Collectors.toSet());
+    Set<String> unnamed =
+        new HashSet<>(repository.compresses() ? List.of() : repository.hexes(Kind.SEGMENT));
+    for (PublishedBackup backup : known) {
+      if (backup.manifest().segments().isEmpty()) {
+        continue;
+      }
+      for (ObjectReference object : repository.objects(backup)) {
+        if (object instanceof Segment segment) {
+          unnamed.remove(segment.hex());
+          if (names.contains(segment.name())) {
+            earlier.put(segment.name(), segment);
+          }
+        }
+      }
+    }
+    boolean leftovers = !unnamed.isEmpty();
     List<BackupFile> missing = new ArrayList<>();
     for (BackupFile file : files) {
       Segment there = earlier.get(file.getName());

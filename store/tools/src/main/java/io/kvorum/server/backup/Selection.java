@@ -42,7 +42,7 @@ public record Selection(Chain chain, Target target, HistoryBackups history) {
     }
     Target target = revision != 0 ? new Target.AtRevision(revision) : time != null ? new Target.AtTime(instant("--time", time)) : new Target.Latest();
     Repository.Listing listing = repository.backups();
-    listing.damaged().forEach((backup, why) -> err.println("warning: backup " + backup + " cannot be used: " + why));
+    listing.warnings().forEach(warning -> err.println("warning: " + warning));
     if (id != null && listing.damaged().containsKey(id)) {
       repository.backup(id);
     }

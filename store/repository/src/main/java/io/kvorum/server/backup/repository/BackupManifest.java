@@ -33,8 +33,12 @@ public record BackupManifest(
     long bytes,
     long newBytes) {
   public BackupManifest {
-    segments = List.copyOf(segments);
-    log = List.copyOf(log);
+    segments = segments instanceof UncachedList ? segments : List.copyOf(segments);
+    log = log instanceof UncachedList ? log : List.copyOf(log);
+  }
+
+  BackupManifest withEntries(List<Segment> otherSegments, List<LogChunk> otherLog) {
+    return new BackupManifest(id, type, source, startedAt, completedAt, span, contentHash, previous, otherSegments, otherLog, state, bytes, newBytes);
   }
 
   /** All objects that it names. */

@@ -1,10 +1,9 @@
 package io.kvorum.server.backup.repository;
 
+import io.kvorum.client.LimitedInput;
 import io.kvorum.server.base.TextFile;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.Arrays;
@@ -47,8 +46,10 @@ public final class EncryptionKey {
    */
   public static EncryptionKey read(Path file) throws BackupException {
     byte[] content;
-    try (InputStream in = Files.newInputStream(file)) {
-      content = in.readNBytes(FILE_BYTES_MAX + 1);
+    try {
+      content = LimitedInput.read(file, FILE_BYTES_MAX);
+    } catch (LimitedInput.TooLargeException e) {
+      throw new BackupException(BackupException.Reason.WRONG_KEY, "the encryption key " + file + " is " + e.getReason() + "; it must contain 32 bytes, 64 hexadecimal digits, or 32 bytes in base64");
     } catch (IOException e) {
       throw new BackupException(BackupException.Reason.WRONG_KEY, "the encryption key " + file + " cannot be read: " + e.getClass().getSimpleName());
     }
@@ -75,8 +76,8 @@ public final class EncryptionKey {
   }
 
   /** What proves that a manifest was written by somebody who has the key. */
-  byte[] manifestMac(byte[] manifest) {
-    return mac(manifests, manifest);
+  Mac manifestMac() {
+    return mac(manifests);
   }
 
   /** Shows whether a key is the repository's, and nothing about it. */
@@ -100,10 +101,14 @@ public final class EncryptionKey {
   }
 
   private static byte[] mac(SecretKey key, byte[] data) {
+    return mac(key).doFinal(data);
+  }
+
+  private static Mac mac(SecretKey key) {
     try {
       Mac mac = Mac.getInstance("HmacSHA256");
       mac.init(key);
-      return mac.doFinal(data);
+      return mac;
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("HmacSHA256 is part of every runtime", e);
     }

@@ -1,31 +1,23 @@
 package io.kvorum.server.backup.repository;
 
-import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
-import com.google.gson.JsonIOException;
 import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
-import com.google.gson.JsonSyntaxException;
-import com.google.gson.Strictness;
-import com.google.gson.stream.JsonReader;
-import com.google.gson.stream.JsonToken;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.StringReader;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
+import java.io.UncheckedIOException;
 import java.time.DateTimeException;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 
 /** Reads a JSON object field by field; what is missing, of another type, or left over at the end is refused. */
 final class JsonFields {
+  private static final int NAME_CHARS_MAX = 64;
+
   private final String where;
   private final JsonObject object;
 
-  private JsonFields(String where, JsonObject object) {
+  JsonFields(String where, JsonObject object) {
     this.where = where;
     this.object = object;
   }
@@ -39,21 +31,20 @@ final class JsonFields {
     }
   }
 
+  /** Parses a document without long lists. */
   static JsonFields parse(byte[] document) throws MalformedException {
+    JsonStream stream = new JsonStream(new ByteArrayInputStream(document));
     try {
-      String text = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(document)).toString();
-      JsonReader reader = new JsonReader(new StringReader(text));
-      reader.setStrictness(Strictness.STRICT);
-      JsonElement element = JsonParser.parseReader(reader);
-      if (!element.isJsonObject() || reader.peek() != JsonToken.END_DOCUMENT) {
-        throw new MalformedException("not a single JSON object");
-      }
-      return new JsonFields("", element.getAsJsonObject());
-    } catch (CharacterCodingException e) {
-      throw new MalformedException("not UTF-8 text");
-    } catch (JsonSyntaxException | JsonIOException | IOException e) {
-      throw new MalformedException("not valid JSON, or truncated");
+      stream.read(Map.of());
+    } catch (IOException impossible) {
+      throw new UncheckedIOException(impossible);
     }
+    return stream.fields();
+  }
+
+  /** Shortens untrusted text for a message, and replaces what a terminal would interpret. */
+  static String printable(String text) {
+    return text.substring(0, Math.min(text.length(), NAME_CHARS_MAX)).replaceAll("[^ -~]", "?");
   }
 
   boolean has(String name) {
@@ -133,26 +124,17 @@ final class JsonFields {
     return new JsonFields(where + name + ".", value.getAsJsonObject());
   }
 
-  List<JsonFields> list(String name) throws MalformedException {
-    JsonElement value = take(name);
-    if (!value.isJsonArray()) {
+  /** Requires a list, whose entries {@link JsonStream} has passed on. */
+  void list(String name) throws MalformedException {
+    if (!take(name).isJsonArray()) {
       throw wrong(name, "must be a list");
     }
-    JsonArray array = value.getAsJsonArray();
-    List<JsonFields> list = new ArrayList<>(array.size());
-    for (int i = 0; i < array.size(); i++) {
-      if (!array.get(i).isJsonObject()) {
-        throw wrong(name + "[" + i + "]", "must be an object");
-      }
-      list.add(new JsonFields(where + name + "[" + i + "].", array.get(i).getAsJsonObject()));
-    }
-    return list;
   }
 
   /** All fields are read. */
   void end() throws MalformedException {
     for (String name : object.keySet()) {
-      throw new MalformedException("unknown field " + where + name);
+      throw new MalformedException("unknown field " + where + printable(name));
     }
   }
 

@@ -1,6 +1,5 @@
 package io.kvorum.server.backup.repository;
 
-import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import io.kvorum.server.backup.repository.BackupManifest.ContentHash;
 import io.kvorum.server.backup.repository.BackupManifest.History;
@@ -12,11 +11,16 @@ import io.kvorum.server.backup.repository.BackupManifest.Span;
 import io.kvorum.server.backup.repository.BackupManifest.State;
 import io.kvorum.server.backup.repository.BackupManifest.Type;
 import io.kvorum.server.backup.repository.JsonFields.MalformedException;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -49,6 +53,14 @@ final class ManifestJson {
   record Document(BackupManifest manifest, Optional<String> mac) {}
 
   static byte[] encode(BackupManifest manifest, Optional<String> mac) {
+    ByteArrayOutputStream document = new ByteArrayOutputStream();
+    encode(manifest, mac, document::writeBytes);
+    return document.toByteArray();
+  }
+
+  /** Passes the document on in small pieces. */
+  static void encode(BackupManifest manifest, Optional<String> mac, Consumer<byte[]> bytes) {
+    Consumer<String> out = text -> bytes.accept(text.getBytes(StandardCharsets.UTF_8));
     JsonObject json = new JsonObject();
     json.addProperty("formatVersion", formatOf(manifest));
     json.addProperty("id", manifest.id());
@@ -59,13 +71,16 @@ final class ManifestJson {
     json.add("span", span(manifest.span()));
     json.add("contentHash", contentHash(manifest.contentHash()));
     manifest.previous().ifPresent(previous -> json.add("previous", previous(previous)));
-    json.add("segments", list(manifest.segments(), ManifestJson::segment));
-    json.add("log", list(manifest.log(), ManifestJson::chunk));
-    manifest.state().ifPresent(state -> json.add("state", state(state)));
-    json.addProperty("bytes", manifest.bytes());
-    json.addProperty("newBytes", manifest.newBytes());
-    mac.ifPresent(value -> json.addProperty("mac", value));
-    return json.toString().getBytes(StandardCharsets.UTF_8);
+    String before = json.toString();
+    out.accept(before.substring(0, before.length() - 1));
+    list("segments", manifest.segments(), ManifestJson::segment, out);
+    list("log", manifest.log(), ManifestJson::chunk, out);
+    JsonObject after = new JsonObject();
+    manifest.state().ifPresent(state -> after.add("state", state(state)));
+    after.addProperty("bytes", manifest.bytes());
+    after.addProperty("newBytes", manifest.newBytes());
+    mac.ifPresent(value -> after.addProperty("mac", value));
+    out.accept("," + after.toString().substring(1));
   }
 
   private static int formatOf(BackupManifest manifest) {
@@ -150,18 +165,38 @@ final class ManifestJson {
     return json;
   }
 
-  private static <T> JsonArray list(List<T> items, Function<T, JsonObject> encode) {
-    JsonArray array = new JsonArray(items.size());
-    items.forEach(item -> array.add(encode.apply(item)));
-    return array;
+  private static <T> void list(String name, List<T> items, Function<T, JsonObject> encode, Consumer<String> out) {
+    out.accept(",\"" + name + "\":[");
+    String separator = "";
+    for (T item : items) {
+      out.accept(separator + encode.apply(item));
+      separator = ",";
+    }
+    out.accept("]");
   }
 
-  static Document decode(byte[] document) throws MalformedException {
-    JsonFields json = JsonFields.parse(document);
-    int version = json.smallNumber("formatVersion");
-    if (version != FORMAT_PLAIN && version != FORMAT_COMPRESSED) {
-      throw new MalformedException("format version " + version + " is not supported; this version of Kvorum reads format versions up to " + FORMAT_COMPRESSED);
+  static Document decode(byte[] document) throws MalformedException, IOException {
+    return decode(new ByteArrayInputStream(document));
+  }
+
+  /** Reads the stream to its end. The result takes at most about twice the size of the document. */
+  static Document decode(InputStream document) throws MalformedException, IOException {
+    List<Segment> segments = new ArrayList<>();
+    List<LogChunk> log = new ArrayList<>();
+    JsonStream stream = new JsonStream(document);
+    JsonFields json = stream.fields();
+    try {
+      stream.read(Map.of("segments", entry -> segments.add(segment(entry)), "log", entry -> log.add(chunk(entry))));
+    } catch (MalformedException malformed) {
+      // A newer format is the better explanation of an unknown entry.
+      if (json.has("formatVersion")) {
+        version(json);
+      }
+      throw malformed;
     }
+    int version = version(json);
+    json.list("segments");
+    json.list("log");
     BackupManifest manifest =
         new BackupManifest(
             json.text("id"),
@@ -172,8 +207,8 @@ final class ManifestJson {
             span(json.fields("span")),
             contentHash(json.fields("contentHash")),
             json.has("previous") ? Optional.of(previous(json.fields("previous"))) : Optional.empty(),
-            segments(json.list("segments")),
-            chunks(json.list("log")),
+            segments,
+            log,
             json.has("state") ? Optional.of(state(json.fields("state"))) : Optional.empty(),
             json.number("bytes"),
             json.number("newBytes"));
@@ -187,6 +222,14 @@ final class ManifestJson {
       throw new MalformedException(problem.get());
     }
     return new Document(manifest, mac);
+  }
+
+  private static int version(JsonFields json) throws MalformedException {
+    int version = json.smallNumber("formatVersion");
+    if (version != FORMAT_PLAIN && version != FORMAT_COMPRESSED) {
+      throw new MalformedException("format version " + version + " is not supported; this version of Kvorum reads format versions up to " + FORMAT_COMPRESSED);
+    }
+    return version;
   }
 
   private static Source source(JsonFields json) throws MalformedException {
@@ -227,33 +270,27 @@ final class ManifestJson {
     return previous;
   }
 
-  private static List<Segment> segments(List<JsonFields> items) throws MalformedException {
-    List<Segment> segments = new ArrayList<>(items.size());
-    for (JsonFields json : items) {
-      segments.add(new Segment(json.text("name"), json.hex("hex"), json.number("bytes"), compressedBytes(json), json.number("firstRevision"), json.number("lastRevision")));
-      json.end();
-    }
-    return segments;
+  private static Segment segment(JsonFields json) throws MalformedException {
+    Segment segment = new Segment(json.text("name"), json.hex("hex"), json.number("bytes"), compressedBytes(json), json.number("firstRevision"), json.number("lastRevision"));
+    json.end();
+    return segment;
   }
 
-  private static List<LogChunk> chunks(List<JsonFields> items) throws MalformedException {
-    List<LogChunk> chunks = new ArrayList<>(items.size());
-    for (JsonFields json : items) {
-      chunks.add(
-          new LogChunk(
-              json.hex("hex"),
-              json.number("bytes"),
-              compressedBytes(json),
-              json.number("firstIndex"),
-              json.number("lastIndex"),
-              json.number("firstRevision"),
-              json.number("lastRevision"),
-              json.time("firstTime"),
-              json.time("lastTime"),
-              json.text("previousHex")));
-      json.end();
-    }
-    return chunks;
+  private static LogChunk chunk(JsonFields json) throws MalformedException {
+    LogChunk chunk =
+        new LogChunk(
+            json.hex("hex"),
+            json.number("bytes"),
+            compressedBytes(json),
+            json.number("firstIndex"),
+            json.number("lastIndex"),
+            json.number("firstRevision"),
+            json.number("lastRevision"),
+            json.time("firstTime"),
+            json.time("lastTime"),
+            json.text("previousHex"));
+    json.end();
+    return chunk;
   }
 
   private static State state(JsonFields json) throws MalformedException {

@@ -4,15 +4,24 @@ import io.kvorum.server.backup.repository.BackupManifest.LogChunk;
 import io.kvorum.server.backup.repository.BackupManifest.Span;
 import io.kvorum.server.backup.repository.BackupManifest.Type;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /** What holds for every manifest by itself. What holds between the manifests of a chain is {@link Chain}'s. */
 final class ManifestRules {
+  private static final Pattern CLUSTER_ID = Pattern.compile("[0-9a-f]{1,16}");
+
   private ManifestRules() {}
 
   /** The first rule that it breaks. */
   static Optional<String> problem(BackupManifest manifest) {
     if (!ObjectNames.isBackupId(manifest.id())) {
       return Optional.of("the id must be 1 to 128 characters of A-Z a-z 0-9 . _ - and must not start with a dot");
+    }
+    if (!CLUSTER_ID.matcher(manifest.source().clusterId()).matches()) {
+      return Optional.of("the cluster id must be 1 to 16 hexadecimal digits");
+    }
+    if (manifest.previous().filter(previous -> !ObjectNames.isBackupId(previous.id())).isPresent()) {
+      return Optional.of("the id of the previous backup is not the id of a backup");
     }
     boolean full = manifest.type() == Type.FULL;
     if (full == manifest.previous().isPresent()) {

@@ -1,10 +1,15 @@
 package io.kvorum.server.backup.repository;
 
+import io.kvorum.client.LimitedInput;
+import io.kvorum.client.LimitedInput.TooLargeException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.JsonFields.MalformedException;
 import io.kvorum.server.backup.repository.Repository.Listing;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.security.DigestInputStream;
 import java.security.MessageDigest;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -16,9 +21,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.crypto.Mac;
 
 /** The manifests of a repository. With a key, what they say is proven to come from somebody who has it. */
 final class Manifests {
@@ -29,8 +39,16 @@ final class Manifests {
 
   private static final String SUFFIX = ".json";
 
-  /** A million log chunks. */
-  private static final int BYTES_MAX = 256 << 20;
+  /** This is enough for 160,000 log chunks, which hold more than 1 TiB, or for 250,000 segments. */
+  static final int BYTES_MAX = 64 << 20;
+
+  /** Larger manifests are parsed one at a time. */
+  private static final int PARALLEL_BYTES_MAX = 1 << 20;
+
+  /** The entries of so many bytes of manifests stay in memory. The others become an {@link UncachedList}. */
+  private static final int CACHED_BYTES_MAX = 32 << 20;
+
+  private static final Pattern NAME = Pattern.compile("(?:backups/|deleted/(?:[0-9]+/)?)([^/]+)\\.json");
 
   /** So many manifests are read before the search for a chain looks at them. */
   private static final int BATCH = 32;
@@ -44,6 +62,8 @@ final class Manifests {
   /** What was read: a manifest is written once, so an object that looks the same is the same. */
   private final Map<StoredObject, PublishedBackup> read = new ConcurrentHashMap<>();
 
+  private final AtomicLong cachedBytes = new AtomicLong();
+
   Manifests(ObjectStore store, Optional<EncryptionKey> key) {
     this.store = store;
     this.key = key;
@@ -53,6 +73,11 @@ final class Manifests {
     return PREFIX + file(id);
   }
 
+  /** Tells the user how to get rid of a manifest that cannot be read. */
+  static String remedy(String id) {
+    return "repair the file, or delete the backup with: kvorum backup delete --id " + id;
+  }
+
   static String file(String id) throws BackupException {
     if (!ObjectNames.isBackupId(id)) {
       throw new BackupException(Reason.NOT_FOUND, "the id of a backup must be 1 to 128 characters of A-Z a-z 0-9 . _ - and must not start with a dot");
@@ -60,9 +85,31 @@ final class Manifests {
     return id + SUFFIX;
   }
 
-  byte[] encode(BackupManifest manifest) {
-    Optional<String> mac = key.map(k -> HexFormat.of().formatHex(k.manifestMac(ManifestJson.encode(manifest, Optional.empty()))));
-    return ManifestJson.encode(manifest, mac);
+  /** Returns the document, and refuses one that could not be read again. */
+  byte[] encode(BackupManifest manifest) throws IOException {
+    byte[] document = ManifestJson.encode(manifest, key.map(k -> HexFormat.of().formatHex(mac(k, manifest))));
+    try {
+      decode(object(manifest.id()), new ByteArrayInputStream(document));
+    } catch (ContentCorruptException e) {
+      throw new BackupException(Reason.FAILED, "backup " + manifest.id() + " was not published, because its manifest would be unreadable: " + e.why(), e);
+    }
+    return document;
+  }
+
+  private static byte[] mac(EncryptionKey key, BackupManifest manifest) {
+    Mac mac = key.manifestMac();
+    ManifestJson.encode(manifest, Optional.empty(), mac::update);
+    return mac.doFinal();
+  }
+
+  /** Lists the manifests in {@link #PREFIX} or {@link #DELETED}. A file with any other name belongs to another program. */
+  List<StoredObject> stored(String prefix) throws IOException {
+    return store.list(prefix).stream().filter(object -> idOf(object.name()).isPresent()).toList();
+  }
+
+  private static Optional<String> idOf(String name) {
+    Matcher parts = NAME.matcher(name);
+    return parts.matches() ? Optional.of(parts.group(1)).filter(ObjectNames::isBackupId) : Optional.empty();
   }
 
   PublishedBackup require(String id) throws IOException {
@@ -70,22 +117,24 @@ final class Manifests {
   }
 
   Optional<PublishedBackup> find(String id) throws IOException {
-    String name = object(id);
-    Optional<byte[]> document = document(name);
-    if (document.isEmpty()) {
-      return Optional.empty();
-    }
-    return Optional.of(decode(name, document.get()));
+    return open(object(id), this::decode);
   }
 
-  /** The object's bytes; empty when it is not there. */
+  /** Returns the object's bytes, or empty if it does not exist. */
   Optional<byte[]> document(String name) throws IOException {
+    return open(name, (_, in) -> new LimitedInput(in, name, BYTES_MAX).readAllBytes());
+  }
+
+  @FunctionalInterface
+  private interface Parser<T> {
+    T parse(String name, InputStream in) throws IOException;
+  }
+
+  private <T> Optional<T> open(String name, Parser<T> parser) throws IOException {
     try (InputStream in = store.open(name)) {
-      byte[] document = in.readNBytes(BYTES_MAX + 1);
-      if (document.length > BYTES_MAX) {
-        throw new ContentCorruptException(name, "larger than " + BYTES_MAX + " bytes");
-      }
-      return Optional.of(document);
+      return Optional.of(parser.parse(name, in));
+    } catch (TooLargeException e) {
+      throw new ContentCorruptException(name, e.getReason());
     } catch (BackupException e) {
       if (e.reason() == Reason.NOT_FOUND) {
         return Optional.empty();
@@ -94,27 +143,95 @@ final class Manifests {
     }
   }
 
-  PublishedBackup decode(String name, byte[] document) throws ContentCorruptException {
+  private PublishedBackup decode(String name, InputStream document) throws IOException {
     try {
-      ManifestJson.Document read = ManifestJson.decode(document);
+      MessageDigest sha256 = DigestStream.sha256();
+      ManifestJson.Document read = ManifestJson.decode(new DigestInputStream(new LimitedInput(document, name, BYTES_MAX), sha256));
       if (!name.endsWith("/" + read.manifest().id() + SUFFIX)) {
         throw new ContentCorruptException(name, "contains the manifest of another backup: " + read.manifest().id());
       }
-      if (key.isPresent()) {
-        byte[] mac = key.get().manifestMac(ManifestJson.encode(read.manifest(), Optional.empty()));
-        if (read.mac().isEmpty() || !MessageDigest.isEqual(mac, HexFormat.of().parseHex(read.mac().get()))) {
-          throw new ContentCorruptException(name, "altered, or written without the encryption key");
-        }
+      if (key.isPresent() && (read.mac().isEmpty() || !MessageDigest.isEqual(mac(key.get(), read.manifest()), HexFormat.of().parseHex(read.mac().get())))) {
+        throw new ContentCorruptException(name, "altered, or written without the encryption key");
       }
-      return new PublishedBackup(read.manifest(), HexFormat.of().formatHex(DigestStream.sha256().digest(document)), store.uri(name));
+      return new PublishedBackup(read.manifest(), HexFormat.of().formatHex(sha256.digest()), store.uri(name));
+    } catch (TooLargeException e) {
+      throw new ContentCorruptException(name, e.getReason());
     } catch (MalformedException e) {
       throw new ContentCorruptException(name, e.getMessage());
     }
   }
 
+  /** Receives a manifest, possibly on several threads at once. */
+  @FunctionalInterface
+  interface Visitor {
+    void visit(StoredObject object, PublishedBackup backup) throws IOException;
+  }
+
+  /**
+   * Parses manifests in bounded memory, and skips those that have been deleted.
+   *
+   * @return the reasons why manifests are unreadable, by object name
+   */
+  Map<String, String> forEach(List<StoredObject> objects, Visitor visitor) throws IOException {
+    Map<String, String> damaged = new ConcurrentSkipListMap<>();
+    ParallelRequests.Request<StoredObject> request = object -> {
+      try {
+        if (object.bytes() > BYTES_MAX) {
+          throw new ContentCorruptException(object.name(), new TooLargeException(object.name(), BYTES_MAX).getReason());
+        }
+        Optional<PublishedBackup> backup = open(object.name(), this::decode);
+        if (backup.isPresent()) {
+          visitor.visit(object, backup.get());
+        }
+      } catch (ContentCorruptException e) {
+        damaged.put(object.name(), e.why());
+      }
+    };
+    ParallelRequests.forEach(store, objects.stream().filter(object -> object.bytes() <= PARALLEL_BYTES_MAX).toList(), request);
+    ParallelRequests.forEach(store, 1, objects.stream().filter(object -> object.bytes() > PARALLEL_BYTES_MAX).toList(), request);
+    return damaged;
+  }
+
+  private void cache(StoredObject object, PublishedBackup backup) {
+    if (cachedBytes.addAndGet(object.bytes()) <= CACHED_BYTES_MAX) {
+      read.put(object, backup);
+      return;
+    }
+    cachedBytes.addAndGet(-object.bytes());
+    String sha256 = backup.sha256();
+    BackupManifest manifest = backup.manifest();
+    BackupManifest outline =
+        manifest.withEntries(
+            UncachedList.of(manifest.segments(), () -> readAgain(object.name(), sha256).segments()), UncachedList.of(manifest.log(), () -> readAgain(object.name(), sha256).log()));
+    read.put(object, new PublishedBackup(outline, sha256, backup.uri()));
+  }
+
+  private BackupManifest readAgain(String name, String sha256) {
+    try {
+      return open(name, this::decode)
+          .filter(backup -> backup.sha256().equals(sha256))
+          .orElseThrow(() -> new BackupException(Reason.IN_USE, store.uri(name) + ": the backup was deleted or replaced while it was being read; run the command again"))
+          .manifest();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Returns the objects of a listed backup, or none if it has been deleted since. */
+  List<ObjectReference> objectsUnlessDeleted(PublishedBackup backup) throws IOException {
+    try {
+      return backup.manifest().objects();
+    } catch (UncheckedIOException failed) {
+      if (store.find(object(backup.id())).isEmpty()) {
+        return List.of();
+      }
+      throw failed.getCause();
+    }
+  }
+
   /** What is published; what goes meanwhile is not there. */
   Listing list() throws IOException {
-    return load(store.list(PREFIX));
+    return load(stored(PREFIX));
   }
 
   /** The manifests that were written last, back to the full backup of the newest one. */
@@ -128,7 +245,7 @@ final class Manifests {
 
   /** Reads from new to old, until the chain of the chosen backup is complete. */
   private Listing backTo(Function<List<PublishedBackup>, String> chosen) throws IOException {
-    List<StoredObject> objects = store.list(PREFIX).stream().sorted(Comparator.comparing(StoredObject::modified).reversed()).toList();
+    List<StoredObject> objects = stored(PREFIX).stream().sorted(Comparator.comparing(StoredObject::modified).reversed()).toList();
     for (int count = BATCH; count < objects.size(); count += BATCH) {
       Listing listing = load(objects.subList(0, count));
       // Equal times do not tell which manifest is the newest.
@@ -151,18 +268,8 @@ final class Manifests {
   }
 
   private Listing load(List<StoredObject> objects) throws IOException {
-    Map<String, String> damaged = new ConcurrentSkipListMap<>();
-    ParallelRequests.forEach(store, objects.stream().filter(object -> !read.containsKey(object)).toList(), object -> {
-      String name = object.name();
-      Optional<byte[]> document = document(name);
-      try {
-        if (document.isPresent()) {
-          read.put(object, decode(name, document.get()));
-        }
-      } catch (ContentCorruptException e) {
-        damaged.put(name.substring(PREFIX.length(), name.endsWith(SUFFIX) ? name.length() - SUFFIX.length() : name.length()), e.why());
-      }
-    });
+    Map<String, String> damaged = new TreeMap<>();
+    forEach(objects.stream().filter(object -> !read.containsKey(object)).toList(), this::cache).forEach((name, why) -> damaged.put(idOf(name).orElseThrow(), why));
     return new Listing(objects.stream().map(read::get).filter(Objects::nonNull).sorted(BY_COMPLETION).toList(), damaged);
   }
 

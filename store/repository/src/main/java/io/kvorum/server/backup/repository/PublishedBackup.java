@@ -10,4 +10,18 @@ public record PublishedBackup(BackupManifest manifest, String sha256, String uri
   public String id() {
     return manifest.id();
   }
+
+  /** Compares the hashes of the manifests, because comparing the entries may read both again. */
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof PublishedBackup backup
+        && sha256.equals(backup.sha256)
+        && uri.equals(backup.uri)
+        && id().equals(backup.id());
+  }
+
+  @Override
+  public int hashCode() {
+    return sha256.hashCode();
+  }
 }

@@ -3,40 +3,65 @@ package io.kvorum.server.backup.repository;
 import io.kvorum.server.backup.repository.Repository.Listing;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /**
  * Which objects are named by manifests.
  *
  * @param published by backups that are there
  * @param released by deleted backups, with the time at which the last of these was deleted
- * @param damaged manifests that cannot be read, by object, with the reason
+ * @param damaged manifests that cannot be read, by object, with the reason and the remedy
  */
 record References(Set<String> published, Map<String, Instant> released, Map<String, String> damaged) {
   /** Looks at the backups first: one that is being deleted is in one of the two lists then. */
   static References read(ObjectStore store, Manifests manifests) throws IOException {
     Listing there = manifests.list();
-    Map<String, Instant> released = new ConcurrentHashMap<>();
-    Map<String, String> damaged = new ConcurrentSkipListMap<>();
+    Map<String, String> damaged = new TreeMap<>();
     for (Map.Entry<String, String> each : there.damaged().entrySet()) {
-      damaged.put(Manifests.object(each.getKey()), each.getValue());
+      damaged.put(Manifests.object(each.getKey()), each.getValue() + "; it is unknown which files it needs, so none are deleted; " + Manifests.remedy(each.getKey()));
     }
-    ParallelRequests.forEach(store, store.list(Manifests.DELETED), copy -> {
-      try {
-        Optional<byte[]> document = manifests.document(copy.name());
-        if (document.isPresent()) {
-          BackupManifest manifest = manifests.decode(copy.name(), document.get()).manifest();
-          Manifests.sizes(manifest).keySet().forEach(name -> released.merge(name, copy.modified(), (a, b) -> a.isAfter(b) ? a : b));
+    NameFilter filter = new NameFilter(store);
+    Set<String> published = new HashSet<>();
+    for (PublishedBackup backup : there.backups()) {
+      filter.forEach(manifests.objectsUnlessDeleted(backup), published::add);
+    }
+    Map<String, Instant> released = new HashMap<>();
+    manifests
+        .forEach(manifests.stored(Manifests.DELETED), (copy, backup) -> filter.forEach(backup.manifest().objects(), name -> released.merge(name, copy.modified(), (a, b) -> a.isAfter(b) ? a : b)))
+        .forEach((name, why) -> damaged.put(name, why + "; it is unknown which files it needs, so none are deleted until its grace period is over or you remove this file"));
+    return new References(published, released, damaged);
+  }
+
+  /**
+   * Keeps manifests from filling the heap with the names of objects that do not exist. Dropping such a name is safe, because an object that is written later is protected by its age. The
+   * listing that this needs is not worth its requests for a small repository.
+   */
+  private static final class NameFilter {
+    private static final int UNFILTERED_MAX = 100_000;
+
+    private final ObjectStore store;
+    private final Set<String> existing = new HashSet<>();
+    private long seen;
+
+    NameFilter(ObjectStore store) {
+      this.store = store;
+    }
+
+    synchronized void forEach(List<ObjectReference> objects, Consumer<String> names) throws IOException {
+      if (seen <= UNFILTERED_MAX && seen + objects.size() > UNFILTERED_MAX) {
+        for (Kind kind : Kind.values()) {
+          store.list(kind.prefix()).forEach(object -> existing.add(object.name()));
         }
-      } catch (ContentCorruptException e) {
-        damaged.put(copy.name(), e.why());
       }
-    });
-    return new References(Manifests.named(there.backups()), released, damaged);
+      seen += objects.size();
+      objects.stream().map(object -> object.kind().object(object.hex())).filter(name -> seen <= UNFILTERED_MAX || existing.contains(name)).forEach(names);
+    }
   }
 
   /** Whether the object is named, or was written or named after that time. */

@@ -1,5 +1,6 @@
 package io.kvorum.server.backup.repository;
 
+import io.kvorum.client.LimitedInput;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.BackupManifest.Previous;
 import java.io.ByteArrayOutputStream;
@@ -159,7 +160,9 @@ public final class Repository implements AutoCloseable {
 
   private static Optional<RepositoryFile> read(ObjectStore store) throws IOException {
     try (InputStream in = store.open(RepositoryFile.NAME)) {
-      return Optional.of(RepositoryFile.decode(in.readNBytes(RepositoryFile.BYTES_MAX)));
+      return Optional.of(RepositoryFile.decode(new LimitedInput(in, RepositoryFile.NAME, RepositoryFile.BYTES_MAX).readAllBytes()));
+    } catch (LimitedInput.TooLargeException e) {
+      throw new ContentCorruptException(RepositoryFile.NAME, e.getReason());
     } catch (BackupException e) {
       if (e.reason() == Reason.NOT_FOUND) {
         return Optional.empty();
@@ -302,6 +305,33 @@ public final class Repository implements AutoCloseable {
       stored.close();
       throw e;
     }
+  }
+
+  /**
+   * Reads a log chunk or a state into memory. Their size depends on the cluster, so the limit is a share of the heap.
+   *
+   * @throws BackupException as {@link #read}; {@code FAILED} if the object is too large for this process
+   */
+  public byte[] readWhole(ObjectReference object) throws IOException {
+    String name = object.kind().object(object.hex());
+    long limitMebibytes = Math.min(Runtime.getRuntime().maxMemory() / 3, Integer.MAX_VALUE) >> 20;
+    if (object.bytes() > limitMebibytes << 20) {
+      throw new BackupException(
+          Reason.FAILED, store.uri(name) + ": its " + object.bytes() + " bytes exceed the limit of " + limitMebibytes + " MiB, a third of the heap; give the command more memory");
+    }
+    byte[] content = new byte[(int) object.bytes()];
+    try (InputStream in = read(object)) {
+      // The last read also makes the stream verify the hash.
+      if (in.readNBytes(content, 0, content.length) < content.length || in.read() >= 0) {
+        throw noted(name, "does not have the " + object.bytes() + " bytes that the manifest states");
+      }
+    }
+    return content;
+  }
+
+  /** Returns the objects of a listed backup, or none if it has been deleted since. */
+  public List<ObjectReference> objects(PublishedBackup backup) throws IOException {
+    return manifests.objectsUnlessDeleted(backup);
   }
 
   /** Reads one object. */
@@ -455,7 +485,14 @@ public final class Repository implements AutoCloseable {
    *
    * @param damaged manifests that cannot be read, by id, with the reason; deletions and collections wait until these are deleted
    */
-  public record Listing(List<PublishedBackup> backups, Map<String, String> damaged) {}
+  public record Listing(List<PublishedBackup> backups, Map<String, String> damaged) {
+    /** Returns a line for each unreadable manifest, with the reason and the remedy. */
+    public List<String> warnings() {
+      return damaged.entrySet().stream()
+          .map(each -> "backup " + each.getKey() + " cannot be used: " + Manifests.PREFIX + each.getKey() + ".json: " + each.getValue() + "; " + Manifests.remedy(each.getKey()))
+          .toList();
+    }
+  }
 
   /**
    * Deletes a backup. Its objects go with a {@link #collect} when the grace period is over and no other backup names them.

@@ -19,7 +19,7 @@ import java.util.Optional;
  */
 record RepositoryFile(String id, Instant createdAt, Optional<String> keyCheck, boolean compressed) {
   static final String NAME = "repository.json";
-  static final int BYTES_MAX = 64 << 10;
+  static final int BYTES_MAX = JsonStream.PART_CHARS_MAX;
 
   private static final int FORMAT_PLAIN = 1;
   private static final int FORMAT_COMPRESSED = 2;

@@ -38,7 +38,7 @@ final class Retention {
 
   List<String> delete(String id, boolean cascade) throws IOException {
     Listing listing = manifests.list();
-    if (manifests.document(Manifests.object(id)).isEmpty()) {
+    if (store.find(Manifests.object(id)).isEmpty()) {
       throw new BackupException(Reason.NOT_FOUND, store.uri(Manifests.object(id)) + ": there is no such backup");
     }
     List<String> order = new ArrayList<>(dependents(listing, id));
@@ -46,9 +46,11 @@ final class Retention {
     if (!cascade && !waiting.containsAll(order)) {
       throw inUse(id, order);
     }
+    // Two unreadable manifests must not keep each other from being deleted.
+    boolean onlyUnreadable = order.isEmpty() && listing.damaged().containsKey(id);
     for (Map.Entry<String, String> damaged : listing.damaged().entrySet()) {
-      if (!damaged.getKey().equals(id)) {
-        throw new ContentCorruptException(Manifests.object(damaged.getKey()), damaged.getValue() + "; it is unknown which backups it depends on, delete it first");
+      if (!onlyUnreadable && !damaged.getKey().equals(id)) {
+        throw new ContentCorruptException(Manifests.object(damaged.getKey()), damaged.getValue() + "; it is unknown which backups it depends on, so none are deleted; " + Manifests.remedy(damaged.getKey()));
       }
     }
     order.add(id);
@@ -134,11 +136,11 @@ final class Retention {
   /** Returns false if the manifest is locked. */
   private boolean remove(String id) throws IOException {
     String name = Manifests.object(id);
-    Optional<byte[]> document = manifests.document(name);
-    if (document.isEmpty()) {
+    Optional<byte[]> document = readableDocument(id);
+    boolean readable = document.isPresent();
+    if (!readable && store.find(name).isEmpty()) {
       return true;
     }
-    boolean readable = readable(name, document.get());
     if (readable) {
       keepCopy(id, document.get());
     }
@@ -157,13 +159,13 @@ final class Retention {
     return true;
   }
 
-  private boolean readable(String name, byte[] document) {
+  /** Parses the manifest first, so that an unreadable one is never in memory. */
+  private Optional<byte[]> readableDocument(String id) throws IOException {
     try {
-      manifests.decode(name, document);
-      return true;
+      return manifests.find(id).isPresent() ? manifests.document(Manifests.object(id)) : Optional.empty();
     } catch (ContentCorruptException e) {
       // Nobody can know what it names, so there is nothing that a copy could hold.
-      return false;
+      return Optional.empty();
     }
   }
 
@@ -175,13 +177,13 @@ final class Retention {
     for (Kind kind : Kind.values()) {
       store.list(kind.prefix()).stream().filter(object -> Kind.isContent(object.name())).forEach(objects::add);
     }
-    List<StoredObject> copies = store.list(Manifests.DELETED);
+    List<StoredObject> copies = manifests.stored(Manifests.DELETED);
     References references = References.read(store, manifests);
     // What is no manifest of a backup may be another program's.
     Set<String> unreadable = Set.copyOf(references.damaged().keySet());
     copies.stream().filter(copy -> !copy.modified().isAfter(before)).forEach(copy -> references.damaged().remove(copy.name()));
     for (Map.Entry<String, String> damaged : references.damaged().entrySet()) {
-      throw new ContentCorruptException(damaged.getKey(), damaged.getValue() + "; it is unknown which objects it uses, delete it first");
+      throw new ContentCorruptException(damaged.getKey(), damaged.getValue());
     }
     int count = 0;
     long bytes = 0;

@@ -11,6 +11,7 @@ import io.kvorum.server.backup.repository.BackupManifest.State;
 import io.kvorum.server.backup.repository.BackupManifest.Type;
 import io.kvorum.server.backup.repository.JsonFields.MalformedException;
 import io.kvorum.server.base.Fuzz;
+import io.kvorum.server.base.SmallHeap;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.List;
@@ -40,16 +41,30 @@ class DamagedManifestTest {
   }
 
   @Test
+  @SmallHeap
   void manifests() throws Exception {
     List<byte[]> samples =
         List.of(
             ManifestJson.encode(manifest(), Optional.empty()),
             ManifestJson.encode(manifest(), Optional.of(HEX)));
     Fuzz fuzz = Fuzz.of(3_000, samples).refusedWith(MalformedException.class);
-    assertThat(fuzz.run(ManifestJson::decode)).isPositive();
+    assertThat(fuzz.run(DamagedManifestTest::use)).isPositive();
+  }
+
+  /** An accepted manifest survives a round trip, and has a usable origin. */
+  private static void use(byte[] document) throws Exception {
+    ManifestJson.Document read = ManifestJson.decode(document);
+    byte[] written = ManifestJson.encode(read.manifest(), read.mac());
+    assertThat(ManifestJson.encode(ManifestJson.decode(written).manifest(), read.mac()))
+        .isEqualTo(written);
+    var _ =
+        HistoryBackups.group(List.of(new PublishedBackup(read.manifest(), HEX, "a")))
+            .getFirst()
+            .origin();
   }
 
   @Test
+  @SmallHeap
   void repositories() throws Exception {
     byte[] sample =
         RepositoryFile.create(Optional.empty(), false, new SecureRandom(), TIME).encode();

@@ -1,0 +1,203 @@
+package io.kvorum.server.backup.repository;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.mvcc.FailPoint;
+import io.kvorum.server.backup.repository.BackupManifest.LogChunk;
+import io.kvorum.server.backup.repository.BackupManifest.Segment;
+import io.kvorum.server.backup.repository.BackupManifest.Span;
+import io.kvorum.server.backup.repository.BackupManifest.State;
+import io.kvorum.server.backup.repository.BackupManifest.Type;
+import io.kvorum.server.base.SmallHeap;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.io.Writer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Puts oversized and stray files into a repository, and uses it with a small heap. */
+class RepositoryLimitsTest {
+  private static final int JOB_HEAP_MEBIBYTES = 384;
+
+  private static Repository open(Path folder) throws IOException {
+    return Repository.openOrCreate(
+        new FolderStore(folder, FailPoint.NONE),
+        Optional.empty(),
+        Backups.settings(
+            InstantSource.offset(InstantSource.system(), Duration.ofMinutes(1)), FailPoint.NONE));
+  }
+
+  private static void repeat(Path file, String head, String piece, int mebibytes)
+      throws IOException {
+    try (Writer out = Files.newBufferedWriter(file)) {
+      out.write(head);
+      String block = piece.repeat((1 << 20) / piece.length());
+      for (int i = 0; i < mebibytes; i++) {
+        out.write(block);
+      }
+    }
+  }
+
+  private static void resize(Path file, long bytes) throws IOException {
+    try (RandomAccessFile sparse = new RandomAccessFile(file.toFile(), "rw")) {
+      sparse.setLength(bytes);
+    }
+  }
+
+  @Test
+  @SmallHeap(mebibytes = 32)
+  void badManifestsHideNoBackupAndStopDeletionsUntilTheyAreDeleted(@TempDir Path folder)
+      throws IOException {
+    try (Repository repository = open(folder)) {
+      repository.publish(Backups.full(repository, "good", 1, 1));
+      repository.publish(Backups.full(repository, "huge", 2, 2));
+    }
+    Path backups = folder.resolve("backups");
+    String good = Files.readString(backups.resolve("good.json"));
+    resize(backups.resolve("huge.json"), 3L << 30);
+    repeat(backups.resolve("array.json"), "{\"a\":[", "0,", 8);
+    repeat(backups.resolve("string.json"), "{\"id\":\"", "x", 20);
+    repeat(backups.resolve("entries.json"), "{\"segments\":[", "{},", 4);
+    repeat(backups.resolve("entry.json"), "{\"log\":[{\"hex\":[", "[],", 4);
+    repeat(backups.resolve("deep.json"), "{\"a\":", "[", 1);
+    Files.writeString(
+        backups.resolve("cluster.json"),
+        good.replace("\"good\"", "\"cluster\"").replace(Backups.SOURCE.clusterId(), "no-id"));
+    for (String foreign : List.of(".DS_Store", "good (copy).json", "README")) {
+      Files.writeString(backups.resolve(foreign), "of another program");
+    }
+    List<String> bad = List.of("array", "cluster", "deep", "entries", "entry", "huge", "string");
+
+    try (Repository repository = open(folder)) {
+      Repository.Listing listing = repository.backups();
+      assertThat(listing.backups()).extracting(PublishedBackup::id).containsExactly("good");
+      assertThat(listing.damaged()).containsOnlyKeys(bad);
+      assertThat(String.join("\n", listing.warnings()))
+          .contains("backups/huge.json: larger than the limit of 64 MiB")
+          .contains(
+              "backups/array.json: a field or a list entry is larger than the limit of 16 KiB")
+          .contains("kvorum backup delete --id huge");
+      repository.publish(Backups.full(repository, "next", 3, 1));
+      Chain chain =
+          ChainSelector.choose(
+              repository.backups().backups(), Optional.empty(), new Target.Latest());
+      repository.publish(Backups.delta(repository, "delta", chain));
+
+      for (String id : bad) {
+        List<String> before = Backups.content(folder);
+        assertThatThrownBy(() -> repository.delete("good", true))
+            .hasMessageContaining("kvorum backup delete --id " + id);
+        assertThatThrownBy(() -> repository.collect(Duration.ZERO))
+            .hasMessageContaining("kvorum backup delete --id " + id);
+        assertThat(Backups.content(folder)).isEqualTo(before);
+        assertThat(repository.delete(id, false)).containsExactly(id);
+      }
+      assertThat(repository.collect(Duration.ZERO).objects()).isEqualTo(2);
+      assertThat(backups.resolve("README")).exists();
+    }
+  }
+
+  @Test
+  @SmallHeap(mebibytes = 32)
+  void oversizedObjectsAreRefusedByName(@TempDir Path folder) throws IOException {
+    try (Repository repository = open(folder)) {
+      State state = Backups.full(repository, "f", 1, 1).state().orElseThrow();
+      assertThat(repository.readWhole(state)).hasSize(100);
+      resize(folder.resolve("state/" + state.hex()), 3L << 30);
+      assertThatThrownBy(() -> repository.readWhole(state))
+          .isInstanceOf(ContentCorruptException.class)
+          .hasMessageContainingAll(state.hex(), "100 bytes");
+      assertThatThrownBy(() -> repository.readWhole(new State(state.hex(), 3L << 30, 0)))
+          .hasMessageContainingAll(state.hex(), "limit of 10 MiB");
+    }
+    resize(folder.resolve("repository.json"), 3L << 30);
+    assertThatThrownBy(() -> open(folder))
+        .hasMessage("repository.json: larger than the limit of 16 KiB");
+  }
+
+  private static String hex(long high, long low) {
+    return "0".repeat(32) + HexFormat.of().toHexDigits(high) + HexFormat.of().toHexDigits(low);
+  }
+
+  /** Writes a manifest whose first segment exists, and whose other objects do not. */
+  private static long writeLarge(
+      Repository repository, Path folder, int number, int segmentCount, int chunkCount)
+      throws IOException {
+    BackupManifest small = Backups.full(repository, "large-" + number, number, number);
+    List<Segment> segments = new ArrayList<>(small.segments());
+    for (int i = 0; i < segmentCount; i++) {
+      segments.add(new Segment("s" + i, hex(number, i), 1, 0, 1, 1));
+    }
+    List<LogChunk> log = new ArrayList<>();
+    long from = 1_000_000_000_000L;
+    Instant time = Backups.EPOCH.plusMillis(1);
+    for (int i = 0; i < chunkCount; i++) {
+      long index = from + i + 1;
+      log.add(
+          new LogChunk(
+              hex(number, i),
+              8 << 20,
+              1 << 20,
+              index,
+              index,
+              from,
+              from,
+              time,
+              time,
+              hex(number, i - 1)));
+    }
+    Span span = new Span(from, from + chunkCount, 1, from, from, time, time, 0);
+    byte[] document =
+        ManifestJson.encode(
+            Backups.manifest(
+                small.id(), Type.FULL, span, Optional.empty(), segments, log, small.state()),
+            Optional.empty());
+    Files.write(folder.resolve("backups/" + small.id() + ".json"), document);
+    return document.length;
+  }
+
+  @Test
+  @Tag("exhaustive")
+  @SmallHeap(mebibytes = JOB_HEAP_MEBIBYTES)
+  void theLargestManifestsFitIntoTheHeapOfAJobTogether(@TempDir Path folder) throws IOException {
+    try (Repository repository = open(folder)) {
+      repository.publish(Backups.full(repository, "good", 100, 100));
+      assertThat(writeLarge(repository, folder, 1, 0, 170_000)).isGreaterThan(60L << 20);
+      for (int number = 2; number <= 3; number++) {
+        assertThat(writeLarge(repository, folder, number, 470_000, 0)).isGreaterThan(60L << 20);
+      }
+    }
+    try (Repository repository = open(folder)) {
+      Repository.Listing listing = repository.backups();
+      assertThat(listing.damaged()).isEmpty();
+      assertThat(listing.backups()).hasSize(4);
+      assertThat(Chain.endingAt(listing.backups(), "large-1").log()).hasSize(170_000);
+      assertThat(repository.delete("large-2", false)).containsExactly("large-2");
+      // Only the segment and the state of the deleted backup go.
+      assertThat(repository.collect(Duration.ZERO).objects()).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void aManifestThatCouldNotBeReadIsNotPublished(@TempDir Path folder) throws IOException {
+    try (Repository repository = open(folder)) {
+      BackupManifest manifest = Backups.full(repository, "f", 1, 1);
+      Segment named =
+          new Segment("n".repeat(20_000), manifest.segments().getFirst().hex(), 1000, 0, 1, 1);
+      assertThatThrownBy(() -> repository.publish(manifest.withEntries(List.of(named), List.of())))
+          .hasMessageContainingAll("was not published", "16 KiB");
+      assertThat(repository.hasBackup("f")).isFalse();
+    }
+  }
+}
