@@ -467,7 +467,7 @@ spec:
                 maxLength: 253
                 type: "string"
               heartbeatAt:
-                description: "When its Job was last seen running."
+                description: "When the backup last showed progress."
                 maxLength: 64
                 type: "string"
               job:

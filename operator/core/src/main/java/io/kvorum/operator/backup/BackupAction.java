@@ -1,9 +1,12 @@
 package io.kvorum.operator.backup;
 
+import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec;
+import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.desired.BackupJob;
 import io.kvorum.operator.desired.BackupStorage;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -33,6 +36,16 @@ public sealed interface BackupAction {
 
   /** Releases the finalizer of a backup that is being deleted. */
   record Release() implements BackupAction {}
+
+  /** Writes the statuses of other backups. One that has changed since it was read is skipped. */
+  record WriteStatuses(List<Update> updates) implements BackupAction {
+    /** A backup as it was read, and its new status. */
+    public record Update(KvorumBackup backup, KvorumBackupStatus status) {}
+
+    public WriteStatuses {
+      updates = List.copyOf(updates);
+    }
+  }
 
   /** Makes a KvorumBackup. */
   record CreateBackup(String name, KvorumBackupSpec spec, Map<String, String> labels) implements BackupAction {

@@ -28,4 +28,9 @@ public record BackupObservation(
     strayJobs = List.copyOf(strayJobs);
     restores = List.copyOf(restores);
   }
+
+  /** Returns the same moment for another backup of the same cluster, without its Jobs. */
+  BackupObservation about(KvorumBackup other) {
+    return new BackupObservation(at, other, cluster, backups, List.of(), namespaceEnds, List.of(), false, List.of());
+  }
 }

@@ -33,6 +33,7 @@ public final class BackupOwnership {
     this.backups =
         all.stream()
             .filter(backup -> backup.getSpec().clusterRef().equals(cluster.getMetadata().getName()))
+            .filter(Provenance::isConfirmed)
             .filter(
                 backup -> backup.known().artefact() != null && backup.known().destination() != null)
             .toList();
@@ -78,7 +79,7 @@ public final class BackupOwnership {
     }
     // Earlier releases recorded no UID, and a backup adopted from a repository has none either.
     String created = cluster.getMetadata().getCreationTimestamp();
-    return !StoredStatus.isAdoptedFromRepository(status)
+    return !Provenance.isAdopted(status)
         && Api.time(status.startedAt().isEmpty() ? status.completedAt() : status.startedAt())
             .filter(taken -> created == null || !taken.isBefore(Instant.parse(created)))
             .isPresent();
@@ -95,8 +96,15 @@ public final class BackupOwnership {
 
   /** Returns whether retention may delete the backup, which has an artefact. */
   boolean mayPrune(KvorumBackup backup) {
-    return StoredStatus.ownsData(backup.known())
-        && (isOwnId(idOf(backup)) || isSharingAllowed(backup.known().destination()));
+    KvorumBackupStatus status = backup.known();
+    // In a shared repository, anyone could adopt a backup of a cluster that still needs it.
+    boolean inherited =
+        Provenance.isAdopted(status)
+            ? isRestoredFrom(status.destination())
+            : isSharingAllowed(status.destination());
+    return Provenance.isConfirmed(backup)
+        && StoredStatus.ownsData(status)
+        && (isOwnId(idOf(backup)) || inherited);
   }
 
   /** Returns whether a KvorumBackup shows that the repository has a backup of this cluster. */

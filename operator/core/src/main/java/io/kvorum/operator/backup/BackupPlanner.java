@@ -10,7 +10,7 @@ public final class BackupPlanner {
     boolean deleted = seen.backup().getMetadata().getDeletionTimestamp() != null;
     KvorumBackupStatus known = seen.backup().known();
     boolean untouched = known.phase() == KvorumBackupStatus.Phase.PENDING && known.destination() == null;
-    Optional<StoredStatus> stored = untouched && !deleted ? StoredStatus.of(seen.backup()) : Optional.empty();
+    Optional<StoredStatus> stored = untouched && !deleted ? StoredStatus.of(seen.backup(), seen.at()) : Optional.empty();
     boolean needsCluster = seen.cluster().isEmpty() && stored.filter(one -> DestinationRules.sendsTokenToCustomEndpoint(one.status().destination())).isPresent();
     Pass pass = new Pass(seen, stored.filter(_ -> !needsCluster).map(StoredStatus::status).orElse(known));
     if (deleted) {

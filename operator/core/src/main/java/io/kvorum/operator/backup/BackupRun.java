@@ -4,13 +4,11 @@ import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.api.Sizes;
 import io.kvorum.operator.crd.BackupSpec;
-import io.kvorum.operator.crd.BackupSpec.AllowedDestinations;
 import io.kvorum.operator.crd.BackupSpec.Destination;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec;
 import io.kvorum.operator.crd.KvorumBackupSpec.Type;
 import io.kvorum.operator.crd.KvorumBackupStatus;
-import io.kvorum.operator.crd.KvorumBackupStatus.Artefact;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.crd.KvorumBackupStatus.Verification;
 import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
@@ -29,7 +27,7 @@ import java.util.Optional;
  * One pass over a backup that stays.
  *
  * <ol>
- *   <li>Pending: the repository is listed if that is needed ({@link RepositoryCheck}). Then it waits for its turn (one run at a time of a cluster, oldest first) and for somebody to be read from, for an hour at most.
+ *   <li>Pending: the repository is listed if that is needed ({@link RepositoryCheck}). Then it waits for its turn (oldest first, see {@link Turns}) and for somebody to be read from, for an hour at most.
  *   <li>Running: its type, source and destination are written, then its Job is made. A Job that fails is followed by another after a pause that doubles, four in
  *       all; a chain that cannot take the delta makes it a full backup at once; a wrong key ends it at once. A Job whose pod does not run for half an hour has failed.
  *   <li>Completed, and Verifying when that is wanted, in the same way; Verified when the content is equal, Failed when it is not. A comparison that could not be
@@ -68,8 +66,7 @@ final class BackupRun {
 
   /** The object has come back without its status, and the pass has started from the copy in its annotation. */
   void restored(StoredStatus stored) {
-    // An edited annotation must not choose the identity of a Job.
-    pass.recordServiceAccount("");
+    new Confirmation(pass).distrust();
     pass.requeue = Pass.PROMPT;
     if (status.artefact() == null) {
       return;
@@ -109,6 +106,10 @@ final class BackupRun {
     Optional<String> obstacle = obstacle();
     if (obstacle.isPresent()) {
       status.message("waiting: " + obstacle.get());
+      if (destination.isPresent()) {
+        // It keeps its place in the queue.
+        pass.heartbeat();
+      }
       if (Duration.between(created, at).compareTo(TURN) > 0) {
         refuse("NeverBegan", "could not start within " + TURN.toMinutes() + " minutes: " + obstacle.get());
       }
@@ -141,9 +142,12 @@ final class BackupRun {
     if (destination(seen.backup().getSpec(), Optional.ofNullable(seen.cluster().get().getSpec().backup())).isEmpty()) {
       return Optional.of("no destination is set; set spec.backup.destination in the cluster");
     }
+    if (Sources.isHibernated(seen.cluster().get())) {
+      return Optional.of("the cluster is hibernated");
+    }
     Optional<KvorumBackup> other = seen.backups().stream()
         .filter(one -> one.getSpec().clusterRef().equals(seen.backup().getSpec().clusterRef()) && !one.getMetadata().getName().equals(pass.name))
-        .filter(one -> one.known().phase() == Phase.RUNNING || (one.known().phase() == Phase.PENDING && older(one)))
+        .filter(one -> Turns.isRunning(one, at) || (Turns.isQueued(one, at) && older(one)))
         .findFirst();
     if (other.isPresent()) {
       return Optional.of("KvorumBackup " + other.get().getMetadata().getName() + " must finish first");
@@ -154,7 +158,7 @@ final class BackupRun {
   private boolean older(KvorumBackup other) {
     Comparator<KvorumBackup> order =
         Comparator.comparing((KvorumBackup one) -> one.getMetadata().getCreationTimestamp()).thenComparing(one -> one.getMetadata().getName());
-    return other.getMetadata().getDeletionTimestamp() == null && order.compare(other, seen.backup()) < 0;
+    return order.compare(other, seen.backup()) < 0;
   }
 
   private static Optional<Destination> destination(KvorumBackupSpec spec, Optional<BackupSpec> own) {
@@ -225,13 +229,11 @@ final class BackupRun {
   }
 
   /** Puts a stored backup into the status, and goes on to its verification or to its end. */
-  void record(JobResult result) {
-    status.type(result.type().equals("full") ? Type.FULL : result.type().equals("delta") ? Type.DELTA : status.type());
-    status.artefact(new Artefact(
-        result.id().isEmpty() ? pass.id() : result.id(), Places.uri(status.destination(), result.id().isEmpty() ? pass.id() : result.id()), result.sizeBytes(),
-        result.newBytes(), result.sha256(), result.fromRevision(), result.toRevision(), result.clusterID(), result.version(), result.contentHash(),
-        result.contentHashRevision(), result.contentHashCompactRevision(), result.previous(), result.previousSha256()));
-    status.size(Sizes.text(result.sizeBytes()));
+  private void record(JobResult result) {
+    pass.describe(result);
+    // The data is as old as the start of the attempt that succeeded, however long that took.
+    result.takenAt().map(Instant::parse).filter(taken -> !taken.isAfter(at) && Api.time(status.startedAt()).filter(taken::isAfter).isPresent())
+        .ifPresent(taken -> status.startedAt(Api.time(taken)));
     status.completedAt(Api.time(at));
     pass.well();
     pass.step(seen.backup().getSpec().verify() ? Phase.VERIFYING : Phase.COMPLETED);
@@ -274,15 +276,29 @@ final class BackupRun {
     pass.requeue = Pass.PROMPT;
   }
 
-  /** Nothing is under way, until a verification is asked for. Jobs that went well are in nobody's way any more. */
+  /** Nothing is under way, until a verification is asked for or the backup has to be confirmed. Jobs that went well are deleted. */
   private void settled() {
+    Confirmation confirmation = new Confirmation(pass);
+    confirmation.distrustIfAdoptedUnchecked();
     String answered = status.verification() == null ? "" : status.verification().request();
-    if (status.artefact() != null && !request().isEmpty() && !request().equals(answered)) {
+    boolean asked = status.artefact() != null && !request().isEmpty() && !request().equals(answered);
+    Optional<String> refusal = confirmation.refusal();
+    Optional<JobState> leftOver = seen.jobs().stream()
+        .filter(job -> !job.name().equals(status.job()) && (job.phase() == JobState.Phase.SUCCEEDED || job.kind() == Kind.LIST && status.artefact() != null)).findFirst();
+    if (refusal.isPresent()) {
+      status.job("").reason(NOT_ALLOWED).message(refusal.get());
+      pass.condition(KvorumBackupStatus.CONFIRMED, Condition.Status.FALSE, NOT_ALLOWED, refusal.get());
+      if (asked) {
+        status.verification(new Verification(Api.time(at), 0L, false, 0.0, request(), refusal.get()));
+      }
+    } else if (asked && status.job().isEmpty()) {
       pass.step(Phase.VERIFYING);
       pass.requeue = Pass.PROMPT;
       return;
+    } else if (leftOver.isEmpty()) {
+      confirmation.plan();
     }
-    seen.jobs().stream().filter(job -> job.phase() == JobState.Phase.SUCCEEDED).findFirst().ifPresent(job -> pass.act(new BackupAction.DeleteJob(job.name())));
+    leftOver.ifPresent(job -> pass.act(new BackupAction.DeleteJob(job.name())));
   }
 
   /** Another attempt follows. */

@@ -1,5 +1,6 @@
 package io.kvorum.operator.backup;
 
+import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.crd.BackupSpec.Destination;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus.Artefact;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /** How artefacts build on each other: a full one, and deltas each of which needs the one before. Made of all backups of a namespace at one moment. */
 public final class Chains {
@@ -31,7 +33,8 @@ public final class Chains {
   private final Map<Place, List<KvorumBackup>> byPrevious = new HashMap<>();
 
   public Chains(List<KvorumBackup> all) {
-    this.withArtefact = all.stream().filter(backup -> backup.known().artefact() != null && backup.known().destination() != null).sorted(BY_AGE).toList();
+    this.withArtefact = all.stream().filter(backup -> backup.known().artefact() != null && backup.known().destination() != null)
+        .filter(backup -> !Provenance.isRefuted(backup.known())).sorted(BY_AGE).toList();
     for (KvorumBackup backup : withArtefact) {
       Artefact artefact = backup.known().artefact();
       byPlace.putIfAbsent(place(backup, artefact.id()), backup);
@@ -50,9 +53,9 @@ public final class Chains {
     return backup.known().artefact() == null ? 0 : backup.known().artefact().toRevision();
   }
 
-  /** It has an artefact that was not found wanting, and nobody deletes it. */
+  /** It has an artefact that the operator has taken or found, that was not found wanting, and nobody deletes it. */
   public static boolean usable(KvorumBackup backup) {
-    return backup.known().usable() && backup.getMetadata().getDeletionTimestamp() == null;
+    return backup.known().usable() && Provenance.isConfirmed(backup) && backup.getMetadata().getDeletionTimestamp() == null;
   }
 
   /** The backup that this one builds on; empty for a full one, and when its object is gone. */
@@ -74,6 +77,24 @@ public final class Chains {
       link = previous(link.get());
     }
     return List.of();
+  }
+
+  /** Returns whether it is usable and builds on nothing that is damaged or loses its data. A base whose KvorumBackup is gone has kept its data. */
+  public boolean isRestorable(KvorumBackup backup) {
+    return usable(backup) && !inChain(backup, link -> !link.known().usable() || Removal.deletesData(link.known(), Condition.Status.TRUE));
+  }
+
+  /** The test holds for it or for a backup that it builds on. */
+  boolean inChain(KvorumBackup backup, Predicate<KvorumBackup> test) {
+    Set<String> seen = new HashSet<>();
+    Optional<KvorumBackup> link = Optional.of(backup);
+    while (link.isPresent() && seen.add(link.get().getMetadata().getName())) {
+      if (test.test(link.get())) {
+        return true;
+      }
+      link = previous(link.get());
+    }
+    return false;
   }
 
   /** Returns the bytes that a restore of this backup reads, as far as the KvorumBackups of its chain still exist. */

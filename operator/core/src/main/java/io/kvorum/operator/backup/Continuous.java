@@ -18,7 +18,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
-/** The deltas that a cluster takes by itself: one each interval after the backup before, later after failures, never beside another backup. */
+/** The deltas that a cluster takes by itself: one each interval after the backup before, later after failures, when no other backup has its turn. */
 public final class Continuous {
   private static final DateTimeFormatter MOMENT = DateTimeFormatter.ofPattern("yyMMddHHmmss", Locale.ROOT).withZone(ZoneOffset.UTC);
   private static final Duration SHORTEST = Duration.ofSeconds(10);
@@ -33,12 +33,13 @@ public final class Continuous {
     if (spec == null || !spec.continuous() || spec.destination() == null || Sources.choose(cluster).isEmpty()) {
       return Optional.empty();
     }
-    boolean busy = backups.stream().anyMatch(backup -> backup.known().phase() == Phase.PENDING || backup.known().phase() == Phase.RUNNING);
-    if (busy) {
+    if (Turns.isBusy(backups, at) || Turns.hasTooManyUnfinished(backups.stream().filter(Retention::continuous).toList(), spec.destination())) {
       return Optional.empty();
     }
-    List<KvorumBackup> ended =
-        backups.stream().filter(backup -> spec.destination().equals(backup.known().destination()) && !backup.known().completedAt().isEmpty()).toList();
+    // The failure of somebody else's backup postpones nothing.
+    List<KvorumBackup> ended = backups.stream()
+        .filter(backup -> spec.destination().equals(backup.known().destination()) && !backup.known().completedAt().isEmpty())
+        .filter(backup -> Provenance.counts(backup, at) && (backup.known().usable() || Retention.continuous(backup))).toList();
     long failures = ended.reversed().stream().takeWhile(backup -> backup.known().phase() == Phase.FAILED && Retention.continuous(backup)).count();
     Duration pause = spec.delta().every().compareTo(SHORTEST) < 0 ? SHORTEST : spec.delta().every();
     Duration later = pause.multipliedBy(1L << Math.min(failures, DOUBLINGS));

@@ -80,6 +80,11 @@ public record JobResult(
     }
   }
 
+  /** Returns the result for a Job whose pod was stopped from outside, so that its command left none. */
+  public static JobResult evicted(String message) {
+    return new JobResult(false, "", "Evicted", message, "", "", "", "", 0, 0, 0, 0, "", "", 0, 0, 0, "", "", "", 0, 0, false, "", "", false);
+  }
+
   /** The time up to which the backup has all writes, as statuses show times; empty if the result has none. */
   Optional<String> takenAt() {
     try {

@@ -2,6 +2,7 @@ package io.kvorum.operator.backup;
 
 import io.kvorum.operator.desired.BackupJob;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * A Job of one backup, as it was seen.
@@ -12,10 +13,17 @@ import java.util.Optional;
  * @param output of a Job that has listed a repository: all that it printed, or the end of that
  */
 public record JobState(String name, BackupJob.Kind kind, Phase phase, Optional<JobResult> result, String message, boolean lingers, String output) {
+  /** A line in which a command says how far it is, such as {@code segments: 1.2 GB of 4.0 GB, 80.0 MB/s, 35 s left}. */
+  private static final Pattern PROGRESS = Pattern.compile("[a-z][a-z ]{0,31}: [0-9.]{1,8} [kMGTP]?B[ ,][ ,./%()0-9A-Za-z]{1,100}");
 
   /** A Job without a sidecar and without output. */
   public JobState(String name, BackupJob.Kind kind, Phase phase, Optional<JobResult> result, String message) {
     this(name, kind, phase, result, message, false, "");
+  }
+
+  /** Returns whether this is a line in which a command reports its progress. */
+  public static boolean isProgress(String line) {
+    return PROGRESS.matcher(line).matches();
   }
 
   /** Where a Job is in its life. */

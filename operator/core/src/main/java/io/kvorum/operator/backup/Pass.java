@@ -2,9 +2,11 @@ package io.kvorum.operator.backup;
 
 import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.Condition;
+import io.kvorum.operator.api.Sizes;
 import io.kvorum.operator.crd.BackupSpec;
 import io.kvorum.operator.crd.KvorumBackupSpec.Type;
 import io.kvorum.operator.crd.KvorumBackupStatus;
+import io.kvorum.operator.crd.KvorumBackupStatus.Artefact;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
 import io.kvorum.operator.desired.BackupJob.Kind;
@@ -29,7 +31,7 @@ final class Pass {
   static final Duration PROMPT = Duration.ofSeconds(1);
   static final Duration WATCHING = Duration.ofSeconds(15);
 
-  private static final Duration HEARTBEAT = Duration.ofMinutes(1);
+  private static final Duration HEARTBEAT = Duration.ofSeconds(20);
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(15);
   private static final int LONGEST_PAUSE = 6;
   private static final Duration IDLE = Duration.ofMinutes(10);
@@ -120,29 +122,80 @@ final class Pass {
     requeue = WATCHING;
     Optional<JobState> job = seen.jobs().stream().filter(one -> one.name().equals(status.job())).findFirst();
     if (job.isEmpty()) {
-      // A crash came before it was made, or somebody deleted it.
+      // A crash came before it was made, somebody deleted it, or the API server refuses it.
+      JobState absent = new JobState(status.job(), kind, JobState.Phase.WAITING, Optional.empty(), "the Job could not be created; see the Events of this backup");
+      if (isGivenUp(kind)) {
+        return Optional.of(absent);
+      }
+      if (status.reason().equals(Turns.STALLED)) {
+        status.message(absent.message());
+      }
       create(kind);
       return Optional.empty();
     }
     return switch (job.get().phase()) {
       case SUCCEEDED, FAILED -> job;
       case RUNNING -> {
-        // Why the attempt before failed stays until there is progress to show; why the pod waited does not.
-        if (kind != Kind.DELETE && (!job.get().message().isEmpty() || status.reason().isEmpty())) {
-          status.message(job.get().message());
-        }
-        if (since(status.heartbeatAt()).compareTo(HEARTBEAT) >= 0) {
-          status.heartbeatAt(Api.time(at));
-        }
+        running(job.get());
         yield Optional.empty();
       }
       case WAITING -> {
         if (!job.get().message().isEmpty()) {
           status.message(job.get().message());
         }
-        yield since(status.heartbeatAt()).compareTo(STALLED) > 0 ? job : Optional.empty();
+        yield isGivenUp(kind) ? job : Optional.empty();
       }
     };
+  }
+
+  /** Marks a backup whose pod is late, and returns whether the attempt has failed. The reason of a deletion holds its step. */
+  private boolean isGivenUp(Kind kind) {
+    Duration waited = since(status.heartbeatAt());
+    if (kind != Kind.DELETE && waited.compareTo(Turns.START) >= 0) {
+      status.reason(Turns.STALLED);
+    }
+    return waited.compareTo(STALLED) > 0;
+  }
+
+  /** Replaces why the pod waited, and why the attempt before failed, by the progress. Rates change also while a Job hangs, so only the amount counts. */
+  private void running(JobState job) {
+    if (job.kind() == Kind.DELETE) {
+      heartbeat();
+      return;
+    }
+    // The log could not be read this time.
+    boolean unknown = job.message().isEmpty() && JobState.isProgress(status.message());
+    if (!unknown) {
+      if (!amount(job.message()).equals(amount(status.message()))) {
+        status.heartbeatAt(Api.time(at));
+      }
+      status.message(job.message());
+    }
+    if (!status.reason().equals(JobResult.DELTA_GAP)) {
+      status.reason("");
+    }
+  }
+
+  private static String amount(String progress) {
+    return progress.split(",", 2)[0];
+  }
+
+  /** Shows that the backup is still being worked on, without a write in every pass. */
+  void heartbeat() {
+    if (status.heartbeatAt().isEmpty() || since(status.heartbeatAt()).compareTo(HEARTBEAT) >= 0) {
+      status.heartbeatAt(Api.time(at));
+    }
+  }
+
+  /** Puts the details of a stored backup into the status. */
+  void describe(JobResult result) {
+    String id = result.id().isEmpty() ? id() : result.id();
+    status.type(result.type().equals("full") ? Type.FULL : result.type().equals("delta") ? Type.DELTA : status.type());
+    status.artefact(new Artefact(
+        id, Places.uri(status.destination(), id), result.sizeBytes(), result.newBytes(), result.sha256(), result.fromRevision(), result.toRevision(),
+        result.clusterID(), result.version(), result.contentHash(), result.contentHashRevision(), result.contentHashCompactRevision(), result.previous(),
+        result.previousSha256()));
+    status.size(Sizes.text(result.sizeBytes()));
   }
 
   /** Deletes a Job whose result has been read, if a sidecar keeps its pod, and with it the repository's volume, in use. */
@@ -171,7 +224,7 @@ final class Pass {
   }
 
   static String reason(JobState job) {
-    return job.result().map(JobResult::reason).filter(text -> !text.isEmpty()).orElse(job.phase() == JobState.Phase.WAITING ? "Stalled" : "NoResult");
+    return job.result().map(JobResult::reason).filter(text -> !text.isEmpty()).orElse(job.phase() == JobState.Phase.WAITING ? Turns.STALLED : "NoResult");
   }
 
   static String message(JobState job) {
@@ -180,9 +233,14 @@ final class Pass {
 
   /** Its name in the repository. Each object has its own, and so has the full backup in place of a delta. */
   String id() {
-    String uid = seen.backup().getMetadata().getUid();
     boolean instead = seen.backup().getSpec().type() == Type.DELTA && status.type() == Type.FULL;
-    return name + "-" + uid.substring(0, Math.min(8, uid.length())) + (instead ? "-full" : "");
+    return idPrefix() + (instead ? "-full" : "");
+  }
+
+  /** Returns the beginning of the id of every backup that this very resource has taken. */
+  String idPrefix() {
+    String uid = seen.backup().getMetadata().getUid();
+    return name + "-" + uid.substring(0, Math.min(8, uid.length()));
   }
 
   /** A KvorumBackup of this name can have this {@link #id}. */

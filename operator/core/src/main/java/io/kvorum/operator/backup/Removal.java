@@ -48,6 +48,12 @@ final class Removal {
       keep(status.build().condition(KvorumBackupStatus.OWNS_DATA).orElseThrow().message());
       return;
     }
+    Optional<String> doubt = new Confirmation(pass).refusal()
+        .or(() -> status.build().condition(KvorumBackupStatus.CONFIRMED).filter(one -> one.status() == Condition.Status.FALSE).map(Condition::message));
+    if (doubt.isPresent()) {
+      keep(doubt.get());
+      return;
+    }
     if (pass.seen.namespaceEnds()) {
       keep("its namespace is being deleted");
       return;

@@ -1,5 +1,6 @@
 package io.kvorum.operator.backup;
 
+import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.crd.BackupSpec.Destination;
 import io.kvorum.operator.crd.KvorumBackupStatus;
@@ -76,12 +77,7 @@ final class RepositoryCheck {
   }
 
   private void ended(JobState job) {
-    Optional<RepositoryListing> listing =
-        job.phase() == JobState.Phase.SUCCEEDED
-            ? RepositoryListing.parse(job.output())
-            : job.result()
-                .filter(result -> result.reason().equals(JobResult.NOT_FOUND))
-                .map(_ -> RepositoryListing.EMPTY);
+    Optional<RepositoryListing> listing = RepositoryListing.of(job);
     if (listing.isPresent()) {
       decide(listing.get());
       pass.act(new BackupAction.DeleteJob(job.name()));
@@ -145,15 +141,8 @@ final class RepositoryCheck {
   }
 
   private void adopt(JobResult found) {
-    run.record(found);
-    String taken = found.takenAt().orElse(pass.status.completedAt());
-    pass.status.startedAt(taken).completedAt(taken).source(found.member());
-    String message =
-        ("no new backup was taken, because %s was taken under this name at %s, of cluster %s. For a"
-                + " new backup, create a KvorumBackup with another name")
-            .formatted(pass.status.artefact().uri(), taken, found.clusterID());
-    pass.condition(
-        KvorumBackupStatus.COMPLETED, Condition.Status.TRUE, StoredStatus.FOUND, message);
+    pass.status.completedAt(Api.time(pass.at));
+    new Confirmation(pass).found(found);
     if (!ownership.isOwnId(found.clusterID())) {
       pass.condition(
           KvorumBackupStatus.OWNS_DATA,
@@ -161,6 +150,19 @@ final class RepositoryCheck {
           "OtherCluster",
           "it is a backup of another cluster, " + found.clusterID());
     }
+    if (pass.status.phase() == Phase.FAILED) {
+      pass.event(EventReason.BACKUP_FAILED, pass.status.reason() + ": " + pass.status.message());
+      return;
+    }
+    if (pass.seen.backup().getSpec().verify()) {
+      pass.step(Phase.VERIFYING);
+    }
+    String message =
+        ("no new backup was taken, because %s was taken under this name at %s, of cluster %s. For a"
+                + " new backup, create a KvorumBackup with another name")
+            .formatted(pass.status.artefact().uri(), pass.status.completedAt(), found.clusterID());
+    pass.condition(
+        KvorumBackupStatus.COMPLETED, Condition.Status.TRUE, StoredStatus.FOUND, message);
     pass.status.message(message);
     pass.event(EventReason.BACKUP_FOUND, message);
   }

@@ -11,19 +11,29 @@ import java.util.regex.Pattern;
  * @param backups oldest first
  * @param guardsRepository whether {@code kvorum backup} of the same image refuses another cluster's
  *     repository by itself
+ * @param complete false if only the end of the output could be read
  */
-record RepositoryListing(List<JobResult> backups, boolean guardsRepository) {
-  static final RepositoryListing EMPTY = new RepositoryListing(List.of(), false);
+record RepositoryListing(List<JobResult> backups, boolean guardsRepository, boolean complete) {
+  static final RepositoryListing EMPTY = new RepositoryListing(List.of(), false, true);
 
   /** One backup: a JSON object without nested objects. */
   private static final Pattern ENTRY =
       Pattern.compile("\\{\"id\":(?:[^{}\"]++|\"(?:[^\"\\\\]++|\\\\.)*+\")*+}");
 
+  /** Returns what a Job that has ended has listed. A repository that does not exist is empty. */
+  static Optional<RepositoryListing> of(JobState job) {
+    return job.phase() == JobState.Phase.SUCCEEDED
+        ? parse(job.output())
+        : job.result()
+            .filter(result -> result.reason().equals(JobResult.NOT_FOUND))
+            .map(_ -> EMPTY);
+  }
+
   /**
    * Reads the complete entries of the output. It is not parsed as one JSON document, because
    * Kubernetes keeps only the last 4 KiB of a termination message.
    */
-  static Optional<RepositoryListing> parse(String output) {
+  private static Optional<RepositoryListing> parse(String output) {
     List<JobResult> backups =
         ENTRY
             .matcher(output)
@@ -33,6 +43,10 @@ record RepositoryListing(List<JobResult> backups, boolean guardsRepository) {
             .toList();
     return backups.isEmpty() && !output.contains("\"backups\":[]")
         ? Optional.empty()
-        : Optional.of(new RepositoryListing(backups, output.contains("\"guardsRepository\":true")));
+        : Optional.of(
+            new RepositoryListing(
+                backups,
+                output.contains("\"guardsRepository\":true"),
+                output.startsWith("{\"ok\":true")));
   }
 }

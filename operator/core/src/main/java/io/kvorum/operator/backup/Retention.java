@@ -5,6 +5,8 @@ import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumBackupScheduleSpec;
+import io.kvorum.operator.crd.KvorumBackupSpec.Type;
+import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Names;
@@ -20,6 +22,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Which backups of a cluster are kept.
@@ -34,10 +38,12 @@ import java.util.function.Predicate;
  *       copy of that history, and new backups do not replace it.
  *   <li>Backups of another cluster ({@link BackupOwnership}) are kept and do not count. All are kept until this KvorumCluster object has taken a backup itself,
  *       because the objects of a restored namespace arrive in any order.
+ *   <li>A backup counts only if the operator has taken it or found it in the repository ({@link Provenance}). Until then it is kept, with its chain. If the
+ *       repository has not had it for a day, only its KvorumBackup is deleted. {@link ScheduledRuns} limits what a label can do.
  *   <li>Of failed runs the newest three of each schedule, and of those taken by themselves, are kept.
  * </ol>
  *
- * Nothing is deleted while a run is under way or when the newest one has failed: the space of old backups is freed by new ones alone.
+ * Nothing is deleted while a run has its turn ({@link Turns}) or when the newest one has failed: the space of old backups is freed by new ones alone.
  */
 public final class Retention {
   /** Chains that are kept of what is taken by itself, when no schedule says more. */
@@ -46,7 +52,12 @@ public final class Retention {
   /** Failed runs that are kept, so that one can see why. */
   static final int FAILURES = 3;
 
+  /** How long a restored run may be missing from its repository before its KvorumBackup is deleted. */
+  private static final Duration MISSING = Duration.ofDays(1);
+
   private final Instant at;
+  private final Optional<KvorumCluster> cluster;
+  private final List<KvorumBackup> refuted;
   private final List<KvorumBackup> backups;
   private final List<KvorumBackupSchedule> schedules;
   private final Chains chains;
@@ -60,13 +71,28 @@ public final class Retention {
    */
   public Retention(Instant at, String cluster, Optional<KvorumCluster> object, List<KvorumBackup> all, List<KvorumBackupSchedule> schedules) {
     this.at = at;
-    this.backups = all.stream().filter(backup -> backup.getSpec().clusterRef().equals(cluster)).sorted(Chains.BY_AGE).toList();
+    this.cluster = object;
+    List<KvorumBackup> named = all.stream().filter(backup -> backup.getSpec().clusterRef().equals(cluster)).sorted(Chains.BY_AGE).toList();
+    this.refuted = named.stream().filter(backup -> Provenance.isRefuted(backup.known())).toList();
+    this.backups = named.stream().filter(backup -> !Provenance.isRefuted(backup.known()) && !Provenance.isFromFuture(backup.known(), at)).toList();
     this.chains = new Chains(backups);
-    Optional<BackupOwnership> ownership = object.map(one -> new BackupOwnership(one, all))
-        .filter(own -> backups.stream().anyMatch(backup -> backup.known().usable() && own.takenByThisObject(backup)));
-    this.prunable = backup -> backup.known().artefact() == null || backup.known().destination() == null || ownership.filter(own -> own.mayPrune(backup)).isPresent();
     this.schedules = schedules.stream()
         .filter(schedule -> schedule.getSpec().clusterRef().equals(cluster) && schedule.getMetadata().getDeletionTimestamp() == null).toList();
+    Optional<BackupOwnership> ownership = object.map(one -> new BackupOwnership(one, all))
+        .filter(own -> backups.stream().anyMatch(backup -> backup.known().usable() && own.takenByThisObject(backup)));
+    this.prunable = backup -> backup.known().artefact() == null || backup.known().destination() == null
+        || (ownership.filter(own -> own.mayPrune(backup)).isPresent() && (!Provenance.isAdopted(backup.known()) || wasRun(backup)));
+  }
+
+  /** Returns whether the name of an adopted backup agrees with its label. Otherwise a label could get any retained backup deleted. */
+  private boolean wasRun(KvorumBackup backup) {
+    return continuous(backup)
+        ? name(backup).matches(Pattern.quote(backup.getSpec().clusterRef()) + "-delta-[0-9]{12}")
+        : rules().anyMatch(runs -> runs.mayPruneAdopted(backup));
+  }
+
+  private Stream<ScheduledRuns> rules() {
+    return schedules.stream().map(schedule -> new ScheduledRuns(schedule, cluster));
   }
 
   /** What may be deleted now, in an order in which nothing that is needed goes before what needs it. */
@@ -74,19 +100,19 @@ public final class Retention {
     if (!settled()) {
       return List.of();
     }
-    List<List<KvorumBackup>> groups = chains.groups();
     Set<String> kept = kept();
     kept.addAll(newestOfEachClusterId());
-    Optional<List<KvorumBackup>> newest = newest(groups, false);
-    Optional<List<KvorumBackup>> verified = newest(groups, true);
+    keepNewest(kept, _ -> true);
+    keepNewest(kept, Retention::verified);
+    keepNewest(kept, backup -> verified(backup) || verifiedBeforeRestore(backup));
     List<KvorumBackup> gone = new ArrayList<>();
-    for (List<KvorumBackup> chain : groups) {
-      boolean protects = newest.filter(one -> one == chain).isPresent() || verified.filter(one -> one == chain).isPresent();
-      if (!protects && chain.stream().noneMatch(backup -> kept.contains(name(backup)) || !backup.known().phase().isFinal())) {
+    for (List<KvorumBackup> chain : chains.groups()) {
+      if (chain.stream().noneMatch(backup -> kept.contains(name(backup)) || !backup.known().phase().isFinal())) {
         gone.addAll(chain.reversed());
       }
     }
     gone.addAll(failures());
+    refuted.stream().filter(this::staysMissing).forEach(gone::add);
     return gone.stream().filter(backup -> backup.getMetadata().getDeletionTimestamp() == null).toList();
   }
 
@@ -97,11 +123,16 @@ public final class Retention {
     return newest.values();
   }
 
-  /** Nothing is under way, and the newest run that is one of ours has ended well. */
+  /** No backup has its turn, and the newest run that is one of ours has ended well. */
   private boolean settled() {
-    boolean active = backups.stream().anyMatch(backup -> backup.known().phase() == Phase.RUNNING || backup.known().phase() == Phase.PENDING);
-    List<KvorumBackup> ended = backups.stream().filter(backup -> backup.known().phase().isFinal() && ours(backup)).toList();
-    return !active && !ended.isEmpty() && ended.getLast().known().phase() != Phase.FAILED;
+    List<KvorumBackup> ended = backups.stream().filter(backup -> backup.known().phase().isFinal() && ours(backup) && Provenance.isConfirmed(backup)).toList();
+    return !Turns.isBusy(backups, at) && !ended.isEmpty() && ended.getLast().known().phase() != Phase.FAILED;
+  }
+
+  private boolean staysMissing(KvorumBackup backup) {
+    Condition answer = backup.known().condition(KvorumBackupStatus.CONFIRMED).orElseThrow();
+    return ours(backup) && answer.reason().equals(JobResult.NOT_FOUND)
+        && Api.time(answer.lastTransitionTime()).filter(since -> since.plus(MISSING).isBefore(at)).isPresent();
   }
 
   private static boolean ours(KvorumBackup backup) {
@@ -128,7 +159,9 @@ public final class Retention {
     if (oldest.isPresent()) {
       backups.stream().filter(backup -> continuous(backup) || !backup.known().usable())
           .filter(backup -> Chains.BY_AGE.compare(backup, oldest.get()) >= 0).forEach(backup -> kept.add(name(backup)));
-    } else {
+    }
+    // A run in another place is no reason to give up chains in this one.
+    if (oldest.isEmpty() || rules().noneMatch(runs -> backups.stream().anyMatch(backup -> Chains.usable(backup) && runs.isInPlace(backup)))) {
       List<List<KvorumBackup>> own = new Chains(backups.stream().filter(backup -> continuous(backup) && !chains.upTo(backup).isEmpty()).toList()).groups();
       List<List<KvorumBackup>> newest = own.stream().sorted(Comparator.comparing(List::getLast, Chains.BY_AGE.reversed())).limit(CHAINS).toList();
       newest.stream().flatMap(List::stream).forEach(backup -> kept.add(name(backup)));
@@ -144,32 +177,18 @@ public final class Retention {
 
   /** It, or what it builds on, is being deleted together with its stored data. */
   private boolean doomed(KvorumBackup backup) {
-    return inChain(backup, link -> Removal.deletesData(link.known(), Condition.Status.TRUE));
+    return chains.inChain(backup, link -> Removal.deletesData(link.known(), Condition.Status.TRUE));
   }
 
   private boolean buildsOnFailure(KvorumBackup backup) {
-    return inChain(backup, link -> !link.known().usable());
-  }
-
-  /** The test holds for it or for a backup that it builds on. */
-  private boolean inChain(KvorumBackup backup, Predicate<KvorumBackup> test) {
-    Set<String> seen = new HashSet<>();
-    Optional<KvorumBackup> link = Optional.of(backup);
-    while (link.isPresent() && seen.add(name(link.get()))) {
-      if (test.test(link.get())) {
-        return true;
-      }
-      link = chains.previous(link.get());
-    }
-    return false;
+    return chains.inChain(backup, link -> !link.known().usable());
   }
 
   private List<KvorumBackup> kept(KvorumBackupSchedule schedule) {
     KvorumBackupScheduleSpec.Retention rule = schedule.getSpec().retention();
     List<KvorumBackup> runs =
         backups.stream().filter(backup -> Chains.usable(backup) && prunable.test(backup) && schedule(backup).equals(schedule.getMetadata().getName())).toList();
-    int last = rule.keepLast() == null ? 0 : rule.keepLast();
-    List<KvorumBackup> kept = new ArrayList<>(runs.subList(Math.max(0, runs.size() - last), runs.size()));
+    List<KvorumBackup> kept = new ArrayList<>(new ScheduledRuns(schedule, cluster).last(runs));
     Optional<Duration> span = rule.keptFor();
     span.ifPresent(age -> runs.stream().filter(run -> completed(run).plus(age).isAfter(at)).forEach(kept::add));
     return kept;
@@ -179,18 +198,24 @@ public final class Retention {
     return Api.time(backup.known().completedAt()).orElse(Instant.MAX);
   }
 
-  /** The chain with the newest backup that can be restored, or that was found equal when it was. */
-  private Optional<List<KvorumBackup>> newest(List<List<KvorumBackup>> groups, boolean verified) {
-    return backups.reversed().stream()
-        .filter(backup -> !verified || backup.known().phase() == Phase.VERIFIED)
-        .filter(backup -> !chains.upTo(backup).isEmpty())
-        .findFirst()
-        .flatMap(backup -> groups.stream().filter(chain -> chain.contains(backup)).findFirst());
+  /** Keeps the newest of these backups that can be restored, and so its chain. */
+  private void keepNewest(Set<String> kept, Predicate<KvorumBackup> among) {
+    backups.reversed().stream().filter(among).filter(backup -> !chains.upTo(backup).isEmpty()).findFirst().ifPresent(backup -> kept.add(name(backup)));
+  }
+
+  private static boolean verified(KvorumBackup backup) {
+    return backup.known().phase() == Phase.VERIFIED;
+  }
+
+  /** This claim protects its backup, but takes no protection from another one. */
+  private static boolean verifiedBeforeRestore(KvorumBackup backup) {
+    return backup.known().condition(KvorumBackupStatus.VERIFIED).filter(one -> one.reason().equals(Confirmation.VERIFIED_BEFORE)).isPresent();
   }
 
   private List<KvorumBackup> failures() {
     List<KvorumBackup> gone = new ArrayList<>();
-    List<KvorumBackup> failed = backups.stream().filter(backup -> backup.known().phase() == Phase.FAILED && backup.known().artefact() == null).toList();
+    List<KvorumBackup> failed = backups.stream().filter(backup -> backup.known().phase() == Phase.FAILED && backup.known().artefact() == null)
+        .sorted(Comparator.comparing(Provenance::isConfirmed)).toList();
     Set<String> names = new HashSet<>(schedules.stream().map(schedule -> schedule.getMetadata().getName()).toList());
     for (String owner : names) {
       List<KvorumBackup> own = failed.stream().filter(backup -> schedule(backup).equals(owner)).toList();
@@ -206,9 +231,9 @@ public final class Retention {
     return label(backup, Names.SCHEDULE);
   }
 
-  /** It was taken by itself. */
+  /** It was taken by itself, or cannot be told from a backup that was. */
   static boolean continuous(KvorumBackup backup) {
-    return label(backup, Names.CONTINUOUS).equals("true");
+    return label(backup, Names.CONTINUOUS).equals("true") && backup.getSpec().type() == Type.DELTA && backup.getSpec().destination() == null;
   }
 
   private static String label(KvorumBackup backup, String label) {

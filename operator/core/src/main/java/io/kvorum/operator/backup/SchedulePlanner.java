@@ -7,6 +7,7 @@ import io.kvorum.operator.crd.KvorumBackupScheduleSpec;
 import io.kvorum.operator.crd.KvorumBackupSpec;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.desired.ServerOptions;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.schedule.Cron;
@@ -27,7 +28,7 @@ import java.util.Optional;
  * <ol>
  *   <li>The last moment that the expression names is due until a run has served it. Earlier ones that nobody served are counted as missed: they become one run.
  *   <li>A moment further back than {@code startingDeadlineSeconds} is missed as well; one that passes while the schedule is suspended is not counted at all.
- *   <li>A due run waits while another backup of the cluster is under way. Each Nth run is verified, the first included.
+ *   <li>A due run waits while another backup of the cluster has its turn ({@link Turns}), and while the cluster is hibernated. Each Nth run is verified, the first included.
  *   <li>When nothing is due, one backup that retention does not keep is deleted.
  * </ol>
  */
@@ -36,6 +37,7 @@ public final class SchedulePlanner {
   static final long MOST_MISSED = 1000;
 
   private static final DateTimeFormatter MOMENT = DateTimeFormatter.ofPattern("yyMMddHHmm", Locale.ROOT).withZone(ZoneOffset.UTC);
+  private static final int ENDING = 5;
   private static final Duration PROMPT = Duration.ofSeconds(1);
   private static final Duration WATCHING = Duration.ofSeconds(30);
   private static final Duration LONGEST = Duration.ofMinutes(10);
@@ -71,8 +73,22 @@ public final class SchedulePlanner {
           created.isEmpty() ? active() : created, missed, count, message);
     }
 
+    /** Returns the name of a run. If somebody else has taken the usual one, the name gets an ending that they could not predict. */
     private String nameOf(Instant moment) {
-      return name + "-" + MOMENT.format(moment);
+      String usual = name + "-" + MOMENT.format(moment);
+      return seen.backups().stream().filter(backup -> backup.getMetadata().getName().equals(usual) && !isRunOf(moment, backup)).findFirst()
+          .map(other -> usual + "-" + ServerOptions.sha256(other.getMetadata().getUid()).substring(0, ENDING)).orElse(usual);
+    }
+
+    private boolean isRunOf(Instant moment, KvorumBackup backup) {
+      boolean copy = Provenance.isAdopted(backup.known()) || (backup.known().phase() == Phase.PENDING && StoredStatus.isPresentOn(backup));
+      return !copy && backup.getSpec().clusterRef().equals(spec.clusterRef()) && Retention.schedule(backup).equals(name)
+          && backup.getSpec().type() == spec.template().type() && Objects.equals(backup.getSpec().destination(), spec.template().destination())
+          && !Instant.parse(backup.getMetadata().getCreationTimestamp()).plus(Provenance.CLOCK_SKEW).isBefore(moment);
+    }
+
+    private boolean hibernated() {
+      return seen.cluster().filter(Sources::isHibernated).isPresent();
     }
 
     private boolean made(String run) {
@@ -100,7 +116,7 @@ public final class SchedulePlanner {
     }
 
     private String newest(boolean verified) {
-      return runs.reversed().stream().filter(run -> verified ? run.known().phase() == Phase.VERIFIED : run.known().usable())
+      return runs.reversed().stream().filter(run -> Provenance.counts(run, seen.at())).filter(run -> verified ? run.known().phase() == Phase.VERIFIED : run.known().usable())
           .map(run -> run.getMetadata().getName()).findFirst().orElse("");
     }
   }
@@ -116,7 +132,8 @@ public final class SchedulePlanner {
       List<PlannedEvent> events = told ? List.of() : List.of(new PlannedEvent(EventReason.SPEC_REJECTED, "", "no backups are taken: " + wrong.getMessage()));
       return new SchedulePlan(pass.status(Optional.empty(), wrong.getMessage()), Optional.empty(), events, LONGEST);
     }
-    String message = pass.spec.suspend() ? "suspended" : seen.cluster().isEmpty() ? "there is no KvorumCluster " + pass.spec.clusterRef() : "";
+    String message = pass.spec.suspend() ? "suspended" : seen.cluster().isEmpty() ? "there is no KvorumCluster " + pass.spec.clusterRef()
+        : pass.hibernated() ? "no backups are taken while the cluster is hibernated" : "";
     Optional<BackupAction> action = run(pass, cron);
     Optional<Instant> next = cron.next(seen.at());
     next.map(moment -> Duration.between(seen.at(), moment)).filter(left -> left.compareTo(pass.requeue) < 0).ifPresent(left -> pass.requeue = left);
@@ -141,6 +158,10 @@ public final class SchedulePlanner {
       pass.served = Api.time(due.get());
       return Optional.empty();
     }
+    if (pass.hibernated()) {
+      pass.requeue = WATCHING;
+      return Optional.empty();
+    }
     String name = pass.nameOf(due.get());
     boolean made = pass.made(name);
     boolean late = pass.spec.startingDeadlineSeconds() != null
@@ -152,8 +173,8 @@ public final class SchedulePlanner {
       pass.events.add(new PlannedEvent(EventReason.BACKUP_RUN_MISSED, "", "the backup scheduled for " + pass.served + " was skipped, because it could not start within startingDeadlineSeconds"));
       return Optional.empty();
     }
-    boolean busy = pass.seen.backups().stream().anyMatch(backup -> backup.getSpec().clusterRef().equals(pass.spec.clusterRef())
-        && (backup.known().phase() == Phase.PENDING || backup.known().phase() == Phase.RUNNING));
+    boolean busy = Turns.isBusy(pass.seen.backups().stream().filter(backup -> backup.getSpec().clusterRef().equals(pass.spec.clusterRef())).toList(), at)
+        || Turns.hasTooManyUnfinished(pass.runs, new ScheduledRuns(pass.seen.schedule(), pass.seen.cluster()).destination());
     if (!made && (busy || pass.seen.cluster().isEmpty())) {
       pass.requeue = WATCHING;
       return Optional.empty();

@@ -19,6 +19,11 @@ final class Sources {
 
   private Sources() {}
 
+  /** Returns whether the members have stopped on purpose. A cluster that cannot hibernate yet still takes writes, and needs its backups. */
+  static boolean isHibernated(KvorumCluster cluster) {
+    return cluster.getSpec().hibernated() && choose(cluster).isEmpty();
+  }
+
   /** As the other method, without a member that is preferred. */
   static Optional<String> choose(KvorumCluster cluster) {
     return choose(cluster, "");

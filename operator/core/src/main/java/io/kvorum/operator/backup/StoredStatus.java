@@ -12,12 +12,14 @@ import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
 import java.time.DateTimeException;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
  * A copy of a finished backup's status in an annotation. Tools such as Velero restore annotations
- * but no status, and without the copy a restored KvorumBackup would be taken again.
+ * but no status, and without the copy a restored KvorumBackup would be taken again. Any user can
+ * write the annotation, so {@link Confirmation} checks it against the repository.
  *
  * @param namespace of the object that wrote the copy
  * @param name of that object; a renamed copy of a KvorumBackup is a new backup
@@ -45,7 +47,7 @@ public record StoredStatus(String namespace, String name, String uid, KvorumBack
             .attempts(0)
             .retryAfter("")
             .heartbeatAt("");
-    if (status.phase() == Phase.VERIFYING) {
+    if (status.phase() == Phase.VERIFYING || !status.job().isEmpty()) {
       copy.reason("").message("");
     }
     StoredStatus stored =
@@ -60,7 +62,7 @@ public record StoredStatus(String namespace, String name, String uid, KvorumBack
   }
 
   /** Returns what the backup's annotation holds, or nothing if that is absent or unusable. */
-  static Optional<StoredStatus> of(KvorumBackup backup) {
+  static Optional<StoredStatus> of(KvorumBackup backup, Instant at) {
     String text = annotation(backup);
     if (text.isEmpty()) {
       return Optional.empty();
@@ -68,7 +70,8 @@ public record StoredStatus(String namespace, String name, String uid, KvorumBack
     try {
       return Optional.ofNullable(JSON.readValue(text, StoredStatus.class))
           .filter(stored -> backup.getMetadata().getName().equals(stored.name()))
-          .filter(StoredStatus::isUsable);
+          .filter(StoredStatus::isUsable)
+          .filter(stored -> !Provenance.isFromFuture(stored.status(), at));
     } catch (JsonProcessingException | DateTimeException unreadable) {
       // Anyone who may edit the object can edit the annotation. The repository is asked instead.
       return Optional.empty();
@@ -82,6 +85,10 @@ public record StoredStatus(String namespace, String name, String uid, KvorumBack
     Api.time(status.startedAt()); // Throws if the timestamp is invalid.
     if (status.artefact() != null && !Pass.isIdOf(name, status.artefact().id())) {
       // An edited annotation must not let this object delete another backup's data.
+      return false;
+    }
+    if (status.artefact() != null && !status.artefact().version().matches("[0-9A-Za-z._+-]*")) {
+      // The version becomes the tag of a Job's image when the cluster is gone.
       return false;
     }
     Destination place = status.destination();
@@ -99,6 +106,10 @@ public record StoredStatus(String namespace, String name, String uid, KvorumBack
             && (status.phase().isFinal() || status.phase() == Phase.VERIFYING));
   }
 
+  static boolean isPresentOn(KvorumBackup backup) {
+    return !annotation(backup).isEmpty();
+  }
+
   private static String annotation(KvorumBackup backup) {
     return Optional.ofNullable(backup.getMetadata().getAnnotations())
         .map(annotations -> annotations.get(ANNOTATION))
@@ -111,12 +122,5 @@ public record StoredStatus(String namespace, String name, String uid, KvorumBack
         .condition(KvorumBackupStatus.OWNS_DATA)
         .filter(condition -> condition.status() == Condition.Status.FALSE)
         .isEmpty();
-  }
-
-  static boolean isAdoptedFromRepository(KvorumBackupStatus status) {
-    return status
-        .condition(KvorumBackupStatus.COMPLETED)
-        .filter(condition -> condition.reason().equals(FOUND))
-        .isPresent();
   }
 }

@@ -6,6 +6,8 @@ import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.backup.BackupOwnership;
 import io.kvorum.operator.backup.Chains;
 import io.kvorum.operator.backup.JobResult;
+import io.kvorum.operator.backup.Provenance;
+import io.kvorum.operator.backup.Turns;
 import io.kvorum.operator.crd.BackupSpec;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
@@ -14,12 +16,14 @@ import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.schedule.Cron;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
 /** What a cluster's backups say about it. Those of an earlier cluster of the same name are its own only if it has adopted that data. */
 public final class BackupFacts {
-  private static final Duration SHORTEST_LATENESS = Duration.ofMinutes(15);
+  /** With a shorter limit, the time that a healthy Job needs would count as lateness. */
+  private static final Duration SHORTEST_LATENESS = Duration.ofMinutes(3);
 
   private BackupFacts() {}
 
@@ -27,12 +31,19 @@ public final class BackupFacts {
   public record Health(Condition.Status status, String reason, String message) {}
 
   private static List<KvorumBackup> own(Situation situation) {
-    return situation.backups().stream().filter(new BackupOwnership(situation.cluster(), situation.backups())::isOwn).toList();
+    return situation.backups().stream().filter(backup -> Provenance.counts(backup, situation.at()))
+        .filter(new BackupOwnership(situation.cluster(), situation.backups())::isOwn).toList();
+  }
+
+  /** Returns the restorable backup with the newest data. */
+  private static Optional<KvorumBackup> newest(Situation situation, List<KvorumBackup> among) {
+    return among.reversed().stream().sorted(Comparator.comparing(Provenance::restorablePoint).reversed())
+        .filter(new Chains(situation.backups())::isRestorable).findFirst();
   }
 
   /** The newest backup that was proven; of the same name's cluster before too, since it is what there is. */
   public static Optional<KvorumBackup> verified(Situation situation) {
-    return situation.backups().reversed().stream().filter(backup -> backup.known().phase() == Phase.VERIFIED && Chains.usable(backup)).findFirst();
+    return newest(situation, situation.backups().stream().filter(backup -> backup.known().phase() == Phase.VERIFIED && Provenance.counts(backup, situation.at())).toList());
   }
 
   /** What a restore could begin with, in words. */
@@ -47,28 +58,30 @@ public final class BackupFacts {
   public static KvorumClusterStatus.Backup status(Situation situation) {
     List<KvorumBackup> usable = own(situation).stream().filter(Chains::usable).toList();
     Optional<KvorumBackup> verified = verified(situation);
-    if (usable.isEmpty() && verified.isEmpty()) {
+    Optional<KvorumBackup> restorable = newest(situation, usable).or(() -> verified);
+    if (restorable.isEmpty()) {
       return null;
     }
-    KvorumBackupStatus newest = usable.isEmpty() ? verified.get().known() : usable.getLast().known();
+    KvorumBackupStatus newest = restorable.get().known();
     String first = usable.stream().filter(backup -> backup.known().artefact().previous().isEmpty()).map(backup -> backup.known().completedAt())
         .findFirst().orElse("");
     BackupSpec spec = situation.spec().backup();
-    Long lag = spec == null || !spec.continuous() || situation.spec().hibernated() ? null : age(situation, newest.completedAt()).toMinutes() * 60;
+    Long lag = spec == null || !spec.continuous() || situation.spec().hibernated() ? null : age(situation, restorable.get()).toMinutes() * 60;
     return new KvorumClusterStatus.Backup(
         newest.completedAt(), verified.map(backup -> backup.known().verification()).map(one -> one.at()).orElse(""), first, newest.artefact().toRevision(), lag,
         verified.map(backup -> backup.getMetadata().getName()).orElse(""), verified.map(Chains::revision).orElse(null));
   }
 
-  private static Duration age(Situation situation, String moment) {
-    Duration age = Api.time(moment).map(then -> Duration.between(then, situation.at())).orElse(Duration.ZERO);
+  private static Duration age(Situation situation, KvorumBackup backup) {
+    Duration age = Duration.between(Provenance.restorablePoint(backup), situation.at());
     return age.isNegative() ? Duration.ZERO : age;
   }
 
   /** The condition BackupHealthy. */
   public static Health health(Situation situation) {
     List<KvorumBackup> own = own(situation);
-    List<KvorumBackup> usable = own.stream().filter(Chains::usable).toList();
+    Optional<KvorumBackup> newest = newest(situation, own);
+    String state = newest.map(BackupFacts::point).orElse("there is no restorable backup") + stalled(own);
     BackupSpec spec = situation.spec().backup();
     boolean wanted = (spec != null && spec.destination() != null) || !schedules(situation).isEmpty();
     Optional<KvorumBackup> last = own.reversed().stream().filter(backup -> !backup.known().completedAt().isEmpty()).findFirst();
@@ -76,24 +89,33 @@ public final class BackupFacts {
         own.stream().filter(backup -> backup.known().phase() == Phase.RUNNING && backup.known().reason().equals(JobResult.DELTA_GAP)).findFirst();
     Optional<KvorumBackup> wrong = differs(own);
     if (wrong.isPresent()) {
-      return bad("VerificationFailed", wrong.get().getMetadata().getName() + ": " + wrong.get().known().message());
+      return bad("VerificationFailed", wrong.get().getMetadata().getName() + ": " + wrong.get().known().message() + "; " + state);
     }
     if (gap.isPresent()) {
-      return bad("DeltaGap", gap.get().getMetadata().getName() + " is taken as a full backup: " + gap.get().known().message());
+      return bad("DeltaGap", gap.get().getMetadata().getName() + " is taken as a full backup, because the chain cannot be continued; " + state);
     }
     if (last.filter(backup -> backup.known().phase() == Phase.FAILED && backup.known().artefact() == null).isPresent()) {
-      return bad("LastRunFailed", last.get().getMetadata().getName() + ": " + last.get().known().reason() + ": " + last.get().known().message());
+      return bad("LastRunFailed", last.get().getMetadata().getName() + ": " + last.get().known().reason() + ": " + last.get().known().message() + "; " + state);
     }
-    if (usable.isEmpty()) {
+    if (newest.isEmpty()) {
       return new Health(
-          wanted ? Condition.Status.FALSE : Condition.Status.UNKNOWN, "NeverBackedUp", wanted ? "no backup has completed yet" : "no backup yet: spec.backup.destination is not set");
+          wanted ? Condition.Status.FALSE : Condition.Status.UNKNOWN, "NeverBackedUp", wanted ? "no backup has completed yet" + stalled(own) : "no backup yet: spec.backup.destination is not set");
     }
-    Optional<String> old = tooOld(situation, usable.getLast());
+    Optional<String> old = tooOld(situation, newest.get());
     if (old.isPresent()) {
-      return bad("TooOld", old.get());
+      return bad("TooOld", old.get() + "; " + state);
     }
-    boolean proven = verified(situation).isPresent();
-    return new Health(Condition.Status.TRUE, proven ? "Verified" : "Completed", proven ? "" : "no backup has been verified yet");
+    boolean proven = newest(situation, own.stream().filter(backup -> backup.known().phase() == Phase.VERIFIED).toList()).isPresent();
+    return new Health(Condition.Status.TRUE, proven ? "Verified" : "Completed", proven ? state : "no backup has been verified yet; " + state);
+  }
+
+  private static String point(KvorumBackup backup) {
+    return "the newest restorable point is " + Api.time(Provenance.restorablePoint(backup)) + ", in KvorumBackup " + backup.getMetadata().getName();
+  }
+
+  private static String stalled(List<KvorumBackup> own) {
+    return own.stream().filter(backup -> !backup.known().phase().isFinal() && backup.known().reason().equals(Turns.STALLED)).findFirst()
+        .map(backup -> "; KvorumBackup " + backup.getMetadata().getName() + " is stalled: " + backup.known().message()).orElse("");
   }
 
   private static Health bad(String reason, String message) {
@@ -121,19 +143,22 @@ public final class BackupFacts {
   /** It is older than three intervals of the deltas, or than the last moment but one of a schedule. */
   private static Optional<String> tooOld(Situation situation, KvorumBackup newest) {
     BackupSpec spec = situation.spec().backup();
-    Instant completed = Api.time(newest.known().completedAt()).orElse(situation.at());
-    if (spec != null && spec.continuous() && !situation.spec().hibernated()) {
+    if (situation.spec().hibernated() && situation.observation().pods().isEmpty()) {
+      return Optional.empty();
+    }
+    Instant point = Provenance.restorablePoint(newest);
+    if (spec != null && spec.continuous()) {
       Duration most = spec.delta().every().multipliedBy(3);
       Duration limit = most.compareTo(SHORTEST_LATENESS) < 0 ? SHORTEST_LATENESS : most;
-      if (completed.plus(limit).isBefore(situation.at())) {
-        return Optional.of("no delta backup has completed since " + newest.known().completedAt());
+      if (point.plus(limit).isBefore(situation.at())) {
+        return Optional.of("the deltas are more than three intervals behind");
       }
     }
     for (KvorumBackupSchedule schedule : schedules(situation)) {
       Optional<Instant> before = schedule.getSpec().suspend() ? Optional.empty() : lastButOne(schedule, situation.at());
       Instant created = Instant.parse(schedule.getMetadata().getCreationTimestamp());
-      if (before.filter(moment -> moment.isAfter(created) && completed.isBefore(moment)).isPresent()) {
-        return Optional.of("no backup has completed since " + newest.known().completedAt() + ", although schedule " + schedule.getMetadata().getName() + " was due");
+      if (before.filter(moment -> moment.isAfter(created) && point.isBefore(moment)).isPresent()) {
+        return Optional.of("schedule " + schedule.getMetadata().getName() + " has been due twice since the last backup");
       }
     }
     return Optional.empty();

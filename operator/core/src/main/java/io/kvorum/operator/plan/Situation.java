@@ -7,8 +7,8 @@ import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.backup.Chains;
+import io.kvorum.operator.backup.Turns;
 import io.kvorum.operator.crd.KvorumBackup;
-import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.observe.Observation;
@@ -200,9 +200,9 @@ public final class Situation {
     return backups;
   }
 
-  /** A running backup reads from this member. */
+  /** A backup that is not stuck reads from this member. */
   public boolean backupSource(MemberView member) {
-    return backups.stream().anyMatch(backup -> backup.known().phase() == KvorumBackupStatus.Phase.RUNNING && backup.known().source().equals(member.name()));
+    return backups.stream().anyMatch(backup -> Turns.isRunning(backup, at()) && backup.known().source().equals(member.name()));
   }
 
   /** It answered in this pass, follows the agreed leader, and its pod serves and stays. */

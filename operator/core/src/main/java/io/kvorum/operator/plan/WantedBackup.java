@@ -1,6 +1,9 @@
 package io.kvorum.operator.plan;
 
+import io.kvorum.operator.api.Api;
 import io.kvorum.operator.backup.BackupAction;
+import io.kvorum.operator.backup.Provenance;
+import io.kvorum.operator.backup.Turns;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec;
 import io.kvorum.operator.crd.KvorumBackupSpec.DeletionPolicy;
@@ -26,6 +29,8 @@ public final class WantedBackup {
     /** There is none: {@link #make} it. */
     ABSENT,
     UNDER_WAY,
+    /** Its Job has no running pod, but it may still succeed. */
+    STALLED,
     /** It is proven. */
     VERIFIED,
     /** It failed, or could not be proven; when its object is deleted there is none again. */
@@ -42,11 +47,14 @@ public final class WantedBackup {
 
   /** How far the one of this name is. */
   public static Progress progress(Situation situation, String name) {
-    Optional<KvorumBackup> found = situation.backups().stream().filter(backup -> backup.getMetadata().getName().equals(name)).findFirst();
+    Optional<KvorumBackup> found = situation.observation().backups().all().stream().filter(backup -> backup.getMetadata().getName().equals(name)).findFirst();
     if (found.isEmpty()) {
       return new Progress(State.ABSENT, "");
     }
     KvorumBackupStatus status = found.get().known();
+    if (!found.get().getSpec().equals(spec(situation)) || Provenance.isAdopted(status) || beganTooEarly(name, status)) {
+      return new Progress(State.FAILED, "KvorumBackup " + name + " was not taken for this purpose");
+    }
     if (status.phase() == Phase.VERIFIED) {
       return new Progress(State.VERIFIED, "KvorumBackup " + name + " is verified");
     }
@@ -54,13 +62,22 @@ public final class WantedBackup {
     boolean failed = status.phase().isFinal() || found.get().getMetadata().getDeletionTimestamp() != null;
     return failed
         ? new Progress(State.FAILED, "KvorumBackup " + name + " is not verified (" + status.phase().name().toLowerCase(Locale.ROOT) + ")" + why)
-        : new Progress(State.UNDER_WAY, "KvorumBackup " + name + " is " + status.phase().name().toLowerCase(Locale.ROOT) + why);
+        : new Progress(status.reason().equals(Turns.STALLED) ? State.STALLED : State.UNDER_WAY, "KvorumBackup " + name + " is " + status.phase().name().toLowerCase(Locale.ROOT) + why);
+  }
+
+  /** The name ends with the moment at which the backup was wanted, so anyone can create it earlier. */
+  private static boolean beganTooEarly(String name, KvorumBackupStatus status) {
+    String wanted = name.substring(name.lastIndexOf('-') + 1);
+    return Api.time(status.startedAt()).filter(began -> MOMENT.format(began).compareTo(wanted) < 0).isPresent();
+  }
+
+  private static KvorumBackupSpec spec(Situation situation) {
+    return new KvorumBackupSpec(situation.cluster().getMetadata().getName(), Type.FULL, null, null, true, DeletionPolicy.RETAIN);
   }
 
   /** Makes it. */
   public static Action.CreateBackup make(Situation situation, String name) {
     String cluster = situation.cluster().getMetadata().getName();
-    KvorumBackupSpec spec = new KvorumBackupSpec(cluster, Type.FULL, null, null, true, DeletionPolicy.RETAIN);
-    return new Action.CreateBackup(new BackupAction.CreateBackup(name, spec, Map.of(Names.CLUSTER, cluster)));
+    return new Action.CreateBackup(new BackupAction.CreateBackup(name, spec(situation), Map.of(Names.CLUSTER, cluster)));
   }
 }

@@ -170,8 +170,8 @@ class BackupPlannerTest {
     assertThat(world.status("x").reason()).isEqualTo("Stalled");
     assertThat(world.actions.getLast()).isEqualTo(new BackupAction.DeleteJob("x-backup-1"));
     world.later(Duration.ofMinutes(1)).pass("x");
-    world.job("x", JobState.Phase.RUNNING, "", "");
     for (int i = 0; i < 100; i++) {
+      world.job("x", JobState.Phase.RUNNING, "", "log: " + i + ".0 MB, 1.0 kB/s");
       world.later(Duration.ofMinutes(1)).pass("x");
     }
     assertThat(world.status("x").heartbeatAt()).isEqualTo(world.now.toString());

@@ -46,7 +46,12 @@ class RecreatedObjectsTest {
   }
 
   private void take(String name, Map<String, String> labels, String previous) {
-    create(name, DELETE).getMetadata().setLabels(labels);
+    world.later(Duration.ofMinutes(1));
+    create(
+            name,
+            Map.of("deletionPolicy", "Delete", "type", labels.equals(DELTA) ? "Delta" : "Full"))
+        .getMetadata()
+        .setLabels(labels);
     world.complete(name, previous.isEmpty() ? "full" : "delta", serial, previous);
     world.pass(name);
   }
@@ -231,7 +236,7 @@ class RecreatedObjectsTest {
 
   @Test
   void aClusterThatAdoptedItsVolumesPrunesItsEarlierBackupsAfterItsFirstOwnOne() {
-    world.schedule("nightly", Map.of("schedule", "0 3 * * *", "retention", Map.of("keepLast", 1)));
+    world.schedule("nightly", Map.of("schedule", "* * * * *", "retention", Map.of("keepLast", 1)));
     take("n1", NIGHTLY, "");
     take("n2", NIGHTLY, "");
     world.status(Map.of("clusterID", "c2"));
@@ -246,7 +251,7 @@ class RecreatedObjectsTest {
 
   @Test
   void anotherClustersBackupsArePrunedOnlyWhenTheUserAllowsIt() {
-    world.schedule("nightly", Map.of("schedule", "0 3 * * *", "retention", Map.of("keepLast", 1)));
+    world.schedule("nightly", Map.of("schedule", "* * * * *", "retention", Map.of("keepLast", 1)));
     take("n1", NIGHTLY, "");
     take("n2", NIGHTLY, "");
     world.clusterExists = false;
@@ -275,8 +280,19 @@ class RecreatedObjectsTest {
     assertThat(before.phase()).isEqualTo(Phase.VERIFIED);
     assertThat(world.status("x"))
         .usingRecursiveComparison()
-        .ignoringFields("heartbeatAt")
+        .comparingOnlyFields("artefact", "destination", "startedAt", "completedAt", "source")
         .isEqualTo(before);
+    assertThat(world.status("x").phase()).isEqualTo(Phase.COMPLETED);
+    assertThat(
+            Places.of(
+                    "x",
+                    Optional.empty(),
+                    Optional.empty(),
+                    List.of(world.backups.get("x")),
+                    0,
+                    false)
+                .restore())
+        .isPresent();
     assertThat(world.actions).isEmpty();
   }
 
@@ -301,8 +317,10 @@ class RecreatedObjectsTest {
     restore(run);
     recreateCluster(World.ID);
     world.schedule("nightly", spec);
+    repositoryHolds(run + "-0000000a c1");
 
     world.passSchedule("nightly", false);
+    world.pass(run);
     world.pass(run);
 
     assertThat(world.passSchedule("nightly", false).status().lastSuccessfulBackup()).isEqualTo(run);

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /** What retention deletes, and what it never does. */
 class RetentionTest {
-  private static final Map<String, Object> PLACE = Map.of("s3", Map.of("bucket", "b"));
+  private static final Map<String, Object> PLACE = Map.of("s3", Map.of("bucket", "b", "prefix", "/p/"));
 
   private final World world = new World();
   private int minute;
@@ -31,7 +31,7 @@ class RetentionTest {
 
   /** A finished backup, a minute younger than the one before. @param owner schedule, "delta" for what is taken by itself, empty for the user */
   private KvorumBackup ended(String name, String owner, Phase phase, String previous) {
-    KvorumBackup backup = world.backup(name, Map.of("deletionPolicy", "Delete"));
+    KvorumBackup backup = world.backup(name, Map.of("deletionPolicy", "Delete", "type", owner.equals("delta") ? "Delta" : "Full"));
     if (!owner.isEmpty()) {
       backup.getMetadata().setLabels(owner.equals("delta") ? Map.of(Names.CONTINUOUS, "true") : Map.of(Names.SCHEDULE, owner));
     }
@@ -60,7 +60,7 @@ class RetentionTest {
 
   @Test
   void theLastOnesAreKept() {
-    world.schedule("s", Map.of("schedule", "0 3 * * *", "retention", Map.of("keepLast", 2)));
+    world.schedule("s", Map.of("schedule", "* * * * *", "retention", Map.of("keepLast", 2)));
     for (String name : List.of("a", "b", "c", "d")) {
       full(name, "s");
     }
@@ -69,7 +69,7 @@ class RetentionTest {
 
   @Test
   void theNewestChainOfAnEarlierHistoryIsKept() {
-    world.schedule("s", Map.of("schedule", "0 3 * * *", "retention", Map.of("keepLast", 1)));
+    world.schedule("s", Map.of("schedule", "* * * * *", "retention", Map.of("keepLast", 1)));
     full("a", "s");
     full("b", "s");
     ended("b1", "delta", Phase.COMPLETED, "b");
@@ -81,20 +81,20 @@ class RetentionTest {
 
   @Test
   void youngOnesAreKeptAndEitherRuleIsEnough() {
-    world.schedule("s", Map.of("schedule", "0 3 * * *", "retention", Map.of("keepFor", "2m")));
+    world.schedule("s", Map.of("schedule", "* * * * *", "retention", Map.of("keepFor", "2m")));
     for (String name : List.of("a", "b", "c", "d")) {
       full(name, "s");
     }
     assertThat(deletable()).containsExactly("a", "b");
     world.later(Duration.ofDays(30));
     assertThat(deletable()).as("the newest is always kept").containsExactly("a", "b", "c");
-    world.schedule("s", Map.of("schedule", "0 3 * * *", "retention", Map.of("keepFor", "2m", "keepLast", 3)));
+    world.schedule("s", Map.of("schedule", "* * * * *", "retention", Map.of("keepFor", "2m", "keepLast", 3)));
     assertThat(deletable()).containsExactly("a");
   }
 
   @Test
   void theNewestVerifiedChainIsKept() {
-    world.schedule("s", Map.of("schedule", "0 3 * * *", "retention", Map.of("keepLast", 1)));
+    world.schedule("s", Map.of("schedule", "* * * * *", "retention", Map.of("keepLast", 1)));
     ended("a", "s", Phase.VERIFIED, "");
     ended("b", "s", Phase.VERIFIED, "");
     full("c", "s");
@@ -104,7 +104,7 @@ class RetentionTest {
 
   @Test
   void aChainGoesAsAWholeTheYoungestFirst() {
-    world.schedule("s", Map.of("schedule", "0 3 * * *", "retention", Map.of("keepLast", 1)));
+    world.schedule("s", Map.of("schedule", "* * * * *", "retention", Map.of("keepLast", 1)));
     full("a", "s");
     ended("a1", "delta", Phase.COMPLETED, "a");
     ended("a2", "s", Phase.COMPLETED, "a1");
@@ -115,7 +115,7 @@ class RetentionTest {
 
   @Test
   void whatAUserAskedForIsKeptWithAllThatItNeeds() {
-    world.schedule("s", Map.of("schedule", "0 3 * * *", "retention", Map.of("keepLast", 1)));
+    world.schedule("s", Map.of("schedule", "* * * * *", "retention", Map.of("keepLast", 1)));
     full("a", "s");
     ended("mine", "", Phase.COMPLETED, "a");
     full("b", "s");
@@ -128,7 +128,7 @@ class RetentionTest {
 
   @Test
   void nothingIsDeletedBesideARunOrAfterAFailure() {
-    world.schedule("s", Map.of("schedule", "0 3 * * *", "retention", Map.of("keepLast", 1)));
+    world.schedule("s", Map.of("schedule", "* * * * *", "retention", Map.of("keepLast", 1)));
     full("a", "s");
     full("b", "s");
     ended("none-1", "s", Phase.FAILED, "");
@@ -146,7 +146,7 @@ class RetentionTest {
     full("y", "delta");
     full("z", "delta");
     assertThat(deletable()).containsExactly("x1", "x");
-    world.schedule("s", Map.of("schedule", "0 3 * * *", "retention", Map.of("keepLast", 1)));
+    world.schedule("s", Map.of("schedule", "* * * * *", "retention", Map.of("keepLast", 1)));
     full("a", "s");
     full("p", "delta");
     full("q", "delta");
@@ -168,7 +168,7 @@ class RetentionTest {
 
   @Test
   void threeFailuresAreKept() {
-    world.schedule("s", Map.of("schedule", "0 3 * * *", "retention", Map.of("keepLast", 5)));
+    world.schedule("s", Map.of("schedule", "* * * * *", "retention", Map.of("keepLast", 5)));
     for (int i = 0; i < 5; i++) {
       ended("none-" + i, "s", Phase.FAILED, "");
     }
@@ -178,7 +178,7 @@ class RetentionTest {
 
   @Test
   void otherClustersAreNobodysBusiness() {
-    world.schedule("s", Map.of("schedule", "0 3 * * *", "retention", Map.of("keepLast", 1)));
+    world.schedule("s", Map.of("schedule", "* * * * *", "retention", Map.of("keepLast", 1)));
     full("o", "s").setSpec(Specs.of(Map.of("clusterRef", "other"), KvorumBackupSpec.class));
     full("a", "s");
     assertThat(deletable()).isEmpty();
@@ -194,7 +194,7 @@ class RetentionTest {
       World life = test.world;
       int keepLast = 1 + random.nextInt(4);
       if (random.nextInt(4) > 0) {
-        life.schedule("s", Map.of("schedule", "0 3 * * *", "retention", random.nextBoolean() ? Map.of("keepLast", keepLast) : Map.of("keepFor", "5m")));
+        life.schedule("s", Map.of("schedule", "* * * * *", "retention", random.nextBoolean() ? Map.of("keepLast", keepLast) : Map.of("keepFor", "5m")));
       }
       String tip = "";
       for (int i = 0; i < 5 + random.nextInt(25); i++) {

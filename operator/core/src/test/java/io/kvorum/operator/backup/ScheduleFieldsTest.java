@@ -49,7 +49,9 @@ class ScheduleFieldsTest {
   }
 
   private void finishAndPrune() {
-    for (KvorumBackup backup : pending()) {
+    // After a change of the schedule, one more run can be due at once.
+    for (int run = 0; run < 2 && !pending().isEmpty(); run++) {
+      KvorumBackup backup = pending().getFirst();
       if (DestinationRules.sendsTokenToCustomEndpoint(backup.getSpec().destination())) {
         // The cluster must name such an endpoint too, as RecreatedObjectsTest shows.
         world.cluster.setSpec(

@@ -94,9 +94,12 @@ class SchedulePlannerTest {
   void aRunWaitsWhileAnotherBackupOfTheClusterIsUnderWay() {
     world.schedule("s", Map.of("schedule", "0 * * * *"));
     world.backup("x", Map.of());
-    world.later(Duration.ofMinutes(61)).passSchedule("s", false);
-    assertThat(runs()).isEmpty();
-    world.later(Duration.ofHours(2)).passSchedule("s", false);
+    world.later(Duration.ofSeconds(3)).pass("x");
+    for (int minute = 1; minute <= 181; minute++) {
+      world.job("x", JobState.Phase.RUNNING, "", "log: " + minute + ".0 MB, 1.0 kB/s");
+      world.pass("x");
+      world.later(Duration.ofMinutes(1)).passSchedule("s", false);
+    }
     assertThat(runs()).isEmpty();
     finishAll();
     world.passSchedule("s", false);

@@ -122,11 +122,18 @@ final class World {
       listings++;
       Map<String, JobState> own = jobs.computeIfAbsent(name, _ -> new TreeMap<>());
       own.put(list.name(), new JobState(list.name(), Kind.LIST, JobState.Phase.SUCCEEDED, Optional.empty(), "", false, listing));
-      own.remove(((BackupAction.DeleteJob) write(name).action().orElseThrow()).name());
+      if (write(name).action().orElseThrow() instanceof BackupAction.WriteStatuses others) {
+        write(others);
+      }
+      own.remove(list.name());
       plan = write(name);
     }
     plan.action().ifPresent(action -> carryOut(action, name));
     return plan;
+  }
+
+  private static void write(BackupAction.WriteStatuses statuses) {
+    statuses.updates().forEach(update -> update.backup().setStatus(update.status()));
   }
 
   private BackupPlan write(String name) {
@@ -167,6 +174,7 @@ final class World {
           jobs.get(backup).remove(delete.name());
         }
       }
+      case BackupAction.WriteStatuses statuses -> write(statuses);
       case BackupAction.Release release -> {
         backups.remove(backup);
         jobs.remove(backup);

@@ -259,7 +259,7 @@ class BackupRungsTest {
     health(scene, Condition.Status.TRUE, "Verified");
     scene.backup("c", Map.of("phase", "Failed", "completedAt", Api.time(Scene.NOW.minusSeconds(3600)), "reason", "WrongKey", "message", "m"));
     health(scene, Condition.Status.FALSE, "LastRunFailed");
-    assertThat(healthy(scene).message()).isEqualTo("c: WrongKey: m");
+    assertThat(healthy(scene).message()).isEqualTo("c: WrongKey: m; the newest restorable point is 2026-06-01T10:00:00Z, in KvorumBackup b");
     Map<String, Object> wrong = ended("Failed", Duration.ofMinutes(50), 30);
     wrong.put("conditions", List.of(Map.of("type", "Verified", "status", "False", "reason", "HashMismatch")));
     scene.backup("d", wrong);
@@ -290,6 +290,77 @@ class BackupRungsTest {
     deltas.backups.clear();
     deltas.backup("a", ended("Completed", Duration.ofMinutes(31), 10));
     health(deltas, Condition.Status.FALSE, "TooOld");
+  }
+
+  private static Scene deltasEveryMinute() {
+    return Scene.of(3).spec("backup", Map.of("destination", Map.of("s3", Map.of("bucket", "b")), "delta", Map.of("enabled", true, "interval", "1m")));
+  }
+
+  private static Map<String, Object> with(Map<String, Object> status, String field, Object value) {
+    status.put(field, value);
+    return status;
+  }
+
+  @Test
+  void threeShortIntervalsWithoutADeltaAreTooOldAndTheStalledBackupIsNamed() {
+    Scene scene = deltasEveryMinute();
+    scene.backup("a", ended("Completed", Duration.ofSeconds(181), 10));
+    scene.backup("stuck", Map.of("phase", "Running", "reason", "Stalled", "message", "there is no PVC"));
+    health(scene, Condition.Status.FALSE, "TooOld");
+    assertThat(healthy(scene).message()).contains("the newest restorable point is 2026-06-01T11:56:59Z", "stuck is stalled: there is no PVC");
+  }
+
+  @Test
+  void aBackupIsAsOldAsItsData() {
+    Scene scene = deltasEveryMinute();
+    scene.backup("slow", with(ended("Completed", Duration.ZERO, 10), "startedAt", Api.time(Scene.NOW.minusSeconds(3600))));
+    health(scene, Condition.Status.FALSE, "TooOld");
+    assertThat(scene.written().backup().deltaLagSeconds()).isEqualTo(3600);
+  }
+
+  @Test
+  void neitherADeltaOnADamagedBackupNorAClaimIsARestorablePoint() {
+    Scene scene = deltasEveryMinute();
+    scene.backup("old", ended("Completed", Duration.ofHours(2), 10));
+    scene.backup("damaged", ended("Failed", Duration.ofHours(1), 20));
+    scene.backup("delta", with(ended("Completed", Duration.ZERO, 30), "artefact", Map.of("id", "d", "previous", "id-20", "toRevision", 30)));
+    scene.backup("future", ended("Verified", Duration.ofDays(-1), 40));
+    scene.backup("claimed", with(ended("Completed", Duration.ZERO, 50), "conditions", List.of(Map.of("type", "Confirmed", "status", "Unknown", "reason", "X"))));
+    health(scene, Condition.Status.FALSE, "TooOld");
+    assertThat(scene.written().backup().lastRevision()).isEqualTo(10);
+    assertThat(scene.written().backup().lastVerifiedBackup()).isEmpty();
+  }
+
+  @Test
+  void backupsGetTooOldOnlyWhileMembersRun() {
+    Scene scene = scene(3).spec("hibernated", true);
+    scene.backup("a", ended("Completed", Duration.ofHours(30), 10));
+    KvorumBackupSchedule schedule = new KvorumBackupSchedule();
+    schedule.setMetadata(new ObjectMetaBuilder().withName("s").withCreationTimestamp("2026-05-01T00:00:00Z").build());
+    schedule.setSpec(Specs.of(Map.of("clusterRef", "c", "schedule", "0 * * * *", "retention", Map.of("keepLast", 1)), KvorumBackupScheduleSpec.class));
+    scene.schedules.add(schedule);
+    health(scene, Condition.Status.FALSE, "TooOld");
+    scene.members.values().forEach(member -> member.pod = null);
+    health(scene, Condition.Status.TRUE, "Completed");
+  }
+
+  @Test
+  void aStuckBackupDoesNotKeepItsSourceFromBeingRestarted() {
+    for (Map<String, Object> stuck : List.<Map<String, Object>>of(
+        Map.of("reason", "Stalled"), Map.of("heartbeatAt", Api.time(Scene.NOW.minusSeconds(301))), Map.of("retryAfter", Api.time(Scene.NOW)))) {
+      Scene scene = scene(3);
+      scene.backup("b", with(with(new HashMap<>(stuck), "phase", "Running"), "source", "c-1"));
+      scene.template = "t2";
+      assertThat(scene.plan().action()).as("%s", stuck).contains(new Action.DeletePod("c-1", "uid-1", "TemplateChanged"));
+    }
+  }
+
+  @Test
+  void aBackupThatTookTheNameOfTheFinalOneDoesNotStandInForIt() {
+    Scene scene = deleting(scene(3));
+    scene.backup("c-final-260601120000", with(ended("Verified", Duration.ofDays(1), 7), "startedAt", Api.time(Scene.NOW.minus(Duration.ofDays(1)))));
+    assertThat(scene.plan().memory().finalBackupVerified()).isFalse();
+    assertThat(scene.plan().progress().message()).contains("was not taken for this purpose");
   }
 
   @Test

@@ -25,7 +25,7 @@ public record KvorumBackupStatus(
                 + " build on.")
         KvorumBackupSpec.Type type,
     @JsonPropertyDescription("When the backup started.") @Size(max = 64) String startedAt,
-    @JsonPropertyDescription("When its Job was last seen running.") @Size(max = 64)
+    @JsonPropertyDescription("When the backup last showed progress.") @Size(max = 64)
         String heartbeatAt,
     @JsonPropertyDescription("When the backup completed or failed.") @Size(max = 64)
         String completedAt,
@@ -79,6 +79,12 @@ public record KvorumBackupStatus(
    * after an orphan deletion.
    */
   public static final String DELETES_DATA = "DeletesData";
+
+  /**
+   * Condition of a backup that this resource has not taken itself: true once the operator has found
+   * it in the repository.
+   */
+  public static final String CONFIRMED = "Confirmed";
 
   /** Condition whose message is the name of the ServiceAccount that the last Job ran as. */
   public static final String SERVICE_ACCOUNT = "ServiceAccount";

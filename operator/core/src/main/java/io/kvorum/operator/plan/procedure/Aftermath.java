@@ -63,7 +63,7 @@ public final class Aftermath {
         yield grown;
       }
       case UNDER_WAY -> false;
-      case VERIFIED, FAILED -> {
+      case VERIFIED, FAILED, STALLED -> {
         draft.operation(operation, Phase.SUCCEEDED, "", status.reached() + "; " + progress.message());
         yield true;
       }

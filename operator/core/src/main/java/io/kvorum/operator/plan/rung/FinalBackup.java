@@ -34,7 +34,7 @@ final class FinalBackup {
         draft.memory().finalBackupVerified(true);
         return true;
       }
-      case UNDER_WAY -> draft.progress(Reason.BACKING_UP, progress.message());
+      case UNDER_WAY, STALLED -> draft.progress(Reason.BACKING_UP, progress.message());
       case FAILED -> draft.progress(Reason.WAITING_FOR_USER, progress.message() + "; delete it to try again, or set deletion.finalBackup to false to skip the final backup");
       case ABSENT -> absent(situation, draft, name);
     }

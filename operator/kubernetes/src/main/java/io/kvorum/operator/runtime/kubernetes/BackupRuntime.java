@@ -29,6 +29,7 @@ import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.runtime.Owners;
 import io.kvorum.operator.runtime.RefusedException;
+import java.net.HttpURLConnection;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -251,8 +252,19 @@ public final class BackupRuntime {
       case BackupAction.DeleteJob delete -> delete(backup, delete.name());
       case BackupAction.CreateBackup create -> BackupObjects.create(writes, backup.getMetadata().getNamespace(), create);
       case BackupAction.DeleteBackup delete -> BackupObjects.delete(client, backup.getMetadata().getNamespace(), delete);
+      case BackupAction.WriteStatuses statuses -> statuses.updates().forEach(this::writeUnlessChanged);
       // The framework takes the finalizer off.
       case BackupAction.Release release -> RefusedException.tolerate(() -> markers.release(backup));
+    }
+  }
+
+  private void writeUnlessChanged(BackupAction.WriteStatuses.Update update) {
+    try {
+      write(update.backup(), update.status());
+    } catch (KubernetesClientException e) {
+      if (e.getCode() != HttpURLConnection.HTTP_CONFLICT && e.getCode() != HttpURLConnection.HTTP_NOT_FOUND) {
+        throw e;
+      }
     }
   }
 
@@ -296,6 +308,7 @@ public final class BackupRuntime {
       case BackupAction.DeleteBackup delete -> BackupObjects.delete(client, namespace, delete);
       case BackupAction.CreateJob create -> throw new IllegalStateException("a schedule makes no Job " + create.name());
       case BackupAction.DeleteJob delete -> throw new IllegalStateException("a schedule has no Job " + delete.name());
+      case BackupAction.WriteStatuses statuses -> throw new IllegalStateException("a schedule writes no status of a backup");
       case BackupAction.Release release -> throw new IllegalStateException("a schedule has no finalizer");
     }
   }

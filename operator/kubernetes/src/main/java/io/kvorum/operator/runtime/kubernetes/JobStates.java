@@ -3,8 +3,10 @@ package io.kvorum.operator.runtime.kubernetes;
 import io.fabric8.kubernetes.api.model.ContainerStateTerminated;
 import io.fabric8.kubernetes.api.model.ContainerStatus;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodStatus;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.batch.v1.JobCondition;
+import io.kvorum.operator.api.Api;
 import io.kvorum.operator.backup.JobResult;
 import io.kvorum.operator.backup.JobState;
 import io.kvorum.operator.backup.JobState.Phase;
@@ -13,22 +15,20 @@ import io.kvorum.operator.desired.Names;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** From a Job and its pods to what a plan knows of it. Pure. */
 final class JobStates {
   /** Of what a command printed before it was ended from outside. */
   private static final int TAIL = 512;
 
-  /** A line in which a command says how far it is, such as {@code segments: 1.2 GB of 4.0 GB, 80.0 MB/s, 35 s left}. */
-  private static final Pattern PROGRESS = Pattern.compile("[a-z][a-z ]{0,31}: [0-9.]{1,8} [kMGTP]?B[ ,][ ,./%()0-9A-Za-z]{1,100}");
-
   private JobStates() {}
 
   /** A running Job with the last line of progress in its log. Nothing else of a log is shown: more people may read a status. */
   static JobState withProgress(JobState running, String log) {
-    String last = log.lines().filter(PROGRESS.asMatchPredicate()).reduce("", (before, line) -> line);
+    String last = log.lines().filter(JobState::isProgress).reduce("", (before, line) -> line);
     return new JobState(running.name(), running.kind(), running.phase(), running.result(), last);
   }
 
@@ -45,13 +45,28 @@ final class JobStates {
         pod.filter(one -> one.getStatus() != null)
             .flatMap(one -> one.getStatus().getContainerStatuses().stream().filter(status -> status.getName().equals(BackupJob.CONTAINER)).findFirst());
     String left = container.map(ContainerStatus::getState).map(state -> state.getTerminated()).map(ContainerStateTerminated::getMessage).orElse("").strip();
-    Optional<JobResult> result = JobResult.parse(left);
     Phase phase = phase(job, container);
+    Optional<JobResult> result = JobResult.parse(left).or(() -> eviction(job, pod).filter(_ -> phase == Phase.FAILED).map(JobResult::evicted));
     boolean lingers = exitCode(container).isPresent()
         && pod.orElseThrow().getStatus().getContainerStatuses().stream().anyMatch(other -> other.getState() == null || other.getState().getTerminated() == null);
     return new JobState(
         job.getMetadata().getName(), kind, phase, result, message(job, phase, pod, container, result.isPresent() ? "" : left, refusal), lingers,
         kind == BackupJob.Kind.LIST ? left : "");
+  }
+
+  /** Returns how the pod was stopped from outside, if it was. Kubernetes deletes an evicted pod, often before the operator looks. */
+  private static Optional<String> eviction(Job job, Optional<Pod> found) {
+    if (found.isEmpty()) {
+      return condition(job, "Failed").filter(one -> "BackoffLimitExceeded".equals(one.getReason())).map(_ -> "its pod was evicted or deleted before it finished");
+    }
+    Pod pod = found.get();
+    PodStatus status = Objects.requireNonNullElseGet(pod.getStatus(), PodStatus::new);
+    boolean overdue = Stream.of("FailureTarget", "Failed").flatMap(type -> condition(job, type).stream()).anyMatch(one -> "DeadlineExceeded".equals(one.getReason()));
+    return Optional.ofNullable(status.getMessage()).filter(_ -> "Evicted".equals(status.getReason()))
+        .or(() -> status.getConditions().stream().filter(one -> one.getType().equals("DisruptionTarget") && "True".equals(one.getStatus()))
+            .map(one -> Objects.requireNonNullElse(one.getMessage(), Api.orEmpty(one.getReason()))).findFirst())
+        .map(why -> "its pod was evicted: " + why)
+        .or(() -> Optional.of("its pod was deleted before it finished").filter(_ -> pod.isMarkedForDeletion() && !overdue));
   }
 
   /** A Job that has listed a repository, with the whole list from its log. If the log has no whole list, the end of it from the termination message stays. */
@@ -97,7 +112,7 @@ final class JobStates {
         String why = condition(job, "Failed").map(one -> one.getReason() + ": " + one.getMessage()).orElse("");
         String ended = exitCode(container).map(one -> "exit code " + one).orElse(why);
         String tail = printed.length() > TAIL ? printed.substring(printed.length() - TAIL) : printed;
-        yield tail.isEmpty() ? ended : ended + ": " + tail;
+        yield tail.isEmpty() ? ended : ended + ": " + String.join("; ", tail.lines().filter(line -> !line.isBlank()).toList());
       }
     };
   }

@@ -125,6 +125,24 @@ class JobStatesTest {
   }
 
   @Test
+  void theLinesThatWerePrintedAreJoined() {
+    JobState state = of(job(FAILED), pod("{terminated: {exitCode: 1, message: \"one\\n\\ntwo\\n\"}}"));
+    assertThat(state.message()).isEqualTo("exit code 1: one; two");
+  }
+
+  @Test
+  void anEvictionIsNamedWhetherOrNotThePodIsStillThere() {
+    Pod drained = pod("{terminated: {exitCode: 143, message: 'log: 1.0 MB'}}").edit().editStatus()
+        .addNewCondition().withType("DisruptionTarget").withStatus("True").withMessage("Eviction API: evicting").endCondition().endStatus().build();
+    Pod full = pod("{terminated: {exitCode: 137}}").edit().editStatus().withReason("Evicted").withMessage("low on ephemeral-storage").endStatus().build();
+    assertThat(List.of(of(job("{active: 1}"), drained), of(job(FAILED), full), of(job(FAILED))))
+        .extracting(state -> state.result().map(result -> result.reason() + ": " + result.message()).orElse(state.message()))
+        .containsExactly(
+            "Evicted: its pod was evicted: Eviction API: evicting", "Evicted: its pod was evicted: low on ephemeral-storage",
+            "Evicted: its pod was evicted or deleted before it finished");
+  }
+
+  @Test
   void aJobBeyondItsDeadlineHasNoPodAndSaysSo() {
     JobState state = of(job("{conditions: [{type: Failed, status: 'True', reason: DeadlineExceeded, message: 'too long'}]}"));
     assertThat(state.phase()).isEqualTo(Phase.FAILED);

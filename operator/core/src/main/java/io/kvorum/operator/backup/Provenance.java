@@ -1,0 +1,65 @@
+package io.kvorum.operator.backup;
+
+import io.kvorum.operator.api.Api;
+import io.kvorum.operator.api.Condition;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupStatus;
+import java.time.Duration;
+import java.time.Instant;
+
+/**
+ * Tells where the status of a backup comes from. The operator has either taken the backup, or has
+ * adopted it. An adopted backup has the condition Confirmed, and counts only while that is true.
+ */
+public final class Provenance {
+  /** How far the clocks of members, the API server and the operator may differ. */
+  static final Duration CLOCK_SKEW = Duration.ofMinutes(5);
+
+  private Provenance() {}
+
+  /** Returns whether the operator has taken the backup or found it, and its time is possible. */
+  public static boolean counts(KvorumBackup backup, Instant at) {
+    return isConfirmed(backup) && !isFromFuture(backup.known(), at);
+  }
+
+  /** Returns whether this KvorumBackup stands for a backup that an earlier one has taken. */
+  public static boolean isAdopted(KvorumBackupStatus status) {
+    return status.condition(KvorumBackupStatus.CONFIRMED).isPresent()
+        || status
+            .condition(KvorumBackupStatus.COMPLETED)
+            .filter(condition -> condition.reason().equals(StoredStatus.FOUND))
+            .isPresent();
+  }
+
+  /** Returns a time up to which the backup has all writes. */
+  public static Instant restorablePoint(KvorumBackup backup) {
+    KvorumBackupStatus status = backup.known();
+    return Api.time(status.startedAt())
+        .or(() -> Api.time(status.completedAt()))
+        .orElse(Instant.EPOCH);
+  }
+
+  static boolean isConfirmed(KvorumBackup backup) {
+    return confirmation(backup.known()) == Condition.Status.TRUE;
+  }
+
+  /** Returns whether the repository or the cluster contradicts what the backup claims. */
+  static boolean isRefuted(KvorumBackupStatus status) {
+    return confirmation(status) == Condition.Status.FALSE;
+  }
+
+  static boolean isFromFuture(KvorumBackupStatus status, Instant at) {
+    return isFuture(status.completedAt(), at) || isFuture(status.startedAt(), at);
+  }
+
+  static boolean isFuture(String moment, Instant at) {
+    return Api.time(moment).filter(time -> time.isAfter(at.plus(CLOCK_SKEW))).isPresent();
+  }
+
+  private static Condition.Status confirmation(KvorumBackupStatus status) {
+    return status
+        .condition(KvorumBackupStatus.CONFIRMED)
+        .map(Condition::status)
+        .orElse(Condition.Status.TRUE);
+  }
+}
