@@ -310,11 +310,11 @@ abstract class RegistrationContract {
   void aDeletedOrEditedEntryAndARevokedLeaseAreRepairedWithoutWaitingForARenewal()
       throws Exception {
     Subject subject = registered(LONG_TTL);
-    long first = lease();
     delete();
     awaitHeld(subject);
     put(withWeight(9), 0);
     awaitHeld(subject);
+    long first = lease();
     put(withWeight(9), first);
     awaitHeld(subject);
     assertThat(lease()).isEqualTo(first);
@@ -339,7 +339,41 @@ abstract class RegistrationContract {
       assertThat(lease()).isNotEqualTo(own);
     }
     awaitHeld(subject);
-    assertThat(lease()).isEqualTo(own);
+    assertThat(lease()).as("anybody could have replaced the empty lease").isNotEqualTo(own);
+  }
+
+  @Test
+  void anExpiredIdThatANeighbourTakesWithAKeyIsNotUsedAgain() throws Exception {
+    Subject subject = registered(SHORT_TTL);
+    loseIdToNeighbour(subject, true);
+  }
+
+  @Test
+  void aUserWhoMayOnlyWriteNoticesThatANeighbourHasTakenItsExpiredId() throws Exception {
+    permit(Permission.Type.WRITE, key);
+    Subject subject = launch(SHORT_TTL);
+    awaitHeld(subject);
+    loseIdToNeighbour(subject, false);
+  }
+
+  /** A lease without a key gets the same TTL, so a renewal does not tell it from the original. */
+  private void loseIdToNeighbour(Subject subject, boolean withKey) throws Exception {
+    long seen = lease();
+    proxy.cut();
+    Await.until("the entry has expired", () -> value().equals(ABSENT));
+    root.write(
+        LeaseGrpc.getLeaseGrantMethod(),
+        LeaseGrantRequest.newBuilder().setID(seen).setTTL(withKey ? LONG_TTL : SHORT_TTL).build());
+    if (withKey) {
+      root.write(
+          KVGrpc.getPutMethod(),
+          PutRequest.newBuilder().setKey(bytes("services/other/hold")).setLease(seen).build());
+    }
+    proxy.heal();
+    awaitHeld(subject);
+    assertThat(lease()).isNotEqualTo(seen);
+    subject.leave(true);
+    assertThat(keysOfService()).isEmpty();
   }
 
   @Test

@@ -16,7 +16,6 @@ import io.kvorum.protocol.v1.PutWithLeaseRequest;
 import io.kvorum.protocol.v1.PutWithLeaseResponse;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /**
  * The calls for a key that is attached to its own lease. The caller chooses the lease id, so that a
@@ -28,8 +27,8 @@ import java.util.function.Supplier;
 public record LeasedKey(ByteString key, long callNanos) {
   /**
    * Grants the lease and puts the key in one Raft entry. If the server cannot do that (etcd, or a
-   * cluster at an older feature level), it uses a grant and a put. If the lease already exists, it
-   * is taken to be from an earlier attempt.
+   * cluster at an older feature level), it uses a grant and a put. It fails if the lease already
+   * exists, because somebody else may have granted it.
    *
    * @return the granted TTL in seconds
    */
@@ -48,7 +47,7 @@ public record LeasedKey(ByteString key, long callNanos) {
             failure ->
                 Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED
                     ? grantAndPut(channel, value, lease, ttlSeconds)
-                    : ifExists(failure, () -> put(channel, value, lease), ttlSeconds));
+                    : CompletableFuture.failedFuture(failure));
   }
 
   private CompletableFuture<Long> grantAndPut(
@@ -58,8 +57,7 @@ public record LeasedKey(ByteString key, long callNanos) {
   }
 
   /**
-   * Grants the lease without a key. If it already exists, it is taken to be from an earlier
-   * attempt.
+   * Grants the lease without a key. It fails if the lease already exists.
    *
    * @return the granted TTL in seconds
    */
@@ -67,17 +65,7 @@ public record LeasedKey(ByteString key, long callNanos) {
     LeaseGrantRequest grant =
         LeaseGrantRequest.newBuilder().setID(lease).setTTL(ttlSeconds).build();
     return Calls.unary(channel, LeaseGrpc.getLeaseGrantMethod(), grant, callNanos)
-        .thenApply(LeaseGrantResponse::getTTL)
-        .exceptionallyCompose(
-            failure ->
-                ifExists(failure, () -> CompletableFuture.completedFuture(null), ttlSeconds));
-  }
-
-  private static CompletableFuture<Long> ifExists(
-      Throwable failure, Supplier<CompletableFuture<Void>> then, long ttl) {
-    return EtcdError.LEASE_ALREADY_EXISTS.is(Status.fromThrowable(failure))
-        ? then.get().thenApply(done -> ttl)
-        : CompletableFuture.failedFuture(failure);
+        .thenApply(LeaseGrantResponse::getTTL);
   }
 
   /** Puts a new value with an existing lease. */

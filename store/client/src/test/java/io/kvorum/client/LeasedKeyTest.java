@@ -1,6 +1,7 @@
 package io.kvorum.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
@@ -77,11 +78,10 @@ class LeasedKeyTest {
   }
 
   @Test
-  void a_write_whose_answer_was_lost_is_gone_on_with() throws Exception {
+  void a_lease_that_exists_is_not_used() throws Exception {
     assertThat(Calls.await(key.create(channel, ByteString.copyFromUtf8("v"), 7, 10))).isEqualTo(11);
-    assertThat(Calls.await(key.create(channel, ByteString.copyFromUtf8("w"), 7, 10)))
-        .as("as asked for")
-        .isEqualTo(10);
-    assertThat(calls).containsExactly("put with lease 7", "put with lease 7", "put w under 7");
+    assertThatThrownBy(() -> Calls.await(key.create(channel, ByteString.copyFromUtf8("w"), 7, 10)))
+        .hasMessageContaining("lease already exists");
+    assertThat(calls).containsExactly("put with lease 7", "put with lease 7");
   }
 }

@@ -101,11 +101,15 @@ final class ClusterEntryStore implements EntryStore {
   @Override
   public CompletableFuture<Boolean> revoke(long lease) {
     keepAlives.close();
-    return succeedsUnless(
-        Status.Code.NOT_FOUND,
-        unary(
-            LeaseGrpc.getLeaseRevokeMethod(),
-            LeaseRevokeRequest.newBuilder().setID(lease).build()));
+    LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(lease).build();
+    return succeedsUnless(Status.Code.NOT_FOUND, unary(LeaseGrpc.getLeaseRevokeMethod(), request))
+        .exceptionallyComposeAsync(
+            // A user who may write the entry is refused only because of another key of the lease.
+            failure ->
+                Status.fromThrowable(failure).getCode() == Status.Code.PERMISSION_DENIED
+                    ? checkWrite().thenApply(writable -> false)
+                    : CompletableFuture.failedFuture(failure),
+            context);
   }
 
   @Override
@@ -218,6 +222,7 @@ final class ClusterEntryStore implements EntryStore {
   private static boolean isFinal(Status status) {
     return status.getCode() == Status.Code.NOT_FOUND
         || status.getCode() == Status.Code.PERMISSION_DENIED
+        || EtcdError.LEASE_ALREADY_EXISTS.is(status)
         || EtcdError.NO_SPACE.is(status);
   }
 

@@ -29,7 +29,7 @@ interface EntryStore extends AutoCloseable {
   /** Makes the changes atomically, unless the keys differ from the expected state. */
   CompletableFuture<Commit> commit(Access access, InstanceState expected, List<RequestOp> changes);
 
-  /** Grants a lease, or finds that an earlier attempt has, and returns its TTL in seconds. */
+  /** Grants a lease, and returns its TTL in seconds. It fails if the lease exists. */
   CompletableFuture<Long> grant(long lease);
 
   /** Does the same as {@link #grant}, and puts the entry without a condition. */
@@ -44,7 +44,7 @@ interface EntryStore extends AutoCloseable {
   /** Does the same as {@link #renew} for the lease of an override. */
   CompletableFuture<Long> renewOverride(long lease);
 
-  /** Revokes a lease, and returns whether it existed. */
+  /** Revokes a lease. It returns false if that does not exist, or holds another user's key. */
   CompletableFuture<Boolean> revoke(long lease);
 
   /** Fails if the store would refuse to write the entry. It changes nothing. */

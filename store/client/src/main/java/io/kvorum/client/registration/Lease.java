@@ -10,10 +10,17 @@ final class Lease {
 
   final long id;
 
-  /** When the first grant was sent. If a retry finds the lease, its TTL may have begun then. */
-  final long requestedAt;
+  /** Whether a grant has been sent. Its response may have been lost. */
+  boolean requested;
+
+  /** Whether the id may belong to somebody else by now, until a read shows the entry under it. */
+  boolean doubted;
+
+  /** Whether a response has shown a lease that this registrant does not know to be its own. */
+  boolean foreign;
 
   boolean granted;
+  long grantedSeconds;
   long ttlNanos;
   long expiresAt;
   long renewAt;
@@ -33,9 +40,8 @@ final class Lease {
   /** Whether the lease was granted for a tombstone. */
   boolean forTombstone;
 
-  Lease(long id, long requestedAt) {
+  Lease(long id) {
     this.id = id;
-    this.requestedAt = requestedAt;
   }
 
   /** Records a grant or a renewal whose request was sent at the given time. */

@@ -2,44 +2,52 @@ package io.kvorum.client.registration;
 
 import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.random.RandomGenerator;
 import java.util.zip.CRC32;
 
 /**
- * Chooses the lease ids of one registrant. An id has 24 random bits that identify the registrant, a
- * counter of 16 bits, and a checksum of 23 bits over these and the key.
+ * Chooses the lease ids of one registrant. An id has 40 random bits, and a checksum of 23 bits over
+ * these and the key. Others can read an id, so it says nothing about the next one.
  *
  * <p>A correct checksum <em>marks</em> the lease of a registrant that obeys overrides. So the entry
  * needs no field that Go's format lacks, and no second key. One in eight million other ids has a
  * correct checksum by chance.
  */
 final class LeaseIds {
-  private static final int OWNER_BITS = 24;
-  private static final int COUNTER_BITS = 16;
+  private static final int RANDOM_BITS = 40;
+  private static final int REMEMBERED_MAX = 1_024;
   private static final int CHECKSUM_BITS = 23;
   private static final long CHECKSUM_MASK = (1L << CHECKSUM_BITS) - 1;
 
   private final ByteString key;
-  private final long owner;
-  private int counter;
+  private final RandomGenerator random;
+  private final Deque<Long> recent = new ArrayDeque<>();
 
+  /** The ids are only as unpredictable as the generator. */
   LeaseIds(ByteString key, RandomGenerator random) {
     this.key = key;
-    this.owner = random.nextLong(1, 1L << OWNER_BITS);
-    this.counter = random.nextInt(1 << COUNTER_BITS);
+    this.random = random;
   }
 
-  /** Returns a positive id. The ids repeat after 65,536 calls. */
+  /** Returns a positive id. */
   long next(boolean marked) {
-    counter = (counter + 1) % (1 << COUNTER_BITS);
-    long head = (owner << COUNTER_BITS) | counter;
-    return (head << CHECKSUM_BITS) | (checksum(key, head) ^ (marked ? 0 : 1));
+    long head = random.nextLong(1, 1L << RANDOM_BITS);
+    long id = (head << CHECKSUM_BITS) | (checksum(key, head) ^ (marked ? 0 : 1));
+    if (recent.size() == REMEMBERED_MAX) {
+      recent.removeLast();
+    }
+    recent.addFirst(id);
+    return id;
   }
 
-  /** Whether {@link #next} has returned the id. A restored backup can bring back an earlier one. */
+  /**
+   * Whether the id is among the last {@value #REMEMBERED_MAX} that {@link #next} has returned. A
+   * restored backup can bring back an earlier one.
+   */
   boolean isOwn(long id) {
-    return id >>> (COUNTER_BITS + CHECKSUM_BITS) == owner
-        && (isMarked(key, id) || isMarked(key, id ^ 1));
+    return recent.contains(id);
   }
 
   static boolean isMarked(ByteString key, long id) {

@@ -28,10 +28,20 @@ import java.util.random.RandomGenerator;
  *   <li>It reads its keys, grants a lease, and stores the entry as the override demands. That write
  *       fails if a key has changed since the read, so a drained instance never becomes visible.
  *   <li>It renews the lease after a third of its TTL, and replaces a lease that is lost.
- *   <li>It writes a deleted or edited entry again under the same lease. If the key has become
- *       somebody else's, it waits for one TTL or until the key is free, so that two registrants
- *       with one name take turns no faster.
+ *   <li>It writes a deleted or edited entry again. If the key has become somebody else's, it waits
+ *       for one TTL or until the key is free, so that two registrants with one name take turns no
+ *       faster.
  * </ol>
+ *
+ * <p>Others can see a lease's id. While no key is attached to the lease, they can revoke it or
+ * attach their own key, and once it has ended, they can grant the id again. So the registrant
+ * revokes its lease, and takes one with a new id, in these cases:
+ *
+ * <ul>
+ *   <li>The entry must be written again, and is no longer attached to the lease.
+ *   <li>The lease was overdue or its use was denied, and no read shows the entry under it.
+ *   <li>A repeated grant finds the lease, or a renewal returns a longer TTL than the grant.
+ * </ul>
  *
  * <p>When the instance is no longer ready, or withdraws:
  *
@@ -244,6 +254,7 @@ final class Lifecycle {
     return !stopped
         && (isWanted() || isKept())
         && current.granted
+        && !current.foreign
         && !tracker.isOutdated()
         && placement().isStored(current.id);
   }
@@ -260,7 +271,7 @@ final class Lifecycle {
         }
       }
       lease
-          .filter(it -> it.granted && fitsAccess(it) && (isWanted() || isKept()))
+          .filter(it -> it.granted && !it.foreign && fitsAccess(it) && (isWanted() || isKept()))
           .ifPresent(this::keepAlive);
       if (!withdrawn && access != Access.WRITE_ONLY) {
         tracker.watch(access);
@@ -294,7 +305,11 @@ final class Lifecycle {
       detectAccess(Reason.WRITE_FAILED);
     } else if (lease.isPresent() && !fitsAccess(lease.get())) {
       revoke(lease.get());
-    } else if (mustRead() && !unwritten) {
+    } else if (lease
+        .filter(it -> it.foreign || (it.doubted && access == Access.WRITE_ONLY))
+        .isPresent()) {
+      replace(lease.get(), Optional.empty());
+    } else if (mustRead() && (!unwritten || lease.filter(it -> it.doubted).isPresent())) {
       read(Reason.READ_FAILED);
     } else if (lease.isEmpty() || !lease.get().granted) {
       grant(Reason.WRITE_FAILED, access != Access.ALL_KEYS);
@@ -302,6 +317,9 @@ final class Lifecycle {
       Optional<Reason> damage = placement().damage(lease.get());
       if (damage.equals(Optional.of(Reason.ENTRY_TAKEN)) && !mayTakeBack(lease.get())) {
         rest();
+      } else if (lease.get().doubted
+          || (lease.get().confirmed && !placement().isAttached(lease.get().id))) {
+        replace(lease.get(), damage);
       } else {
         write(lease.get(), damage);
       }
@@ -319,10 +337,39 @@ final class Lifecycle {
     return schedule.isDue(takenUntil.getAsLong());
   }
 
+  /** Gives up a lease that may be somebody else's. The next step grants a new one. */
+  private void replace(Lease current, Optional<Reason> damage) {
+    call(
+        Reason.WRITE_FAILED,
+        store.revoke(current.id),
+        existed -> {
+          if (!existed) {
+            leaseLost();
+            return;
+          }
+          if (damage.isEmpty()) {
+            note(Reason.LEASE_REPLACED, 1, "");
+          }
+          damage.filter(reason -> reason != Reason.ENTRY_TAKEN).ifPresent(this::repaired);
+          owesTombstone |= current.used;
+          forgetLease();
+        });
+  }
+
+  private void doubt(Lease current) {
+    current.doubted = current.granted;
+    tracker.requestRead();
+  }
+
   private void write(Lease current, Optional<Reason> damage) {
     ByteString written = value;
+    boolean wasEmpty = !current.confirmed;
     Runnable done =
         () -> {
+          if (wasEmpty) {
+            // The TTL shows whether somebody has exchanged the lease since it was granted.
+            current.renewAt = schedule.now();
+          }
           takenUntil = OptionalLong.empty();
           damage.filter(reason -> reason != Reason.ENTRY_TAKEN).ifPresent(this::repaired);
         };
@@ -358,7 +405,11 @@ final class Lifecycle {
   }
 
   private void leave() {
-    if (lease.isPresent() && !(lease.get().forTombstone && owesTombstone)) {
+    if (lease.isPresent()
+        && !(lease.get().forTombstone
+            && owesTombstone
+            && !lease.get().doubted
+            && !lease.get().foreign)) {
       if (!withdrawn && visible && keepUntil.isEmpty()) {
         checkSpace();
       } else if (!isKept()) {
@@ -438,29 +489,48 @@ final class Lifecycle {
   }
 
   private void grant(Reason onFailure, boolean withEntry) {
-    Lease current =
-        lease.orElseGet(() -> new Lease(ids.next(access == Access.ALL_KEYS), schedule.now()));
+    Lease current = lease.orElseGet(() -> new Lease(ids.next(access == Access.ALL_KEYS)));
     lease = Optional.of(current);
     ByteString written = value;
     if (withEntry) {
       use(current);
     }
+    long sentAt = schedule.now();
+    boolean repeated = current.requested;
+    current.requested = true;
+    CompletableFuture<Long> response =
+        withEntry ? store.create(current.id, written) : store.grant(current.id);
     call(
         onFailure,
-        withEntry ? store.create(current.id, written) : store.grant(current.id),
+        response.thenApply(OptionalLong::of).exceptionallyCompose(Lifecycle::emptyIfLeaseExists),
         ttlSeconds -> {
-          current.extend(current.requestedAt, ttlSeconds);
-          // After many retries, only the renewal that is now due can tell when the lease ends.
-          current.overdue = schedule.isDue(current.expiresAt);
-          if (withEntry) {
-            assumeWritten(current, written);
+          if (ttlSeconds.isPresent()) {
+            current.grantedSeconds = ttlSeconds.getAsLong();
+            current.extend(sentAt, current.grantedSeconds);
+            if (withEntry) {
+              assumeWritten(current, written);
+            }
+          } else if (repeated) {
+            // An earlier attempt has probably granted it, so it must not be left behind.
+            current.foreign = true;
+          } else {
+            retryAt = schedule.now() + pause(++failures);
+            note(Reason.LEASE_REPLACED, failures, "");
+            forgetLease();
           }
         });
+  }
+
+  private static CompletableFuture<OptionalLong> emptyIfLeaseExists(Throwable failure) {
+    return EtcdError.LEASE_ALREADY_EXISTS.is(Status.fromThrowable(failure))
+        ? CompletableFuture.completedFuture(OptionalLong.empty())
+        : CompletableFuture.failedFuture(failure);
   }
 
   private void keepAlive(Lease current) {
     if (!current.overdue && schedule.isDue(current.expiresAt)) {
       current.overdue = true;
+      doubt(current);
       note(Reason.OVERDUE, 1, "");
     }
     if (!current.renewing && schedule.isDue(current.renewAt)) {
@@ -487,7 +557,11 @@ final class Lifecycle {
       renewalTrouble = Optional.of(describe(status));
       note(Reason.RENEWAL_FAILED, current.renewalFailures, Calls.reason(status));
       tracker.unwatch();
+      if (status.getCode() == Status.Code.PERMISSION_DENIED) {
+        doubt(current);
+      }
     } else if (ttlSeconds > 0) {
+      current.foreign |= ttlSeconds > current.grantedSeconds;
       current.extend(sentAt, ttlSeconds);
       renewalTrouble = Optional.empty();
       tracker.leaseRenewed();
@@ -552,6 +626,7 @@ final class Lifecycle {
       drained = placement.isDrained();
       note(drained ? Reason.DRAINED : Reason.RESTORED, 1, tracker.state().drainReason());
     }
+    lease.filter(it -> placement.isAttached(it.id)).ifPresent(it -> it.doubted = false);
     Optional<Lease> carrying = lease.filter(it -> it.used);
     if (carrying.isPresent() && placement.isStored(carrying.get().id)) {
       hasRegistered = true;
@@ -625,7 +700,10 @@ final class Lifecycle {
     retryAt = schedule.now() + pause(++failures);
     callTrouble = Optional.of(describe(status));
     onlyReadFails = reason == Reason.READ_FAILED;
-    accessInDoubt |= status.getCode() == Status.Code.PERMISSION_DENIED;
+    if (status.getCode() == Status.Code.PERMISSION_DENIED) {
+      accessInDoubt = true;
+      lease.filter(it -> !onlyReadFails).ifPresent(this::doubt);
+    }
     // Only the tombstone adds data to a full store. The entry itself is already gone by then.
     tombstoneRefused =
         reason == Reason.REMOVAL_FAILED

@@ -34,6 +34,11 @@ record Placement(InstanceKeys keys, InstanceState state, ByteString value, Lease
     return target().getLease() == lease && target().getValue().equals(wantedValue());
   }
 
+  /** Whether one of the instance's keys is attached to the lease. */
+  boolean isAttached(long lease) {
+    return state.entryPair().getLease() == lease || state.drainedPair().getLease() == lease;
+  }
+
   /**
    * Returns the changes that store the entry under this lease, and remove it from the other key.
    */

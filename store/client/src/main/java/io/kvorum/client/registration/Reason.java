@@ -49,7 +49,9 @@ public enum Reason {
   /** The instance leaves for good, on request. */
   DEREGISTERED(false, "asked to deregister"),
   /** The instance leaves for good, because its registrant stops. */
-  STOPPED(false, "the registration is stopping");
+  STOPPED(false, "the registration is stopping"),
+  /** The lease's id may have been granted by somebody else. */
+  LEASE_REPLACED(true, "the lease may belong to someone else; registering again with a new one");
 
   private final boolean trouble;
   private final String text;

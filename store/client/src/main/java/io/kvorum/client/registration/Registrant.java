@@ -51,7 +51,7 @@ public final class Registrant implements AutoCloseable {
    *
    * @param route the caller closes it after this registrant
    * @param ttlSeconds the TTL of the lease; at least 1
-   * @param random the source of lease ids and of jitter
+   * @param random the source of lease ids and of jitter; others must not be able to predict it
    */
   public Registrant(
       Route route,

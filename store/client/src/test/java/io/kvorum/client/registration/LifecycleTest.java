@@ -7,6 +7,7 @@ import static io.kvorum.client.registration.Simulation.TTL_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.ServiceEntry;
 import io.kvorum.protocol.mvccpb.KeyValue;
@@ -116,6 +117,7 @@ class LifecycleTest {
   void theSteadyStateIsThreeRenewalsPerTtlAndNothingElse() {
     Simulation.Node node = registered(VALUE);
     world.calls = 0;
+    world.renewals = 0;
     world.runFor(100 * TTL);
     assertThat(world.calls).isEqualTo(300).isEqualTo(world.renewals);
     assertThat(node.notes).containsExactly(Reason.READY, Reason.REGISTERED);
@@ -158,9 +160,9 @@ class LifecycleTest {
   void anUnreachableStoreIsCalledAtABoundedPaceAndTheEntryCountsAsHeldOnlyForItsTtl() {
     Simulation.Node node = registered(VALUE);
     world.loss = 1;
-    world.runFor(TTL - 2 * SECOND);
+    world.runFor(world.renewedAt + TTL - MILLI - world.now());
     assertThat(node.isHeld()).isTrue();
-    world.runFor(SECOND + 100 * MILLI);
+    world.runFor(MILLI);
     assertThat(node.isHeld()).isFalse();
     world.calls = 0;
     world.runFor(600 * SECOND);
@@ -236,6 +238,87 @@ class LifecycleTest {
     world.runFor(SECOND);
     assertThat(node.lifecycle.snapshot().finished()).isTrue();
     assertThat(world.entryChanges).isEmpty();
+  }
+
+  @Test
+  void consecutiveLeaseIdsHaveNoBitInCommonAndKeepTheirMark() {
+    LeaseIds ids = new LeaseIds(KEYS.entry(), world.random);
+    long first = ids.next(true);
+    long differing = 0;
+    for (int i = 0; i < 100; i++) {
+      long id = ids.next(true);
+      assertThat(LeaseIds.isMarked(KEYS.entry(), id) && ids.isOwn(id)).isTrue();
+      differing |= id ^ first;
+    }
+    assertThat(differing).isEqualTo(Long.MAX_VALUE);
+  }
+
+  @Test
+  void anIdThatIsTakenAtTheFirstAttemptIsNeitherUsedNorRevoked() {
+    world.beforeGrant =
+        id -> {
+          world.beforeGrant = next -> {};
+          world.cluster.grant(id, 600);
+        };
+    registered(VALUE);
+    assertThat(world.cluster.leases).hasSize(2);
+    assertThat(ttlOfEntry()).isEqualTo(TTL_SECONDS);
+  }
+
+  @Test
+  void anIdThatIsGrantedAgainAfterItsLeaseHasEndedNeverCarriesTheEntry() {
+    for (ByteString value : List.of(VALUE, PLAIN)) {
+      for (boolean expires : List.of(true, false)) {
+        world = new Simulation(1);
+        Simulation.Node node = registered(value);
+        long seen = stored().orElseThrow().getLease();
+        if (expires) {
+          world.loss = 1;
+          world.runFor(2 * TTL);
+          node.lifecycle.setValue(entry("2"));
+        } else {
+          world.cluster.revoke(seen, false);
+        }
+        world.cluster.grant(seen, TTL_SECONDS);
+        world.entryChanges.clear();
+        world.loss = 0;
+        world.runFor(TTL);
+        assertThat(node.isHeld()).as("%s", world).isTrue();
+        assertThat(world.entryChanges)
+            .as("%s", world)
+            .noneMatch(change -> change.pair().getLease() == seen);
+      }
+    }
+  }
+
+  @Test
+  void aRetryAfterALostResponseDoesNotUseTheLeaseThatItFinds() {
+    world.afterGrant =
+        id -> {
+          world.afterGrant = next -> {};
+          world.cluster.revoke(id, true);
+          world.cluster.grant(id, 600);
+          throw Status.UNAVAILABLE.asRuntimeException();
+        };
+    registered(VALUE);
+    assertThat(world.entryChanges).hasSize(1);
+    assertThat(ttlOfEntry()).isEqualTo(TTL_SECONDS);
+  }
+
+  @Test
+  void aLeaseThatIsExchangedBeforeItsFirstUseIsReplacedAtOnce() {
+    world.afterGrant =
+        id -> {
+          world.afterGrant = next -> {};
+          world.cluster.revoke(id, false);
+          world.cluster.grant(id, 600);
+        };
+    registered(VALUE);
+    assertThat(ttlOfEntry()).isEqualTo(TTL_SECONDS);
+  }
+
+  private long ttlOfEntry() {
+    return world.cluster.leases.get(stored().orElseThrow().getLease()).ttlSeconds();
   }
 
   private static LongStream seeds() {
@@ -326,7 +409,9 @@ class LifecycleTest {
         case 3 -> delete(world.random.nextBoolean() ? KEYS.entry() : KEYS.drained());
         case 4 -> {
           long foreign = 1L + world.random.nextInt(1_000);
-          world.cluster.grant(foreign, 3 + 10L * world.random.nextInt(2));
+          if (!world.cluster.leases.containsKey(foreign)) {
+            world.cluster.grant(foreign, 3 + 10L * world.random.nextInt(2));
+          }
           put(ByteString.copyFromUtf8("foreign"), foreign);
         }
         case 5 -> world.breakWatches();

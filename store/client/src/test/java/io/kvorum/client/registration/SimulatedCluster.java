@@ -55,8 +55,10 @@ final class SimulatedCluster implements BlockingCalls {
 
   long grant(long id, long ttlSeconds) {
     requireSpace();
-    leases.putIfAbsent(
-        id, new Grant(ttlSeconds, now.getAsLong() + TimeUnit.SECONDS.toNanos(ttlSeconds)));
+    if (leases.containsKey(id)) {
+      throw EtcdError.LEASE_ALREADY_EXISTS.exception();
+    }
+    leases.put(id, new Grant(ttlSeconds, now.getAsLong() + TimeUnit.SECONDS.toNanos(ttlSeconds)));
     return ttlSeconds;
   }
 

@@ -17,6 +17,7 @@ import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /**
@@ -43,8 +44,16 @@ final class Simulation {
   double loss;
 
   boolean watchesWork = true;
+
+  /** Sees each id that a registrant asks for, before the cluster does. */
+  LongConsumer beforeGrant = id -> {};
+
+  /** Sees each lease that a registrant was granted, before the registrant does. */
+  LongConsumer afterGrant = id -> {};
+
   int calls;
   int renewals;
+  long renewedAt;
 
   private final long seed;
   private final PriorityQueue<Task> agenda =
@@ -240,7 +249,14 @@ final class Simulation {
 
     @Override
     public CompletableFuture<Long> grant(long lease) {
-      return call("grant " + Long.toHexString(lease), () -> cluster.grant(lease, TTL_SECONDS));
+      return call(
+          "grant " + Long.toHexString(lease),
+          () -> {
+            beforeGrant.accept(lease);
+            cluster.grant(lease, TTL_SECONDS);
+            afterGrant.accept(lease);
+            return TTL_SECONDS;
+          });
     }
 
     @Override
@@ -267,6 +283,7 @@ final class Simulation {
     @Override
     public CompletableFuture<Long> renew(long lease) {
       renewals++;
+      renewedAt = now;
       return call("renew", () -> cluster.renew(lease));
     }
 

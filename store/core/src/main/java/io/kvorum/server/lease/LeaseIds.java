@@ -1,31 +1,27 @@
 package io.kvorum.server.lease;
 
-import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
 /** Ids for leases whose caller names none. Any thread. */
 final class LeaseIds {
   private final Lessor lessor;
 
-  /** Guarded by itself. */
-  private final SplittableRandom random;
+  private final RandomGenerator random;
 
   /**
    * @param lessor which ids are taken
-   * @param seed asked here and never again
+   * @param random thread-safe; the ids are only as unpredictable as it is
    */
-  LeaseIds(Lessor lessor, RandomGenerator seed) {
+  LeaseIds(Lessor lessor, RandomGenerator random) {
     this.lessor = lessor;
-    this.random = new SplittableRandom(seed.nextLong());
+    this.random = random;
   }
 
   /** A positive id that no lease of this member has; should another member choose the same at this moment, the later grant is refused. */
   long free() {
     long id;
     do {
-      synchronized (random) {
-        id = random.nextLong() & Long.MAX_VALUE;
-      }
+      id = random.nextLong() & Long.MAX_VALUE;
     } while (id == 0 || lessor.contains(id));
     return id;
   }

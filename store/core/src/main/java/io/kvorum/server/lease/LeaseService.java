@@ -54,7 +54,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
    * @param local answers while this member leads
    * @param forwarder asks the leader while another does
    * @param timer for retries
-   * @param random seeds the choice of ids; asked here and never again
+   * @param random chooses lease ids; thread-safe
    */
   public LeaseService(
       Kernel kernel, Access access, Lessor lessor, LocalLeases local, LeaseForwarder forwarder, ScheduledExecutorService timer, RandomGenerator random) {

@@ -32,7 +32,7 @@ public final class LeasesService extends LeasesGrpc.LeasesImplBase {
    * @param access who may do what
    * @param lessor this member's leases
    * @param featureLevel the cluster's, as this member has applied it
-   * @param random seeds the choice of ids; asked here and never again
+   * @param random chooses lease ids; thread-safe
    */
   public LeasesService(Kernel kernel, Access access, Lessor lessor, IntSupplier featureLevel, RandomGenerator random) {
     this.kernel = kernel;

@@ -80,6 +80,7 @@ import io.kvorum.server.usage.UsageService;
 import io.kvorum.server.watch.WatchService;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -190,14 +191,14 @@ final class Services {
     // Two members in one process, as tests have them, must not meet here.
     LocalPort local = new LocalPort("member-" + Long.toHexString(kernel.memberId()) + "-" + Long.toHexString(random.nextLong()));
     GrpcHealth grpcHealth = new GrpcHealth(config.featureGates().get("StopGRPCServiceOnDefrag"));
-    LeaseService leaseService = new LeaseService(clients, access, replica.lessor(), localLeases, calls, threads.timer(), random);
+    LeaseService leaseService = new LeaseService(clients, access, replica.lessor(), localLeases, calls, threads.timer(), new SecureRandom());
     DiskReaders diskReaders = new DiskReaders(threads.diskReaders());
     List<ServerServiceDefinition> services =
         GrpcReflection.addTo(List.of(
             new KvService(clients, access, replica.waits(), threads.readers(), diskReaders, replica.meter(), replica.ledger()::isEnforced).bind(),
             new WatchService(replica.watches(), Audit.recordingDenials(access::watch), access::principal).bindService(),
             leaseService.bindService(),
-            new LeasesService(clients, access, replica.lessor(), () -> replica.members().view().featureLevel(), random).bindService(),
+            new LeasesService(clients, access, replica.lessor(), () -> replica.members().view().featureLevel(), new SecureRandom()).bindService(),
             new ClusterService(
                     clients, replica.members(), rules, changes, promotion, () -> current.get().cluster().maxLearners(), () -> System.currentTimeMillis() / 1000)
                 .bindService(),

@@ -171,7 +171,7 @@ class RegistrationTest {
       long second = entry().orElseThrow().getLease();
       KVGrpc.newBlockingStub(member.channel).deleteRange(DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(KEY)).build());
       await("the entry that somebody deleted", () -> entry().isPresent());
-      assertThat(leases()).containsExactly(entry().orElseThrow().getLease()).containsExactly(second);
+      assertThat(leases()).containsExactly(entry().orElseThrow().getLease()).doesNotContain(second);
 
       long created = entry().orElseThrow().getCreateRevision();
       long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(TTL_SECONDS + 1);
