@@ -68,6 +68,7 @@ var scenarios = []scenario{
 	{name: "slow-start", nodes: 1, run: slowStart, needs: "install-operator"},
 	{name: "slow-restore", nodes: 1, run: slowRestore, needs: "install-operator"},
 	{name: "pod-policy", nodes: 1, run: podPolicy, needs: "install-operator"},
+	{name: "unproven-change", nodes: 3, run: unprovenChange, needs: "install-operator", alone: true},
 	{name: "autoscaler", nodes: 3, run: autoscaler, needs: "install-operator", alone: true},
 	{name: "spread-by-restart", nodes: 3, run: spreadByRestart, needs: "install-operator", alone: true},
 	{name: "spread-by-replacement", nodes: 3, run: spreadByReplacement, needs: "install-operator", alone: true},

@@ -33,6 +33,9 @@ func All() []Group {
 		{"updates", 3, 360 * time.Second, [][][]string{
 			{{"install", "configuration", "operator-killed", "operator-upgraded", "namespaces", "gone"}},
 		}},
+		{"revisions", 3, 420 * time.Second, [][][]string{
+			{{"install-operator", "unproven-change"}},
+		}},
 		{"without-operator", 3, 360 * time.Second, [][][]string{
 			{{"pod", "store-chart"}, {"store-chart-move"}},
 			{{"members"}},

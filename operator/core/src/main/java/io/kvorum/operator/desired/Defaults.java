@@ -1,6 +1,7 @@
 package io.kvorum.operator.desired;
 
 import io.kvorum.operator.api.ImageSpec;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -32,5 +33,27 @@ public record Defaults(
   /** Images by tag, for every node, without Secrets, on a platform that leaves users to the pods. */
   public Defaults(String imageRepository, String clusterDomain) {
     this(imageRepository, clusterDomain, Map.of(), List.of(), false, "");
+  }
+
+  /** Returns these defaults with this image's repository and digest. */
+  public Defaults withImage(String image) {
+    Map<String, String> digests = new HashMap<>(repository(image).equals(imageRepository) ? imageDigests : Map.of());
+    digests.remove(tag(image));
+    if (image.contains("@")) {
+      digests.put(tag(image), image.substring(image.indexOf('@') + 1));
+    }
+    return new Defaults(repository(image), clusterDomain, digests, pullSecrets, assignedUsers, architecture, agentImage);
+  }
+
+  /** Returns an image without its tag and digest. */
+  public static String repository(String image) {
+    String tagged = image.replaceFirst("@.*", "");
+    return tagged.substring(0, Math.max(0, tagged.lastIndexOf(':')));
+  }
+
+  /** Returns an image's tag, which is its version. */
+  public static String tag(String image) {
+    String tagged = image.replaceFirst("@.*", "");
+    return tagged.substring(tagged.lastIndexOf(':') + 1);
   }
 }

@@ -21,6 +21,8 @@ import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.Images;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.PodSecurity;
+import io.kvorum.operator.desired.Revision;
+import io.kvorum.operator.desired.RevisionRecord;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.inject.Outcome.Operation;
 import io.kvorum.operator.workload.Declaration;
@@ -93,7 +95,8 @@ public final class Injection {
     if (facts.secretTaken(workload)) {
       return new Outcome.Refused(List.of("the Secret " + workload.secret() + " exists already and was not created by the operator; rename it or the workload"));
     }
-    return injection.inject(cluster.orElseThrow(), port, facts, defaults);
+    Revision.Effective served = RevisionRecord.forClients(cluster.orElseThrow(), defaults);
+    return injection.inject(served.cluster(), port, facts, served.defaults());
   }
 
   /** The API server calls the webhook again if a later one has changed the pod. */
@@ -134,7 +137,7 @@ public final class Injection {
     }
     return patch(
         new Sidecar(
-            cluster, facts.images(cluster, defaults), Workload.of(pod, namespace), wish, probePort(), share.resources(), PodSecurity.sidecar(spec(), defaults), callers(),
+            cluster, defaults, Workload.of(pod, namespace), wish, probePort(), share.resources(), PodSecurity.sidecar(spec(), defaults), callers(),
             storage.arguments(Sidecar.DATA_DIR, share.resources(), warnings::add), dns, registration,
             pod.getMetadata().getLabels().containsKey(Sidecar.VERSION_LABEL)));
   }

@@ -2,7 +2,6 @@ package io.kvorum.operator.inject;
 
 import io.fabric8.kubernetes.api.model.LimitRange;
 import io.kvorum.operator.crd.KvorumCluster;
-import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.dns.ClusterDns;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.kvorum.operator.workload.Workload;
@@ -19,14 +18,6 @@ public interface InjectionContext {
   /** Returns the namespace's LimitRanges, or none if they cannot be read. */
   default List<LimitRange> limitRanges(String namespace) {
     return List.of();
-  }
-
-  /**
-   * Returns the defaults with the image that the cluster's members last served with, because a
-   * newly configured image may not exist.
-   */
-  default Defaults images(KvorumCluster cluster, Defaults installation) {
-    return installation;
   }
 
   /** Returns the DNS settings that the kubelet gives to pods. */

@@ -26,11 +26,12 @@ import java.util.Optional;
  * @param inventory what is known about existing data without the status
  * @param work the progress of members that do not serve
  * @param placement where the members could run
+ * @param trial the change of the spec with which no member has served yet
  */
 public record Observation(
     Instant at, KvorumCluster cluster, List<KvorumMember> members, List<PodState> pods, List<ClaimState> claims, List<NodeState> nodes,
     List<KvorumOperation> operations, List<DataReport> data, Backups backups, StoreState store, Facts facts, Inventory inventory, LongWork work,
-    Placement placement) {
+    Placement placement, Optional<Trial> trial) {
 
   public Observation {
     members = List.copyOf(members);
@@ -45,15 +46,19 @@ public record Observation(
   public Observation(
       Instant at, KvorumCluster cluster, List<KvorumMember> members, List<PodState> pods, List<ClaimState> claims, List<NodeState> nodes,
       List<KvorumOperation> operations, List<DataReport> data, Backups backups, StoreState store, Facts facts, Inventory inventory) {
-    this(at, cluster, members, pods, claims, nodes, operations, data, backups, store, facts, inventory, LongWork.NONE, Placement.NONE);
+    this(at, cluster, members, pods, claims, nodes, operations, data, backups, store, facts, inventory, LongWork.NONE, Placement.NONE, Optional.empty());
   }
 
   public Observation withWork(LongWork other) {
-    return new Observation(at, cluster, members, pods, claims, nodes, operations, data, backups, store, facts, inventory, other, placement);
+    return new Observation(at, cluster, members, pods, claims, nodes, operations, data, backups, store, facts, inventory, other, placement, trial);
   }
 
   public Observation withPlacement(Placement other) {
-    return new Observation(at, cluster, members, pods, claims, nodes, operations, data, backups, store, facts, inventory, work, other);
+    return new Observation(at, cluster, members, pods, claims, nodes, operations, data, backups, store, facts, inventory, work, other, trial);
+  }
+
+  public Observation withTrial(Optional<Trial> other) {
+    return new Observation(at, cluster, members, pods, claims, nodes, operations, data, backups, store, facts, inventory, work, placement, other);
   }
 
   /** Of a runtime without an inventory. */
@@ -67,7 +72,7 @@ public record Observation(
     Facts changed = new Facts(
         facts.templateHash, facts.templateByUser, facts.configHash, facts.configPublished, facts.missingSecrets, certificates, facts.holdsLease,
         facts.fleetRollouts, facts.namespaceEnds, facts.workloadProblems, facts.turn, facts.storageClassMissing, facts.credentials, facts.podRejection);
-    return new Observation(at, cluster, members, pods, claims, nodes, operations, data, backups, store, changed, inventory, work, placement);
+    return new Observation(at, cluster, members, pods, claims, nodes, operations, data, backups, store, changed, inventory, work, placement, trial);
   }
 
   /**
@@ -93,6 +98,11 @@ public record Observation(
       String member, String uid, Instant createdAt, String templateHash, String version, boolean ready, boolean started, boolean terminating,
       String node, String waitingReason, int restarts, boolean servesClients, boolean ended, String waitingWord, Optional<Termination> lastTermination,
       long memoryLimitBytes) {
+    /** Whether something keeps it from running. A pod that is merely starting does not fail. */
+    public boolean failing() {
+      return !ready && (restarts > 0 || !waitingReason.matches("(?s)|(Pending|ContainerCreating|PodInitializing)\\b.*"));
+    }
+
     /** Of one whose container never ended. */
     public PodState(
         String member, String uid, Instant createdAt, String templateHash, String version, boolean ready, boolean started, boolean terminating,

@@ -73,6 +73,11 @@ public final class Draft {
     progress = new Progress(reason, Optional.empty(), message);
   }
 
+  /** Adds a remark to what the pass is about. */
+  public void explain(String remark) {
+    progress = new Progress(progress.reason(), progress.guard(), progress.message() + "; " + remark);
+  }
+
   public Reason progress() {
     return progress.reason();
   }

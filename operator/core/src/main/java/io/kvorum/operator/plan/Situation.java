@@ -237,9 +237,15 @@ public final class Situation {
     return member.pod().isPresent() && !member.pod().get().templateHash().equals(facts().templateHash());
   }
 
-  /** Whether a new pod would bring an outdated member up to date. It would not while a change of {@code clientAuth} waits for clients. */
+  /** Whether the member may run the wanted spec: that has proven itself, or this member tries it. */
+  public boolean getsWantedSpec(MemberView member) {
+    return observation.trial().map(trial -> trial.covers(member.name())).orElse(true);
+  }
+
+  /** Whether a new pod would have another template than the member's pod. It would not while a change of {@code clientAuth} waits for clients. */
   public boolean updatedByRestart(MemberView member) {
-    return outdated(member) && facts().certificates().progress().restartHold().isEmpty();
+    String next = getsWantedSpec(member) ? facts().templateHash() : observation.trial().orElseThrow().servedTemplate();
+    return member.pod().filter(pod -> !pod.templateHash().equals(next)).isPresent() && facts().certificates().progress().restartHold().isEmpty();
   }
 
   /** How long since a moment in the status; zero when that is empty. */

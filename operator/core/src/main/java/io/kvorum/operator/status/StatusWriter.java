@@ -22,6 +22,7 @@ import io.kvorum.operator.plan.MemberProgress;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan;
 import io.kvorum.operator.plan.Plan.Reason;
+import io.kvorum.operator.plan.RevisionTrials;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.SpecCheck;
 import io.kvorum.operator.plan.StandbyFacts;
@@ -69,7 +70,8 @@ public final class StatusWriter {
         .standby(StandbyFacts.status(situation).orElse(null))
         .certificates(observation.facts().certificates().certificates().stream().limit(LIST).map(one -> new Certificate(one.name(), Api.time(one.notAfter()))).toList())
         .survivors(survivors(situation))
-        .conditions(Stream.concat(Conditions.of(situation, plan).stream(), MemberProgress.condition(situation).stream()).toList())
+        .conditions(Stream.concat(Conditions.of(situation, plan).stream(),
+            Stream.concat(MemberProgress.condition(situation).stream(), RevisionTrials.condition(situation).stream())).toList())
         .memory(plan.memory())
         .build();
   }

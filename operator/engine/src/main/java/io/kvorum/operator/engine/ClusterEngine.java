@@ -7,10 +7,12 @@ import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.api.KvorumMemberStatus;
 import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.desired.RevisionRecord;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.observe.LongWork;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.plan.Plan;
+import io.kvorum.operator.plan.RevisionTrials;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.runtime.ClusterRuntime;
 import io.kvorum.operator.runtime.RefusedException;
@@ -23,6 +25,7 @@ import io.kvorum.operator.store.StoreAdmin;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -90,7 +93,7 @@ public final class ClusterEngine {
 
   /** One pass; takes a few seconds at most, beside what the runtime itself takes. */
   public Outcome pass() {
-    Observation before = observe();
+    Observation before = withTrial(observe());
     runtime.applyBase(before);
     Observation seen = before.withCertificates(runtime.certificates());
     progress.reached("base-applied");
@@ -147,6 +150,16 @@ public final class ClusterEngine {
         runtime.recognise(store.observe(runtime.endpoints())), around.facts(), around.inventory()).withPlacement(around.placement());
     Map<String, LongWork.Advance> advances = tracker.update(new Situation(seen), runtime::metricsUrls);
     return seen.withWork(new LongWork(advances, runtime.inspectionProblems(), tracker.unrepaired()));
+  }
+
+  /** Decides which member may run an unproven change, and stores that before any pod or file is built from it. */
+  private Observation withTrial(Observation seen) {
+    return seen.withTrial(runtime.revisions().flatMap(revisions -> {
+      var trials = new RevisionTrials(new Situation(seen), revisions.wanted(), revisions::templateHash, revisions::hasMetadata);
+      Optional<RevisionRecord> record = trials.next(revisions.read());
+      record.filter(_ -> seen.facts().holdsLease()).ifPresent(revisions::write);
+      return record.flatMap(trials::trial);
+    }));
   }
 
   private KvorumCluster write(Observation seen, Plan plan) {

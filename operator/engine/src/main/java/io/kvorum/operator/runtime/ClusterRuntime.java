@@ -28,6 +28,11 @@ public interface ClusterRuntime {
   /** The store's answers with what only the runtime can tell put in: a member's own configuration hash that is as it should be becomes the template's. */
   StoreState recognise(StoreState answers);
 
+  /** The record of the last revision that served. In a runtime without one, every new process gets the wanted spec. */
+  default Optional<RevisionStore> revisions() {
+    return Optional.empty();
+  }
+
   /** Where each member is reached, whether it runs or not. */
   List<StoreAdmin.Endpoint> endpoints();
 
@@ -72,7 +77,7 @@ public interface ClusterRuntime {
   /** Writes an operation's status when it differs from the stored one. */
   void writeOperation(KvorumOperation operation);
 
-  /** Makes the member's pod from the current template on its claim. */
+  /** Makes the member's pod from the revision that it may run, on its claim. */
   void startPod(Action.StartPod action);
 
   /** Deletes the pod that has this uid. */

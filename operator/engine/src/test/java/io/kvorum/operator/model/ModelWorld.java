@@ -16,6 +16,8 @@ import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.desired.Revision;
+import io.kvorum.operator.desired.RevisionRecord;
 import io.kvorum.operator.desired.SeedRestore;
 import io.kvorum.operator.desired.TemplateHash;
 import io.kvorum.operator.event.EventReason;
@@ -33,6 +35,7 @@ import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.runtime.ClusterRuntime;
 import io.kvorum.operator.runtime.RefusedException;
+import io.kvorum.operator.runtime.RevisionStore;
 import io.kvorum.operator.status.Refusal;
 import io.kvorum.operator.store.ProgressReport;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
@@ -50,7 +53,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /** Objects, pods, volumes and nodes of one cluster, without Kubernetes. Whatever must never happen fails the test at the moment it is done. */
-final class ModelWorld implements ClusterRuntime {
+final class ModelWorld implements ClusterRuntime, RevisionStore {
   /** A pod. */
   static final class Pod {
     String uid;
@@ -119,6 +122,8 @@ final class ModelWorld implements ClusterRuntime {
 
   String template = "t0";
   String config = "c0";
+  /** As in the annotations of the KvorumCluster and its KvorumMembers. */
+  Optional<RevisionRecord> revisionRecord = Optional.empty();
   Instant now = Instant.parse("2026-01-01T00:00:00Z");
   boolean faults;
   boolean deleted;
@@ -273,6 +278,45 @@ final class ModelWorld implements ClusterRuntime {
         .withPlacement(scheduler.map(ModelScheduler::observe).orElse(Placement.NONE));
   }
 
+  @Override
+  public Optional<RevisionStore> revisions() {
+    return Optional.of(this);
+  }
+
+  /** In the tests that model certificates, the template stands for spec.tls, which is not part of a revision. */
+  @Override
+  public Revision wanted() {
+    return new Revision(Map.of("version", cluster.acceptedVersion(), "template", trust.isPresent() ? "" : template, "config", config), "");
+  }
+
+  @Override
+  public String templateHash(Revision revision) {
+    return trust.isPresent() ? template : (String) revision.spec().get("template");
+  }
+
+  private static String configHash(Revision revision) {
+    return (String) revision.spec().get("config");
+  }
+
+  private Revision revisionOf(String member) {
+    return revisionRecord.filter(record -> !record.allows(member, cluster, wanted())).map(RevisionRecord::served).orElseGet(this::wanted);
+  }
+
+  @Override
+  public boolean hasMetadata(String member) {
+    return true;
+  }
+
+  @Override
+  public Optional<RevisionRecord> read() {
+    return revisionRecord;
+  }
+
+  @Override
+  public void write(RevisionRecord record) {
+    revisionRecord = Optional.of(record);
+  }
+
   private Inventory inventory() {
     List<Inventory.Volume> volumes = new ArrayList<>();
     claims.forEach((name, claim) -> volumes.add(
@@ -310,7 +354,12 @@ final class ModelWorld implements ClusterRuntime {
   @Override
   public void applyBase(Observation observation) {
     trust.ifPresent(model -> model.apply(observation));
-    pods.values().stream().filter(pod -> pod.hash.equals(template)).forEach(pod -> pod.file = config);
+    pods.forEach((name, pod) -> {
+      Revision own = revisionOf(name);
+      if (pod.hash.equals(templateHash(own))) {
+        pod.file = configHash(own);
+      }
+    });
     long id = cluster.getStatus() == null || recovering() ? 0 : Api.id(cluster.getStatus().clusterID());
     members.forEach((name, member) -> {
       if (id != 0 && claims.containsKey(name) && member.getStatus() != null && member.getStatus().role() != null) {
@@ -389,21 +438,22 @@ final class ModelWorld implements ClusterRuntime {
     Pod pod = new Pod();
     pod.uid = "pod-" + uids++;
     KvorumCluster started = trust.map(model -> model.keeper.forNewPods(cluster)).orElse(cluster);
-    pod.hash = started == cluster ? template : TemplateHash.of(started, ModelTrust.DEFAULTS);
+    Revision own = revisionOf(action.member());
+    pod.hash = started == cluster ? templateHash(own) : TemplateHash.of(started, ModelTrust.DEFAULTS);
     pod.demandsCertificates = started.getSpec().tls().client().clientAuth() == TlsSpec.ClientAuth.REQUIRED;
-    pod.version = cluster.acceptedVersion();
+    pod.version = own.version();
     pod.mode = action.mode();
     pod.restore = action.restore();
     pod.notReadyFor = 1 + random.nextInt(4);
-    pod.broken = badTemplates.contains(template);
-    pod.file = config;
+    pod.broken = badTemplates.contains(pod.hash);
+    pod.file = configHash(own);
     pod.serves = false;
     pod.created = now;
     List<String> usable = nodes.values().stream().filter(node -> node.ready() && !node.cordoned()).map(NodeState::name).toList();
     pod.node = usable.isEmpty() ? "node0" : usable.get(random.nextInt(usable.size()));
     scheduler.ifPresent(model -> pod.node = model.schedule(action.member()));
     pods.put(action.member(), pod);
-    configs.put(action.member(), config);
+    configs.put(action.member(), pod.file);
   }
 
   @Override

@@ -129,8 +129,8 @@ public final class RestartMember implements Procedure {
   }
 
   private void await(Situation situation, CurrentAction action, MemberView member, Draft draft) {
-    // A member that is ready but rejects the operator would otherwise keep a reverted template until the deadline.
-    if (situation.updatedByRestart(member) && (!RestartOrder.serves(situation, member) || member.answer().isEmpty())) {
+    // A member that is ready but rejects the operator, or answers but cannot join, would otherwise keep a reverted template until the deadline.
+    if (situation.updatedByRestart(member) && !situation.healthy(member)) {
       CurrentAction again = Steps.pod(at(action, STOP, situation), member.pod().orElseThrow().uid());
       stop(situation, again, member, member.pod().orElseThrow(), draft);
       return;

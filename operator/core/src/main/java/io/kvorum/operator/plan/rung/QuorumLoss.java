@@ -16,6 +16,7 @@ import io.kvorum.operator.plan.ExistingData;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.RestartOrder;
+import io.kvorum.operator.plan.RevisionTrials;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.Steps;
 import io.kvorum.operator.plan.procedure.Aftermath;
@@ -77,6 +78,9 @@ public final class QuorumLoss implements Rung {
         waking ? Reason.WAKING : Reason.FROZEN,
         waking ? "starting the members"
             : kind == Kind.UNOBSERVABLE ? unobservable(situation) : "quorum is not available: " + kind.name().toLowerCase(Locale.ROOT));
+    if (situation.observation().trial().filter(trial -> !trial.forced()).isPresent()) {
+      draft.explain("a change of the spec is held back, and the condition " + RevisionTrials.CONDITION + " says how to force it");
+    }
     // Said once, and not for the moment that an election takes.
     Duration lost = situation.since(situation.status().memory().quorumLostSince());
     boolean said = situation.status().condition("QuorumAvailable").map(condition -> condition.reason().equals("PermanentLoss")).orElse(false);

@@ -111,10 +111,12 @@ final class Replacement implements Rung {
     return template ? Optional.empty() : Optional.of(new Need(Cause.UNHEALTHY, unhealthy));
   }
 
-  /** Whether it is the first member of a rolling update, or keeps a template that was reverted. */
+  /** Whether it is the first of a rolling update, or keeps a template that was changed again. */
   private static boolean differsFromOthers(Situation situation, MemberView voter) {
+    String own = voter.pod().orElseThrow().templateHash();
     return situation.voters().stream()
-        .anyMatch(other -> situation.outdated(other) != situation.outdated(voter));
+        .flatMap(other -> other.pod().stream())
+        .anyMatch(pod -> !pod.templateHash().equals(own));
   }
 
   private static boolean begin(Situation situation, MemberView voter, Need need, Draft draft) {

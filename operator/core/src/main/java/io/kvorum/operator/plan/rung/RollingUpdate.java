@@ -1,6 +1,5 @@
 package io.kvorum.operator.plan.rung;
 
-import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.UpdateSpec;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.PodState;
@@ -12,12 +11,14 @@ import io.kvorum.operator.plan.MemberProgress;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.RestartOrder;
+import io.kvorum.operator.plan.RevisionTrials;
 import io.kvorum.operator.plan.Rollout;
 import io.kvorum.operator.plan.Schedules;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.SpecCheck;
 import io.kvorum.operator.plan.guard.Guards;
 import io.kvorum.operator.plan.procedure.RestartMember;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -28,6 +29,7 @@ import java.util.Optional;
  *   <li>Members that leave anyway are spared it.
  *   <li>Nothing while the specification is refused, the user restarts members, the window is closed, or the change is the operator's own and no
  *       window says when.
+ *   <li>Until a member has served with the change, only the member of its trial gets it (see {@link RevisionTrials}).
  *   <li>One that serves nobody goes first and waits for nobody.
  *   <li>One that serves waits for the guards, and for every member that was updated before to serve again.
  *   <li>The leader comes last, after a transfer; or the user says when.
@@ -51,7 +53,8 @@ public final class RollingUpdate implements Rung {
     }
     boolean begun =
         situation.voters().stream().anyMatch(member -> member.pod().isPresent() && !Rollout.needs(situation, member)) && situation.voterCount() > 1;
-    MemberView next = RestartOrder.of(situation, left).getFirst();
+    Optional<MemberView> tried = triedMember(situation);
+    MemberView next = tried.filter(left::contains).orElseGet(() -> RestartOrder.of(situation, left).getFirst());
     boolean serves = RestartOrder.serves(situation, next);
     Optional<Blocked> lockout = lockout(situation);
     if (lockout.isPresent()) {
@@ -65,20 +68,31 @@ public final class RollingUpdate implements Rung {
       draft.progress(Reason.WAITING_FOR_USER, "update.strategy is Manual, restart these members yourself: " + names(left));
       return false;
     }
+    Optional<MemberView> failed =
+        situation.voters().stream().filter(member -> !Rollout.needs(situation, member) && !situation.healthy(member)).findFirst();
     if (!serves) {
       if (next.pod().map(PodState::terminating).orElse(true) || next.unreachable()) {
         draft.progress(Reason.ROLLING_UPDATE, next.name() + (next.unreachable() ? " is on an unreachable node" : " is stopping"));
         draft.requeue(Draft.PROMPT);
         return true;
       }
-      RestartMember.begin(situation, draft, next, Rollout.cause(next));
-      return true;
+      if (situation.updatedByRestart(next) || !situation.outdated(next)) {
+        RestartMember.begin(situation, draft, next, Rollout.cause(next));
+        return true;
+      }
     }
-    Optional<MemberView> failed =
-        situation.voters().stream().filter(member -> !Rollout.needs(situation, member) && !situation.healthy(member)).findFirst();
     if (failed.isPresent()) {
       stalled(situation, draft, failed.get());
-      return true;
+      return keepUp(situation, draft);
+    }
+    if (!serves) {
+      draft.progress(Reason.ROLLING_UPDATE, "waiting for " + next.name() + " to start with the last revision that served");
+      return keepUp(situation, draft);
+    }
+    if (tried.isPresent() && !tried.get().name().equals(next.name())) {
+      draft.progress(Reason.ROLLING_UPDATE, "waiting until " + tried.get().name() + " has served with the new spec");
+      // An outdated member that is not left to restart leaves in a scale-down, which ends its trial.
+      return !situation.outdated(tried.get()) && keepUp(situation, draft);
     }
     // Otherwise the next restart could take the last endpoint out of the client Service.
     if (Upkeep.serve(situation, draft, "")) {
@@ -106,6 +120,20 @@ public final class RollingUpdate implements Rung {
     return true;
   }
 
+  /** Returns the only member that may get the wanted template, if there is such a limit. */
+  private static Optional<MemberView> triedMember(Situation situation) {
+    return situation.observation().trial()
+        .filter(trial -> !trial.forced() && !trial.servedTemplate().equals(situation.facts().templateHash()))
+        .flatMap(trial -> situation.member(trial.member()));
+  }
+
+  /** An update that waits must not stop the delta backups or the care of the other members. */
+  private static boolean keepUp(Situation situation, Draft draft) {
+    new Upkeep().act(situation, draft, "");
+    draft.requeue(Draft.PROMPT);
+    return true;
+  }
+
   private static boolean held(Situation situation, Draft draft, List<MemberView> left) {
     boolean open = Schedules.open(situation.spec().update().maintenanceWindows(), situation.at());
     boolean windows = !situation.spec().update().maintenanceWindows().isEmpty();
@@ -123,15 +151,20 @@ public final class RollingUpdate implements Rung {
   private static void stalled(Situation situation, Draft draft, MemberView failed) {
     if (MemberProgress.isAdvancing(situation, failed)) {
       draft.progress(Reason.ROLLING_UPDATE, "waiting for " + failed.name() + ", which makes progress");
-      draft.requeue(Draft.PROMPT);
       return;
     }
-    boolean late = situation.status().condition("Progressing").map(condition -> condition.reason().equals(Api.word(Reason.DEADLINE_EXCEEDED))).orElse(false)
-        || !situation.mayBegin() || !failed.status().unhealthySince().isEmpty();
+    // Each pod gets the whole deadline, unless it visibly fails like the one that missed it.
+    Duration deadline = Duration.ofSeconds(situation.spec().update().progressDeadlineSeconds());
+    boolean failing = failed.pod().filter(PodState::failing).isPresent();
+    boolean late = failed.pod().filter(pod -> !situation.at().isBefore(pod.createdAt().plus(deadline))).isPresent()
+        || (failing && situation.status().memory().failures() > 0);
+    if (!late && !failing) {
+      draft.progress(Reason.ROLLING_UPDATE, "waiting for " + failed.name() + " to serve with the new spec");
+      return;
+    }
     String why = failed.pod().map(PodState::waitingReason).filter(reason -> !reason.isEmpty()).map(reason -> ": " + reason).orElse("");
     draft.progress(late ? Reason.DEADLINE_EXCEEDED : Reason.ROLLING_UPDATE, failed.name() + " does not serve after its restart with the new spec" + why
         + "; no other member is restarted until you correct or revert the spec");
-    draft.requeue(Draft.PROMPT);
   }
 
   private static String names(List<MemberView> members) {

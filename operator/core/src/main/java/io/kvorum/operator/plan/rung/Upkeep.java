@@ -154,7 +154,7 @@ public final class Upkeep implements Rung {
   }
 
   private static boolean stale(Situation situation, MemberView member) {
-    if (!member.podReady() || member.answer().isEmpty() || situation.outdated(member)) {
+    if (!member.podReady() || member.answer().isEmpty() || situation.outdated(member) || !situation.getsWantedSpec(member)) {
       return false;
     }
     return situation.facts().configPublished() && !situation.facts().configHash().isEmpty()

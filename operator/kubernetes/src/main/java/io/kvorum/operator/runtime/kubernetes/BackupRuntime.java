@@ -26,6 +26,8 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.BackupJob;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.desired.Revision;
+import io.kvorum.operator.desired.RevisionRecord;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.runtime.Owners;
 import io.kvorum.operator.runtime.RefusedException;
@@ -42,7 +44,7 @@ public final class BackupRuntime {
   /** Label by which the Job controller marks pods. */
   private static final String JOB_NAME = "batch.kubernetes.io/job-name";
 
-  /** Annotation of a Job: the UID and the generation of the cluster that it was created from. */
+  /** Annotation of a Job: the UID, the generation and the revision of the cluster that it was created from. */
   private static final String SPEC_REVISION = Api.GROUP + "/cluster-generation";
 
   /** The Job controller makes a pod within this, if it can. */
@@ -98,14 +100,15 @@ public final class BackupRuntime {
   }
 
   /** A Job's pod template is immutable, so a correction of the cluster's spec reaches only a new Job. */
-  private static boolean waitsWithOldSpec(Job job, List<JobState> states, Optional<KvorumCluster> cluster) {
+  private boolean waitsWithOldSpec(Job job, List<JobState> states, Optional<KvorumCluster> cluster) {
     String revision = job.getMetadata().getAnnotations().get(SPEC_REVISION);
     return revision != null && cluster.filter(now -> !specRevision(now).equals(revision)).isPresent()
         && states.stream().anyMatch(state -> state.name().equals(job.getMetadata().getName()) && state.phase() == JobState.Phase.WAITING);
   }
 
-  private static String specRevision(KvorumCluster cluster) {
-    return cluster.getMetadata().getUid() + "/" + cluster.getMetadata().getGeneration();
+  private String specRevision(KvorumCluster cluster) {
+    return cluster.getMetadata().getUid() + "/" + cluster.getMetadata().getGeneration() + "/"
+        + Revision.of(cluster, RevisionRecord.forClients(cluster, defaults).defaults()).id();
   }
 
   /** The operator made it for an earlier backup of this name. */
@@ -184,8 +187,10 @@ public final class BackupRuntime {
         .toList();
   }
 
+  /** Returns the cluster with the last revision that served, from which its Jobs are built. */
   private Optional<KvorumCluster> cluster(String namespace, String name) {
-    return Optional.ofNullable(client.resources(KvorumCluster.class).inNamespace(namespace).withName(name).get());
+    return Optional.ofNullable(client.resources(KvorumCluster.class).inNamespace(namespace).withName(name).get())
+        .map(cluster -> RevisionRecord.forClients(cluster, defaults).cluster());
   }
 
   /** Writes the status when it differs from what was read; a concurrent change makes it fail and ends the pass. */
@@ -281,23 +286,13 @@ public final class BackupRuntime {
         .orElseThrow(() -> new IllegalStateException("no image is known for " + create.name()));
     BackupJob.Run run =
         new BackupJob.Run(create.name(), backup.getMetadata().getName(), create.id(), create.storage(), create.deadline(), Owners.controlledBy(backup));
-    Defaults images = images(cluster);
+    Defaults images = RevisionRecord.forClients(cluster, defaults).defaults();
     return switch (create.kind()) {
       case BACKUP -> BackupJob.backup(cluster, images, run, create.source(), create.type(), create.bytesPerSecond());
       case VERIFY -> BackupJob.verify(cluster, images, run, new Chains(seen.backups()).restoredBytes(backup));
       case DELETE -> BackupJob.delete(cluster, images, run);
       case LIST -> BackupJob.list(cluster, images, run);
     };
-  }
-
-  /** A cluster whose turn to take another image repository has not come is backed up with the image that it runs. */
-  private Defaults images(KvorumCluster cluster) {
-    if (!cluster.getSpec().image().repository().isEmpty()) {
-      return defaults;
-    }
-    List<Pod> members =
-        client.pods().inNamespace(cluster.getMetadata().getNamespace()).withLabel(Names.CLUSTER, cluster.getMetadata().getName()).list().getItems();
-    return StagedImageRollout.servingImage(members).map(image -> StagedImageRollout.defaultsFor(defaults, image)).orElse(defaults);
   }
 
   /** Carries out what the plan of a schedule wants. */

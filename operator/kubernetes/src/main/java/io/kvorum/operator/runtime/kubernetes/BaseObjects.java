@@ -20,8 +20,10 @@ import io.kvorum.operator.desired.Monitoring;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.NetworkPolicies;
 import io.kvorum.operator.desired.PodConfig;
+import io.kvorum.operator.desired.Revision.Effective;
 import io.kvorum.operator.desired.Services;
 import io.kvorum.operator.desired.SpecMetadata;
+import io.kvorum.operator.desired.TemplateHash;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.runtime.Owners;
 import io.kvorum.operator.runtime.RefusedException;
@@ -36,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /** What is never disruptive: Services, NetworkPolicies, budget, configuration, monitors, and the labels and annotations of running pods and PVCs. */
@@ -64,8 +67,11 @@ final class BaseObjects {
     this.clock = clock;
   }
 
-  /** @param certificates a text, by member, that changes with its certificate files; empty without any */
-  void apply(KvorumCluster cluster, List<KvorumMember> members, List<Pod> pods, Set<String> outdated, UnaryOperator<String> certificates) {
+  /**
+   * @param effective the cluster as each member must see it
+   * @param certificates a text, by member, that changes with its certificate files; empty without any
+   */
+  void apply(KvorumCluster cluster, List<KvorumMember> members, List<Pod> pods, Function<String, Effective> effective, UnaryOperator<String> certificates) {
     Services.all(cluster).forEach(service -> wantService(owned(service, cluster)));
     if (cluster.getSpec().services().external() == null) {
       remove(owned(Services.external(cluster), cluster));
@@ -78,8 +84,9 @@ final class BaseObjects {
     for (KvorumMember member : members) {
       Pod pod = running.get(member.getSpec().memberName());
       if (pod != null) {
-        want(runningConfig(cluster, member, pod, outdated.contains(pod.getMetadata().getName())));
-        RefusedException.tolerate(() -> metadata(cluster, member, pod, certificates.apply(member.getSpec().memberName())));
+        Effective own = effective.apply(member.getSpec().memberName());
+        want(runningConfig(own.cluster(), member, pod, isOutdated(pod, own)));
+        RefusedException.tolerate(() -> metadata(own.cluster(), member, pod, certificates.apply(member.getSpec().memberName())));
       }
     }
   }
@@ -101,17 +108,21 @@ final class BaseObjects {
   }
 
   /** Whether all running members can read their present configuration. */
-  boolean configPublished(KvorumCluster cluster, List<KvorumMember> members, List<Pod> pods, Set<String> outdated) {
+  boolean configPublished(List<KvorumMember> members, List<Pod> pods, Function<String, Effective> effective) {
     Map<String, KvorumMember> byName = new HashMap<>();
     members.forEach(member -> byName.put(member.getSpec().memberName(), member));
-    return pods.stream()
-        .filter(pod -> byName.containsKey(pod.getMetadata().getName()) && !outdated.contains(pod.getMetadata().getName()))
-        .allMatch(pod -> applier.isOlder(configMap(cluster, byName.get(pod.getMetadata().getName()), nextBeginning(cluster, pod)), MOUNTED));
+    return pods.stream().filter(pod -> byName.containsKey(pod.getMetadata().getName())).allMatch(pod -> {
+      Effective own = effective.apply(pod.getMetadata().getName());
+      return isOutdated(pod, own) || applier.isOlder(configMap(own.cluster(), byName.get(pod.getMetadata().getName()), nextBeginning(own.cluster(), pod)), MOUNTED);
+    });
+  }
+
+  private static boolean isOutdated(Pod pod, Effective own) {
+    return !TemplateHash.normalized(Surroundings.annotation(pod, Names.TEMPLATE_HASH), own.cluster(), own.defaults()).equals(TemplateHash.of(own.cluster(), own.defaults()));
   }
 
   /**
-   * An outdated pod keeps its options. Its container reads them whenever it restarts, and the new ones may need another image or mount, or may be what the
-   * first member of the rolling update has failed on.
+   * An outdated pod keeps its options. Its container reads them whenever it restarts, and the new ones may need another image or mount.
    */
   private ConfigMap runningConfig(KvorumCluster cluster, KvorumMember member, Pod pod, boolean outdated) {
     MemberConfig.Beginning beginning = nextBeginning(cluster, pod);

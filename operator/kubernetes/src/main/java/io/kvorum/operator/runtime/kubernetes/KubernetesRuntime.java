@@ -18,6 +18,7 @@ import io.kvorum.operator.desired.MemberConfig;
 import io.kvorum.operator.desired.MemberPod;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.PodConfig;
+import io.kvorum.operator.desired.Revision.Effective;
 import io.kvorum.operator.desired.TemplateHash;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.observe.Observation;
@@ -32,6 +33,7 @@ import io.kvorum.operator.plan.rung.Rebalancing;
 import io.kvorum.operator.runtime.CertificateKeeper;
 import io.kvorum.operator.runtime.ClusterRuntime;
 import io.kvorum.operator.runtime.RefusedException;
+import io.kvorum.operator.runtime.RevisionStore;
 import io.kvorum.operator.status.Refusal;
 import io.kvorum.operator.store.StoreAccess;
 import io.kvorum.operator.store.StoreAdmin;
@@ -75,6 +77,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
   private final NodePlacement placement;
   private volatile StoreAccess access = StoreAccess.PLAIN;
   private KvorumCluster cluster;
+  private KubernetesRevisions revisions;
   private List<KvorumMember> members = List.of();
   private List<KvorumMember> formerMembers = List.of();
   private Set<String> outdatedPods = Set.of();
@@ -161,7 +164,8 @@ public final class KubernetesRuntime implements ClusterRuntime {
     certificates.read(cluster, MemberPod.directMounts(pods));
     access = certificates.access(cluster);
     rollouts.observe(cluster, members, pods);
-    List<PodState> podStates = pods.stream().map(pod -> PullSettings.outdatedIfCorrected(pod, cluster, rollouts.defaults()))
+    revisions = new KubernetesRevisions(client, writes, cluster, members, pods, rollouts.defaults());
+    List<PodState> podStates = pods.stream().map(pod -> PullSettings.outdatedIfCorrected(pod, effective(pod.getMetadata().getName()).cluster(), rollouts.defaults()))
         .map(pod -> Surroundings.pod(pod, rollouts.templateHash(cluster, pod))).toList();
     seenClaims = reader.claims(cluster, members);
     String template = TemplateHash.of(cluster, rollouts.defaults());
@@ -183,6 +187,16 @@ public final class KubernetesRuntime implements ClusterRuntime {
     return placement.observe(cluster, rollouts.defaults(), reader.nodes(), pods, claims, rejection, now);
   }
 
+  @Override
+  public Optional<RevisionStore> revisions() {
+    return Optional.of(revisions);
+  }
+
+  /** Returns the cluster as this member must see it; an empty name stands for pods that are not members. */
+  private Effective effective(String member) {
+    return revisions.effective(member, cluster);
+  }
+
   /** Directories are read only while the cluster has no quorum. */
   private List<Observation.DataReport> reports() {
     KvorumClusterStatus status = cluster.getStatus();
@@ -200,7 +214,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
 
   private Observation.Facts facts(List<Pod> pods, List<PersistentVolumeClaim> claims) {
     return new Observation.Facts(
-        TemplateHash.of(cluster, rollouts.defaults()), true, MemberConfig.sharedHash(cluster.getSpec()), base.configPublished(cluster, members, pods, outdatedPods),
+        TemplateHash.of(cluster, rollouts.defaults()), true, MemberConfig.sharedHash(cluster.getSpec()), base.configPublished(members, pods, this::effective),
         certificates.missing(cluster), certificates(), installation.leads().getAsBoolean(), rollouts.otherRollouts(),
         cluster.getMetadata().getDeletionTimestamp() != null && BackupObjects.namespaceEnds(client, target.namespace()),
         installation.caches().workloadProblems(target.namespace(), target.name()), rollouts.waitReason(), storageClasses.missing(cluster, members, claims),
@@ -264,10 +278,10 @@ public final class KubernetesRuntime implements ClusterRuntime {
       rootPassword();
     }
     adopter.apply(observation, pods(), seenClaims);
-    RefusedException.tolerate(() -> rollouts.rememberImages(cluster, members, pods()));
+    RefusedException.tolerate(() -> rollouts.rememberImages(cluster, pods()));
     RefusedException.tolerate(() -> storageClasses.remember(cluster, members, reader.cachedClaims()));
     certificates.apply(cluster, members, observation.pods(), observation.store());
-    base.apply(cluster, members, pods(), outdatedPods, member -> certificates.stamp(cluster, member));
+    base.apply(cluster, members, pods(), this::effective, member -> certificates.stamp(cluster, member));
     base.claims(cluster, reader.cachedClaims());
     autoscaler.apply(new Situation(observation), pods(), seenClaims, refusals.present());
     RefusedException.tolerate(() -> hold.apply(cluster, members));
@@ -331,7 +345,8 @@ public final class KubernetesRuntime implements ClusterRuntime {
   public void startPod(Action.StartPod action) {
     KvorumMember member = find(action.member()).orElseThrow(() -> new IllegalStateException("no member object " + action.member()));
     inspections.release(cluster, action.member());
-    memberPods.start(certificates.forNewPods(cluster), members, member, action, rollouts.defaults(), mayServe());
+    Effective own = effective(action.member());
+    memberPods.start(certificates.forNewPods(own.cluster()), members, member, action, own.defaults(), mayServe());
   }
 
   /** A pod goes behind the client Service only when the authentication that the cluster asks for is in force. */
@@ -375,7 +390,8 @@ public final class KubernetesRuntime implements ClusterRuntime {
 
   @Override
   public void inspectData(String member) {
-    find(member).ifPresent(one -> inspections.begin(cluster, one, rollouts.defaults()));
+    Effective served = effective("");
+    find(member).ifPresent(one -> inspections.begin(served.cluster(), one, served.defaults()));
   }
 
   @Override

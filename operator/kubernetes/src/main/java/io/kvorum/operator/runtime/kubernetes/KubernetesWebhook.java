@@ -11,9 +11,7 @@ import io.fabric8.kubernetes.client.RequestConfigBuilder;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.crd.KvorumCluster;
-import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.dns.ClusterDns;
 import io.kvorum.operator.inject.InjectionContext;
@@ -103,22 +101,6 @@ public final class KubernetesWebhook implements WebhookObjects, InjectionContext
           new Object[] {namespace, e.getMessage()});
       return List.of();
     }
-  }
-
-  @Override
-  public Defaults images(KvorumCluster cluster, Defaults installation) {
-    if (!cluster.getSpec().image().repository().isEmpty()) {
-      return installation;
-    }
-    String namespace = cluster.getMetadata().getNamespace();
-    String name = cluster.getMetadata().getName();
-    return read(
-            "the members of " + namespace + "/" + name,
-            quick -> quick.resources(KvorumMember.class).inNamespace(namespace).withLabel(Names.CLUSTER, name).list().getItems())
-        .map(members -> members.stream().filter(member -> Ownership.ofMember(member, cluster) == Ownership.Owner.OURS).toList())
-        .flatMap(members -> StagedImageRollout.previousImage(installation, cluster, members, List.of()))
-        .map(image -> StagedImageRollout.defaultsFor(installation, image))
-        .orElse(installation);
   }
 
   @Override

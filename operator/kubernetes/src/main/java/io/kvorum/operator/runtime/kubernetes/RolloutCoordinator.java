@@ -73,13 +73,9 @@ final class RolloutCoordinator {
     return otherRollouts;
   }
 
-  /**
-   * Records the image that each member serves with, so that it keeps that image until the rollout
-   * reaches this cluster, even if all its pods are deleted.
-   */
-  void rememberImages(KvorumCluster cluster, List<KvorumMember> members, List<Pod> pods) {
+  /** Pods of earlier releases do not record their image, but the template hash implies it. */
+  void rememberImages(KvorumCluster cluster, List<Pod> pods) {
     String template = TemplateHash.of(cluster, defaults());
-    // Pods of earlier releases do not record their image, but the template hash implies it.
     pods.stream()
         .filter(
             pod ->
@@ -87,14 +83,6 @@ final class RolloutCoordinator {
                     && templateHash(cluster, pod).equals(template))
         .forEach(
             pod -> writes.annotate(pod, Map.of(Names.IMAGE, MemberPod.image(cluster, defaults()))));
-    for (KvorumMember member : members) {
-      StagedImageRollout.servingImage(member, pods)
-          .filter(
-              image ->
-                  !image.equals(Surroundings.annotation(member, StagedImageRollout.LAST_IMAGE)))
-          .ifPresent(
-              image -> writes.annotate(member, Map.of(StagedImageRollout.LAST_IMAGE, image)));
-    }
   }
 
   /**

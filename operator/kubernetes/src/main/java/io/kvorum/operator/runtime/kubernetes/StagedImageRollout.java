@@ -2,7 +2,6 @@ package io.kvorum.operator.runtime.kubernetes;
 
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.Pod;
-import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.api.KvorumMember;
@@ -16,7 +15,6 @@ import io.kvorum.operator.plan.Rollout;
 import io.kvorum.operator.plan.Schedules;
 import java.time.Instant;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,9 +35,6 @@ import java.util.stream.Collectors;
  */
 record StagedImageRollout(
     Defaults configured, List<KvorumCluster> clusters, Map<String, List<Pod>> pods, Instant now) {
-  /** The annotation of a KvorumMember that holds the image it last served with. */
-  static final String LAST_IMAGE = Api.GROUP + "/last-image";
-
   private static final Comparator<KvorumCluster> BY_NAME =
       Comparator.comparing(StagedImageRollout::name);
 
@@ -74,62 +69,20 @@ record StagedImageRollout(
     if (!cluster.getSpec().image().repository().isEmpty()) {
       return Optional.empty();
     }
-    return members.stream()
-        .map(
-            member ->
-                servingImage(member, pods)
-                    .orElseGet(() -> Surroundings.annotation(member, LAST_IMAGE)))
+    return KubernetesRevisions.stored(cluster, members)
+        .map(record -> record.served().image())
+        .or(
+            () ->
+                pods.stream()
+                    .filter(Surroundings::ready)
+                    .map(StagedImageRollout::image)
+                    .filter(image -> image.contains(":"))
+                    .findFirst())
+        .or(() -> UnrecordedRevision.lastImage(members))
         .filter(
             image ->
-                !image.isEmpty()
-                    && !MemberPod.image(cluster, defaultsFor(configured, image))
-                        .equals(MemberPod.image(cluster, configured)))
-        .findFirst();
-  }
-
-  /** Returns the defaults with this image's repository and digest. */
-  static Defaults defaultsFor(Defaults configured, String image) {
-    int at = image.indexOf('@');
-    String tagged = at < 0 ? image : image.substring(0, at);
-    String version = tagged.substring(tagged.lastIndexOf(':') + 1);
-    Map<String, String> digests = new HashMap<>(configured.imageDigests());
-    if (!repository(image).equals(configured.imageRepository())) {
-      digests.clear();
-    }
-    digests.remove(version);
-    if (at >= 0) {
-      digests.put(version, image.substring(at + 1));
-    }
-    return new Defaults(
-        repository(image),
-        configured.clusterDomain(),
-        digests,
-        configured.pullSecrets(),
-        configured.assignedUsers(),
-        configured.architecture(),
-        configured.agentImage());
-  }
-
-  private static String repository(String image) {
-    String tagged = image.replaceFirst("@.*", "");
-    return tagged.substring(0, Math.max(0, tagged.lastIndexOf(':')));
-  }
-
-  /** Returns the image of the member's pod, if the pod is ready. */
-  static Optional<String> servingImage(KvorumMember member, List<Pod> pods) {
-    return servingImage(
-        pods.stream()
-            .filter(pod -> pod.getMetadata().getName().equals(member.getMetadata().getName()))
-            .toList());
-  }
-
-  /** Returns the image of the first ready pod. */
-  static Optional<String> servingImage(List<Pod> pods) {
-    return pods.stream()
-        .filter(Surroundings::ready)
-        .map(StagedImageRollout::image)
-        .filter(image -> !repository(image).isEmpty())
-        .findFirst();
+                !MemberPod.image(cluster, configured.withImage(image))
+                    .equals(MemberPod.image(cluster, configured)));
   }
 
   /**
@@ -147,13 +100,13 @@ record StagedImageRollout(
         own.stream()
             .anyMatch(
                 pod ->
-                    repository(image(pod)).equals(repository(previous))
+                    Defaults.repository(image(pod)).equals(Defaults.repository(previous))
                         && Surroundings.imageFault(pod));
     String waitReason = begun || unavailable ? "" : waitReason(cluster);
     return waitReason.isEmpty()
         ? new Choice(configured, "")
         : new Choice(
-            defaultsFor(configured, previous), "the members keep " + previous + "; " + waitReason);
+            configured.withImage(previous), "the members keep " + previous + "; " + waitReason);
   }
 
   private String waitReason(KvorumCluster cluster) {
@@ -239,7 +192,7 @@ record StagedImageRollout(
   }
 
   /** Returns the image that the operator asked for; pods of earlier releases do not record it. */
-  private static String image(Pod pod) {
+  static String image(Pod pod) {
     String requested = Surroundings.annotation(pod, Names.IMAGE);
     if (!requested.isEmpty()) {
       return requested;

@@ -16,7 +16,6 @@ import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumCluster;
@@ -24,6 +23,8 @@ import io.kvorum.operator.desired.BackupJob;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.Examples;
 import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.desired.Revision;
+import io.kvorum.operator.desired.RevisionRecord;
 import io.kvorum.operator.dns.ClusterDns;
 import io.kvorum.operator.inject.Injection;
 import io.kvorum.operator.inject.Outcome;
@@ -158,13 +159,10 @@ class StubApiServerTest {
 
   @Test
   void anAgentRunsTheImageThatTheMembersLastServedWith() {
-    var member = Examples.member("Voter");
-    list(KVORUM + "kvorummembers", member);
-    client.resources(KvorumMember.class).inNamespace("shop").list();
     assertThat(Serialization.asJson(inject("first"))).contains("first:1.2.3");
 
-    member.getMetadata().setAnnotations(Map.of(StagedImageRollout.LAST_IMAGE, "first:1.2.3"));
-    list(KVORUM + "kvorummembers", member);
+    var record = RevisionRecord.first(cluster, Revision.of(cluster, new Defaults("first", "")));
+    cluster.getMetadata().setAnnotations(Map.of(RevisionRecord.ANNOTATION, record.text()));
     assertThat(Serialization.asJson(inject("typo"))).contains("first:1.2.3").doesNotContain("typo");
   }
 

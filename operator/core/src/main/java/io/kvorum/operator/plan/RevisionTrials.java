@@ -1,0 +1,220 @@
+package io.kvorum.operator.plan;
+
+import io.kvorum.operator.api.Api;
+import io.kvorum.operator.api.Condition;
+import io.kvorum.operator.api.CurrentAction;
+import io.kvorum.operator.api.UpdateSpec;
+import io.kvorum.operator.desired.Revision;
+import io.kvorum.operator.desired.RevisionRecord;
+import io.kvorum.operator.observe.Observation.PodState;
+import io.kvorum.operator.observe.Trial;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Decides when a revision has proven itself, and which member runs it until then. Pure.
+ *
+ * <ol>
+ *   <li>The trial goes to a member that has the new template already, to the member that is being
+ *       restarted, to the first pod that the user deletes with manual updates, or to a member that
+ *       keeps failing with the old revision. A change without a restart goes to a healthy voter.
+ *   <li>The trial stays with that member through new pods and corrections of the spec.
+ *   <li>The revision is proven when a member runs all of it and has served for {@code
+ *       minReadySeconds}.
+ *   <li>The member returns to the revision that served if it does not start and the quorum needs
+ *       it, and for a hibernation or a recovery.
+ *   <li>Without a quorum, a return to the revision that served before needs no proof.
+ * </ol>
+ *
+ * <p>The result is stored before anything is built from it, so a crash repeats no decision.
+ *
+ * @param wanted the revision that the spec asks for
+ * @param templateHash returns the hash of the pods that are built from a revision
+ * @param hasMetadata whether a member's pod has the wanted labels and annotations
+ */
+public record RevisionTrials(
+    Situation situation,
+    Revision wanted,
+    Function<Revision, String> templateHash,
+    Predicate<String> hasMetadata) {
+  /** The cluster has this condition only while a change is unproven. */
+  public static final String CONDITION = "RevisionProven";
+
+  /** A new pod or an election usually takes less than this. */
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+  /** Returns the record for this reconcile. There is none until a member has served. */
+  public Optional<RevisionRecord> next(Optional<RevisionRecord> stored) {
+    if (stored.isPresent()) {
+      return stored.map(this::advance);
+    }
+    return situation.members().stream().anyMatch(this::servesWithWanted)
+        ? Optional.of(RevisionRecord.first(situation.cluster(), wanted))
+        : Optional.empty();
+  }
+
+  /** Describes the record for the planner, unless the wanted revision is the one that served. */
+  public Optional<Trial> trial(RevisionRecord record) {
+    return record.served().id().equals(wanted.id())
+        ? Optional.empty()
+        : Optional.of(
+            new Trial(
+                record.trialMember(),
+                templateHash.apply(record.served()),
+                record.served().version(),
+                RevisionRecord.forceToken(situation.cluster(), wanted),
+                RevisionRecord.isForced(situation.cluster(), wanted)));
+  }
+
+  private RevisionRecord advance(RevisionRecord record) {
+    if (record.served().id().equals(wanted.id())) {
+      return record.withTrial("");
+    }
+    if (situation.members().stream().anyMatch(this::proves)
+        || (quorumIsLost() && record.previousId().equals(wanted.id()))) {
+      return record.withServed(wanted);
+    }
+    if (situation.recovering() || situation.spec().hibernated()) {
+      return record.withTrial("");
+    }
+    boolean inPlace = templateHash.apply(record.served()).equals(situation.facts().templateHash());
+    return record.withTrial(
+        situation
+            .member(record.trialMember())
+            .filter(member -> inPlace ? !isDown(member) : keepsTrial(member))
+            .or(() -> candidates(inPlace).findFirst())
+            .map(MemberView::name)
+            .orElse(""));
+  }
+
+  private boolean servesWithWanted(MemberView member) {
+    return situation.healthy(member)
+        && !situation.outdated(member)
+        && member.answer().orElseThrow().configHash().equals(situation.facts().configHash());
+  }
+
+  private boolean proves(MemberView member) {
+    if (!servesWithWanted(member) || !hasMetadata.test(member.name())) {
+      return false;
+    }
+    Duration needed = Duration.ofSeconds(situation.spec().update().minReadySeconds());
+    // The condition may be that of an earlier pod if no operator was running.
+    return !member.pod().orElseThrow().createdAt().plus(needed).isAfter(situation.at())
+        && member.status().conditions().stream()
+            .filter(one -> one.type().equals("Ready") && one.status() == Condition.Status.TRUE)
+            .anyMatch(ready -> situation.since(ready.lastTransitionTime()).compareTo(needed) >= 0);
+  }
+
+  private boolean keepsTrial(MemberView member) {
+    if (situation.healthy(member)) {
+      return !situation.outdated(member) || isRestarting(member);
+    }
+    boolean neededForQuorum =
+        quorumIsLost()
+            && situation.voterCount() > 1
+            && !RestartOrder.serves(situation, member)
+            && !MemberProgress.isAdvancing(situation, member);
+    return !neededForQuorum;
+  }
+
+  private Stream<MemberView> candidates(boolean inPlace) {
+    if (!situation.quorumAvailable() && situation.voterCount() != 1) {
+      return Stream.empty();
+    }
+    Stream<MemberView> updated =
+        situation.members().stream()
+            .filter(member -> member.pod().isPresent() && !situation.outdated(member))
+            .filter(member -> !inPlace || situation.healthy(member))
+            .sorted(
+                Comparator.comparing((MemberView member) -> !situation.healthy(member))
+                    .thenComparing(situation::leads));
+    Stream<MemberView> restarting = situation.members().stream().filter(this::isRestarting);
+    if (inPlace || SpecCheck.check(situation).isPresent()) {
+      return Stream.concat(updated, restarting);
+    }
+    Stream<MemberView> needingPod =
+        situation.members().stream().filter(member -> isDeletedByUser(member) || fails(member));
+    return Stream.of(updated, restarting, needingPod).flatMap(Function.identity());
+  }
+
+  /** Healing restarts a member to repair it, and not to change it. */
+  private boolean isRestarting(MemberView member) {
+    return situation
+        .currentAction()
+        .filter(action -> action.type() == CurrentAction.Type.RESTART_MEMBER)
+        .filter(action -> action.cause() != CurrentAction.Cause.UNHEALTHY)
+        .filter(action -> action.member().equals(member.name()))
+        .isPresent();
+  }
+
+  private boolean isDeletedByUser(MemberView member) {
+    return situation.spec().update().strategy() == UpdateSpec.Strategy.MANUAL
+        && member.voter(situation.listed())
+        && member.pod().isEmpty()
+        && !member.volumeLost();
+  }
+
+  /** The change may be the user's remedy for this failure, such as more memory. */
+  private boolean fails(MemberView member) {
+    boolean cannotStart =
+        member.pod().isEmpty()
+            ? member.hasRun()
+            : member.pod().filter(PodState::failing).isPresent();
+    return cannotStart
+        && isDown(member)
+        && !member.volumeLost()
+        && !member.unreachable()
+        && !member.damaged();
+  }
+
+  private boolean isDown(MemberView member) {
+    return member.broken()
+        && situation.since(member.status().unhealthySince()).compareTo(PATIENCE) >= 0;
+  }
+
+  private boolean quorumIsLost() {
+    return !situation.quorumAvailable()
+        && situation.since(situation.status().memory().quorumLostSince()).compareTo(PATIENCE) >= 0;
+  }
+
+  /** Returns the condition, which says how to force the change. */
+  public static Optional<Condition> condition(Situation situation) {
+    return situation.observation().trial().map(trial -> condition(situation, trial));
+  }
+
+  private static Condition condition(Situation situation, Trial trial) {
+    String reason = trial.forced() ? "Forced" : trial.member().isEmpty() ? "NotTried" : "OnTrial";
+    String since =
+        situation
+            .status()
+            .condition(CONDITION)
+            .map(Condition::lastTransitionTime)
+            .orElse(Api.time(situation.at()));
+    var metadata = situation.cluster().getMetadata();
+    String message =
+        trial.forced()
+            ? "the change is forced: new pods, agents and Jobs get it although no member has served"
+                + " with it"
+            : (trial.member().isEmpty()
+                    ? "no member has the changed spec yet"
+                    : "only " + trial.member() + " gets the changed spec")
+                + "; until a member has served with it, all other pods, agents and Jobs get the"
+                + " last revision that served, with version "
+                + trial.servedVersion()
+                + "; if that revision cannot run any more, force the change: kubectl annotate"
+                + " --overwrite -n "
+                + metadata.getNamespace()
+                + " kvorumcluster "
+                + metadata.getName()
+                + " "
+                + RevisionRecord.FORCE
+                + "="
+                + trial.forceToken();
+    return new Condition(
+        CONDITION, Condition.Status.FALSE, reason, message, since, metadata.getGeneration());
+  }
+}

@@ -1,0 +1,22 @@
+package io.kvorum.operator.runtime;
+
+import io.kvorum.operator.desired.Revision;
+import io.kvorum.operator.desired.RevisionRecord;
+import java.util.Optional;
+
+/** Keeps a cluster's {@link RevisionRecord}. All answers are as of the last observation. */
+public interface RevisionStore {
+  /** Returns the revision that the spec asks for. */
+  Revision wanted();
+
+  /** Returns the template hash of a pod that is built from this revision. */
+  String templateHash(Revision revision);
+
+  /** Whether the member's pod has the labels and annotations of the wanted revision. */
+  boolean hasMetadata(String member);
+
+  Optional<RevisionRecord> read();
+
+  /** Stores the record if it has changed. The runtime builds pods and files from it afterwards. */
+  void write(RevisionRecord record);
+}
