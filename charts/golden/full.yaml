@@ -846,6 +846,12 @@ spec:
         severity: critical
       annotations:
         summary: "The members of cluster {{ $labels.namespace }}/{{ $labels.cluster }} have different data. See its DataConsistent condition."
+    - alert: KvorumClusterVolumeLoss
+      expr: kvorum_operator_cluster_condition{condition="VolumesIntact"} == 0
+      labels:
+        severity: critical
+      annotations:
+        summary: "A volume of cluster {{ $labels.namespace }}/{{ $labels.cluster }} is being deleted or is gone. Do not delete its pods. See its VolumesIntact condition."
     - alert: KvorumClusterDataDamaged
       expr: kvorum_operator_cluster_condition{condition="DataIntact"} == 0
       for: 5m

@@ -38,3 +38,14 @@ tests:
   - expr: sum by (alertname, cluster) (ALERTS{alertname=~"KvorumCluster.*",alertstate="firing"})
     eval_time: 6m
     exp_samples: [{labels: '{alertname="KvorumClusterDataDamaged",cluster="kv"}', value: 1}]
+- name: a deleted volume fires an alert at once, until its member is replaced
+  interval: 1m
+  input_series:
+  - {series: 'kvorum_operator_cluster_condition{namespace="shop",cluster="kv",condition="VolumesIntact"}', values: 1 0 1}
+  promql_expr_test:
+  - expr: sum by (alertname, severity) (ALERTS{alertname=~"KvorumCluster.*",alertstate="firing"})
+    eval_time: 1m
+    exp_samples: [{labels: '{alertname="KvorumClusterVolumeLoss",severity="critical"}', value: 1}]
+  - expr: ALERTS{alertname=~"KvorumCluster.*"}
+    eval_time: 2m
+    exp_samples: []

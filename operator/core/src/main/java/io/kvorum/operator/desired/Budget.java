@@ -19,21 +19,32 @@ public final class Budget {
     if (voters < 2) {
       return Optional.empty();
     }
+    return Optional.of(budget(cluster, voters / 2 + 1, "AlwaysAllow"));
+  }
+
+  /**
+   * Allows no eviction of a voter, ready or not. It asks for one pod more than there are voters, because the pod of a member that was just removed still
+   * counts. Kubernetes evaluates {@code maxUnavailable} only for pods whose owner can be scaled.
+   */
+  public static PodDisruptionBudget withoutEvictions(KvorumCluster cluster, int voters) {
+    return budget(cluster, voters + 1, "IfHealthyBudget");
+  }
+
+  private static PodDisruptionBudget budget(KvorumCluster cluster, int minAvailable, String unhealthyPods) {
     String name = cluster.getMetadata().getName();
-    return Optional.of(
-        new PodDisruptionBudgetBuilder()
-            .withNewMetadata()
-            .withName(name)
-            .withNamespace(cluster.getMetadata().getNamespace())
-            .withLabels(Names.labels(name))
-            .endMetadata()
-            .withNewSpec()
-            .withNewMinAvailable(voters / 2 + 1)
-            .withUnhealthyPodEvictionPolicy("AlwaysAllow")
-            .withNewSelector()
-            .withMatchLabels(Map.of(Names.CLUSTER, name, Names.ROLE, Names.VOTER))
-            .endSelector()
-            .endSpec()
-            .build());
+    return new PodDisruptionBudgetBuilder()
+        .withNewMetadata()
+        .withName(name)
+        .withNamespace(cluster.getMetadata().getNamespace())
+        .withLabels(Names.labels(name))
+        .endMetadata()
+        .withNewSpec()
+        .withNewMinAvailable(minAvailable)
+        .withUnhealthyPodEvictionPolicy(unhealthyPods)
+        .withNewSelector()
+        .withMatchLabels(Map.of(Names.CLUSTER, name, Names.ROLE, Names.VOTER))
+        .endSelector()
+        .endSpec()
+        .build();
   }
 }

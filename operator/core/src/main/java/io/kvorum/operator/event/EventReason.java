@@ -48,6 +48,8 @@ public enum EventReason {
   REPAIR_WAITING(true),
   REPAIRS_REPEAT(true),
   QUOTA_EXCEEDED(true),
+  VOLUME_DELETING(true),
+  VOLUME_LOST(true),
   VOLUME_FULL(true),
   MEMBER_VOLUME_FULL(true),
   VOLUME_NEARLY_FULL(true),

@@ -148,10 +148,24 @@ public record Observation(
    * @param copied a finished copy of its data is kept
    * @param resizeProblem why it does not grow as it was asked to; empty when nothing speaks against it
    * @param otherStorageClass the specification names another storage class than the claim has and was asked for with
+   * @param volumeTerminating the PV behind the claim is being deleted
    */
   public record ClaimState(
       String member, String name, String uid, boolean bound, boolean lost, boolean terminating, long requestedBytes, long actualBytes,
-      boolean fileSystemResizePending, boolean copied, Optional<ResizeProblem> resizeProblem, boolean otherStorageClass) {
+      boolean fileSystemResizePending, boolean copied, Optional<ResizeProblem> resizeProblem, boolean otherStorageClass, boolean volumeTerminating) {
+    /** Of a claim whose PV is not being deleted. */
+    public ClaimState(
+        String member, String name, String uid, boolean bound, boolean lost, boolean terminating, long requestedBytes, long actualBytes,
+        boolean fileSystemResizePending, boolean copied, Optional<ResizeProblem> resizeProblem, boolean otherStorageClass) {
+      this(member, name, uid, bound, lost, terminating, requestedBytes, actualBytes, fileSystemResizePending, copied, resizeProblem, otherStorageClass, false);
+    }
+
+    /** Returns this claim with what is known about the deletion of its PV. */
+    public ClaimState withVolumeTerminating(boolean deleted) {
+      return new ClaimState(
+          member, name, uid, bound, lost, terminating, requestedBytes, actualBytes, fileSystemResizePending, copied, resizeProblem, otherStorageClass, deleted);
+    }
+
     /** Of a claim that grows when asked to. */
     public ClaimState(
         String member, String name, String uid, boolean bound, boolean lost, boolean terminating, long requestedBytes, long actualBytes,

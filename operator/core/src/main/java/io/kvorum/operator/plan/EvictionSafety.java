@@ -23,6 +23,7 @@ public final class EvictionSafety {
     return situation.quorumAvailable()
         && situation.voterCount() >= 3
         && situation.healthyVoters().size() == situation.members().size()
+        && VolumeHealth.deleting(situation).isEmpty()
         && !situation.spec().paused()
         && !situation.cluster().isMarkedForDeletion()
         && situation.currentAction().map(action -> HARMLESS.contains(action.type())).orElse(true);

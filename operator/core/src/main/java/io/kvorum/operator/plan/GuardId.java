@@ -2,7 +2,7 @@ package io.kvorum.operator.plan;
 
 import io.kvorum.operator.api.Api;
 
-/** Identifies what blocks a change: one of the nine safety guards, or a reason to wait. */
+/** Identifies what blocks a change: one of the safety guards, or a reason to wait. */
 public enum GuardId {
   HOLDS_LEASE("G1"),
   ALL_VOTERS_ANSWER("G2"),
@@ -13,6 +13,7 @@ public enum GuardId {
   VOTERS_CAUGHT_UP("G7"),
   NO_BACKUP_RUNNING("G8"),
   MIN_READY_SECONDS("G9"),
+  COPIES_REMAIN("G10"),
   /** The delay after a failed change has not passed yet. */
   BACKOFF("Backoff"),
   /** A change of clientAuth would lock out an agent, a KvorumUser or the operator. */

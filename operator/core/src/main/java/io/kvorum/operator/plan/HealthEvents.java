@@ -22,6 +22,7 @@ public final class HealthEvents {
       unreachable(situation, member, draft);
       MemberRepairs.addEvents(situation, member, draft);
     }
+    VolumeHealth.addEvents(situation, draft);
     if (!situation.observation().store().answers().isEmpty()) {
       storage(situation, draft);
       heap(situation, draft);

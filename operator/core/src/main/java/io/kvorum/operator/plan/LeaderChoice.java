@@ -24,7 +24,7 @@ public final class LeaderChoice {
     return situation.voters().stream()
         .filter(voter -> !except.contains(voter.name()) && !situation.leads(voter))
         .filter(voter -> suits(situation, voter))
-        .min(Comparator.comparing((MemberView voter) -> voter.deletedByUser())
+        .min(Comparator.comparing((MemberView voter) -> voter.deletedByUser() || voter.volumeDeleting())
             .thenComparing(voter -> situation.outdated(voter))
             .thenComparing(voter -> rank(zones, voter.zone()))
             .thenComparing(voter -> situation.lag(voter).orElse(Long.MAX_VALUE) / LAG_STEP)

@@ -60,9 +60,27 @@ public record MemberView(
     return !spec().initialPeers().isEmpty();
   }
 
-  /** Its volume is gone. */
+  /** Its volume is gone, or its PVC is being deleted and no pod can run on it any more. */
   public boolean volumeLost() {
-    return claim.isEmpty() || claim.get().lost();
+    return claim.isEmpty() || claim.get().lost() || (claim.get().terminating() && pod.filter(found -> !found.ended()).isEmpty());
+  }
+
+  /** Whether it still has its volume, although the PVC or the PV is being deleted. */
+  public boolean volumeDeleting() {
+    return !volumeLost() && (claim.get().terminating() || claim.get().volumeTerminating());
+  }
+
+  /**
+   * Whether deleting its pod would take its data out of reach. A deleted PVC vanishes with the pod. A deleted PV stays while it is bound, but a CSI driver
+   * may not attach it again, which matters only for a member that serves.
+   */
+  public boolean podHoldsVolume() {
+    return pod.isPresent() && claim.filter(found -> !found.lost() && (found.terminating() || (found.volumeTerminating() && podReady()))).isPresent();
+  }
+
+  /** Returns this member with a newer state of its claim. */
+  public MemberView withClaim(ClaimState newer) {
+    return new MemberView(object, pod, Optional.of(newer), node, answer, listed, corrupt);
   }
 
   /** It does not start, and says that its data is damaged. */

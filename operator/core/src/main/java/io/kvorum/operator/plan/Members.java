@@ -50,7 +50,7 @@ public final class Members {
     // Those that a recovery has stopped are not ill: when it is given up they get their time to come back.
     if (healthy || situation.recovering()) {
       since = "";
-    } else if (since.isEmpty() && member.broken() && !situation.spec().hibernated() && !situation.status().memory().hibernated()) {
+    } else if (since.isEmpty() && member.broken() && !situation.hibernating() && !situation.status().memory().hibernated()) {
       since = Api.time(situation.at());
     }
     int caughtUp = member.listed().isPresent() && member.listed().get().learner() && healthy && situation.caughtUp(member)

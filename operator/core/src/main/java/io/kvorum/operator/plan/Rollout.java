@@ -15,11 +15,12 @@ public final class Rollout {
     return situation.outdated(member) || waitsForFileSystem(member);
   }
 
-  /** Returns the voters to restart, except for those that a scale-down will remove. */
+  /** Returns the voters to restart, except for those that are about to be removed. */
   public static List<MemberView> left(Situation situation) {
     List<MemberView> leaving = VictimChoice.surplus(situation);
     return situation.voters().stream()
         .filter(member -> needs(situation, member) && !leaving.contains(member))
+        .filter(member -> !member.podHoldsVolume())
         .toList();
   }
 

@@ -137,6 +137,12 @@ public final class Situation {
     return currentAction().filter(action -> action.type() == CurrentAction.Type.RECOVER_QUORUM || action.type() == CurrentAction.Type.RESTORE_IN_PLACE).isPresent();
   }
 
+  /** Whether the members are to stop now. A requested hibernation waits until no pod holds a deleted volume, and the last such member is released. */
+  public boolean hibernating() {
+    boolean releasing = quorumAvailable() && currentAction().filter(action -> action.cause() == CurrentAction.Cause.VOLUME_LOST).isPresent();
+    return spec().hibernated() && !releasing && members.stream().noneMatch(MemberView::podHoldsVolume);
+  }
+
   /** The latched cluster id, 0 before the first. */
   public long clusterId() {
     return Api.id(status().clusterID());
@@ -271,6 +277,11 @@ public final class Situation {
 
   /** Voters that are wanted now. One that is the only one and shall be replaced needs a second beside it first. */
   public int wantedVoters() {
+    if (!VolumeHealth.deleting(this).isEmpty()) {
+      // A new member joins before one with a deleted volume leaves, and in a scale-down too if no volume would be left.
+      boolean addsFirst = voterCount() == spec().replicas() || VolumeHealth.sound(this).isEmpty();
+      return Math.max(spec().replicas(), addsFirst ? voterCount() + 1 : 0);
+    }
     boolean lastIsDeleted = voterCount() == 1 && voters().stream().anyMatch(MemberView::deletedByUser);
     return lastIsDeleted ? Math.max(2, spec().replicas()) : spec().replicas() + (replacementJoins() || movedMemberJoins() ? 1 : 0);
   }

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Who goes when there are too many: one that the user deleted, a learner, an unhealthy voter, one with unrepaired damage, one of a former storage class, one of an old template, one that no backup is read from, one that shares its zone or
+ * Who goes when there are too many: one whose volume is being deleted, one that the user deleted, a learner, an unhealthy voter, one with unrepaired damage, one of a former storage class, one of an old template, one that no backup is read from, one that shares its zone or
  * node with another, the newest ordinal; the leader only when nobody else could, or when it is the last of a former storage class.
  */
 public final class VictimChoice {
@@ -29,7 +29,8 @@ public final class VictimChoice {
     boolean moved = MoveState.of(situation.status()).equals(Optional.of(MoveState.MOVED)) && candidates.stream().allMatch(situation::healthy);
     Moves moves = new Moves(situation);
     return candidates.stream()
-        .sorted(Comparator.comparing((MemberView member) -> member.deletedByUser())
+        .sorted(Comparator.comparing(MemberView::volumeDeleting)
+            .thenComparing(member -> member.deletedByUser())
             .thenComparing(member -> moved ? moves.crowding(member) : 0)
             .thenComparing(member -> !situation.leads(member) || (oneLeft && member.otherStorageClass()))
             .thenComparing(member -> member.listed().get().learner())

@@ -21,6 +21,7 @@ import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.SpecCheck;
 import io.kvorum.operator.plan.StandbyFacts;
 import io.kvorum.operator.plan.StorageHealth;
+import io.kvorum.operator.plan.VolumeHealth;
 import io.kvorum.operator.plan.WriteRefusal;
 import io.kvorum.operator.plan.rung.Authentication;
 import io.kvorum.operator.plan.rung.CertificatePhases;
@@ -67,6 +68,7 @@ final class Conditions {
     all.data();
     all.repairs();
     all.storage();
+    all.volumes();
     all.certificates();
     all.backup();
     all.standby();
@@ -102,7 +104,7 @@ final class Conditions {
     Optional<Identity.Finding> split = Identity.find(situation).filter(finding -> finding.problem() == Identity.Problem.SPLIT_BRAIN);
     if (deleting() && situation.healthyVoters().size() < Math.max(1, situation.voterCount())) {
       set("Ready", Status.FALSE, "Deleting", plan.progress().message());
-    } else if (situation.spec().hibernated()) {
+    } else if (situation.hibernating()) {
       set("Ready", Status.FALSE, "Hibernated", "");
     } else if (plan.clusterId() == 0) {
       set("Ready", Status.FALSE, "Bootstrapping", bootstrapping(plan.progress().message()));
@@ -116,6 +118,8 @@ final class Conditions {
       set("Ready", Status.FALSE, "QuorumLost", withoutQuorum());
     } else if (refusal.isPresent()) {
       set("Ready", Status.FALSE, refusal.get().reason(), joined(refusal.get().message(), unhealthy()));
+    } else if (!VolumeHealth.deleting(situation).isEmpty()) {
+      set("Ready", Status.FALSE, "VolumeDeleting", joined(VolumeHealth.of(situation).message(), allCauses()));
     } else if (situation.voterCount() != situation.spec().replicas() || !situation.learners().isEmpty()) {
       set("Ready", Status.FALSE, "Scaling", joined(situation.voterCount() + " voters, " + situation.learners().size() + " learners", allCauses()));
     } else if (situation.healthyVoters().size() < situation.voterCount()) {
@@ -171,7 +175,7 @@ final class Conditions {
       set("QuorumAvailable", Status.TRUE, "LeaderAgreed", "");
       return;
     }
-    if (situation.clusterId() == 0 || situation.spec().hibernated()) {
+    if (situation.clusterId() == 0 || situation.hibernating()) {
       set("QuorumAvailable", Status.FALSE, situation.clusterId() == 0 ? "Bootstrapping" : "Hibernated", "");
       return;
     }
@@ -209,7 +213,7 @@ final class Conditions {
 
   /** The members should be serving. */
   private boolean expected() {
-    return situation.clusterId() != 0 && !situation.spec().hibernated() && !deleting();
+    return situation.clusterId() != 0 && !situation.hibernating() && !deleting();
   }
 
   private void degraded() {
@@ -223,6 +227,8 @@ final class Conditions {
       set("Degraded", Status.TRUE, refusal.get().reason(), joined(refusal.get().message(), unhealthy()));
     } else if (expected && healthy < situation.voterCount()) {
       set("Degraded", Status.TRUE, "MembersUnhealthy", unhealthy());
+    } else if (expected && !VolumeHealth.deleting(situation).isEmpty()) {
+      set("Degraded", Status.TRUE, "VolumeDeleting", VolumeHealth.of(situation).message());
     } else if (expected && repairs.reason().equals(MemberRepairs.WAITING)) {
       set("Degraded", Status.TRUE, repairs.reason(), repairs.message());
     } else if (expected && !outOfMemory.isEmpty()) {
@@ -281,6 +287,11 @@ final class Conditions {
     } else {
       set("StorageHealthy", health.state() == StorageHealth.State.ENOUGH_SPACE ? Status.TRUE : Status.FALSE, health.state().reason(), health.message());
     }
+  }
+
+  private void volumes() {
+    VolumeHealth health = VolumeHealth.of(situation);
+    set(VolumeHealth.INTACT, health.status(), health.reason(), health.message());
   }
 
   private void certificates() {
@@ -358,12 +369,14 @@ final class Conditions {
 
   private void attention() {
     String name = situation.cluster().getMetadata().getName();
-    boolean lost = situation.clusterId() != 0 && !situation.spec().hibernated() && !situation.quorumAvailable()
+    boolean lost = situation.clusterId() != 0 && !situation.hibernating() && !situation.quorumAvailable()
         && QuorumLoss.kind(situation) == QuorumLoss.Kind.PERMANENT;
     if (Identity.find(situation).isPresent()) {
       set("OperatorAttention", Status.TRUE, "InterventionNeeded", "compare etcdctl member list with etcdctl endpoint status --cluster; the operator changes nothing until they agree");
+    } else if (VolumeHealth.needsUser(situation)) {
+      set("OperatorAttention", Status.TRUE, "InterventionNeeded", VolumeHealth.of(situation).message());
     } else if (lost) {
-      set("OperatorAttention", Status.TRUE, "InterventionNeeded", "to recover, run kubectl kvorum recover " + name + "; " + BackupFacts.newestVerified(situation));
+      set("OperatorAttention", Status.TRUE, "InterventionNeeded", QuorumLoss.remedy(situation));
     } else if (!plan.memory().hashMismatch().isEmpty()) {
       set("OperatorAttention", Status.TRUE, "InterventionNeeded", plan.memory().hashMismatch() + "; replace the wrong member with kubectl kvorum replace " + name + " MEMBER");
     } else if (plan.progress().reason() == Reason.WAITING_FOR_USER || plan.progress().reason() == Reason.DEADLINE_EXCEEDED) {

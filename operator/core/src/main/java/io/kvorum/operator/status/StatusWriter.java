@@ -113,7 +113,7 @@ public final class StatusWriter {
     if (situation.spec().paused()) {
       return Phase.PAUSED;
     }
-    if (situation.spec().hibernated()) {
+    if (situation.hibernating()) {
       return Phase.HIBERNATED;
     }
     if (plan.clusterId() == 0) {
@@ -204,7 +204,7 @@ public final class StatusWriter {
   }
 
   private static List<Survivor> survivors(Situation situation) {
-    if (situation.clusterId() == 0 || situation.quorumAvailable() || situation.spec().hibernated()) {
+    if (situation.clusterId() == 0 || situation.quorumAvailable() || situation.hibernating()) {
       return List.of();
     }
     return situation.members().stream().filter(member -> member.id() != 0).map(member -> survivor(situation, member)).toList();

@@ -103,6 +103,8 @@ class DesiredTest {
     KvorumCluster cluster = Examples.cluster("");
     Golden.matches("budget", Budget.of(cluster, 5).orElseThrow());
     assertThat(Budget.of(cluster, 3).orElseThrow().getSpec().getMinAvailable().getIntVal()).isEqualTo(2);
+    assertThat(Budget.withoutEvictions(cluster, 1).getSpec().getMinAvailable().getIntVal()).isEqualTo(2);
+    assertThat(Budget.withoutEvictions(cluster, 1).getSpec().getUnhealthyPodEvictionPolicy()).isEqualTo("IfHealthyBudget");
     assertThat(Budget.of(cluster, 1)).isEmpty();
     assertThat(Budget.of(cluster, 0)).isEmpty();
   }

@@ -66,6 +66,7 @@ class StatusAndVersionTest {
     assertThat(status.condition("Ready").orElseThrow().status()).isEqualTo(Condition.Status.TRUE);
     assertThat(status.conditions()).extracting(Condition::type).containsExactly(
         "Ready", "QuorumAvailable", "Progressing", "Degraded", "SpecAccepted", "ClusterIdentityConsistent", "DataConsistent", "DataIntact", "StorageHealthy",
+        "VolumesIntact",
         "CertificatesValid", "BackupHealthy", "FaultDomainsSpread", "WorkloadsServed",
         "OperatorAttention");
   }

@@ -2,11 +2,15 @@ package io.kvorum.operator.act;
 
 import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.CurrentAction;
+import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.Situation;
+import io.kvorum.operator.plan.rung.PodStopCheck;
 import io.kvorum.operator.runtime.ClusterRuntime;
+import io.kvorum.operator.runtime.RefusedException;
+import io.kvorum.operator.status.Refusal;
 import io.kvorum.operator.store.StoreAdmin;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
 import io.kvorum.operator.store.StoreAdmin.StoreException;
@@ -44,7 +48,7 @@ public final class Executor {
       case Action.TransferLeader transfer -> store.moveLeader(endpoint(transfer.from()), transfer.toId());
       case Action.ServeClients serve -> runtime.serveClients(serve.member(), serve.serve());
       case Action.RemoveMember remove -> remove(remove, seen);
-      case Action.DeletePod delete -> runtime.deletePod(delete.member(), delete.uid());
+      case Action.DeletePod delete -> deletePod(delete, seen);
       case Action.ReleaseMember release -> runtime.releaseMember(release.member(), release.keepClaim());
       case Action.Reload reload -> store.reload(endpoint(reload.member()));
       case Action.Compact compact -> store.compact(voters(seen, ""), compact.revision());
@@ -72,6 +76,18 @@ public final class Executor {
   /** The first step of a procedure is planned before it is in the status, and at the time that becomes its start. */
   private static String run(Observation seen) {
     return new Situation(seen).currentAction().map(CurrentAction::startedAt).orElse(Api.time(seen.at()));
+  }
+
+  /** The plan may rest on a cached PVC, and the deletion of a pod cannot be taken back. */
+  private void deletePod(Action.DeletePod delete, Observation seen) {
+    Situation situation = new Situation(seen);
+    Optional<String> refusal = situation.member(delete.member())
+        .flatMap(member -> runtime.currentClaim(member.name()).map(member::withClaim))
+        .flatMap(member -> PodStopCheck.refusal(situation, member));
+    if (refusal.isPresent()) {
+      throw new RefusedException(new Refusal("Pod " + delete.member(), false, EventReason.VOLUME_DELETING, refusal.get(), true));
+    }
+    runtime.deletePod(delete.member(), delete.uid());
   }
 
   private void remove(Action.RemoveMember remove, Observation seen) throws StoreException {

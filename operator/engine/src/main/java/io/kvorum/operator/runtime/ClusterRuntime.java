@@ -80,6 +80,11 @@ public interface ClusterRuntime {
   /** Makes the member's pod from the revision that it may run, on its claim. */
   void startPod(Action.StartPod action);
 
+  /** Reads the member's claim again, past any cache. It is empty if there is none, or if this runtime's claims cannot be deleted under a pod. */
+  default Optional<Observation.ClaimState> currentClaim(String member) {
+    return Optional.empty();
+  }
+
   /** Deletes the pod that has this uid. */
   void deletePod(String member, String uid);
 

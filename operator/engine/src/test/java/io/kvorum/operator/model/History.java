@@ -133,7 +133,7 @@ public final class History {
     return ready && status.currentAction() == null && last.action().isEmpty() && world.members.size() == world.cluster.getSpec().replicas()
         && world.members.values().stream().noneMatch(member -> member.getMetadata().getDeletionTimestamp() != null)
         && world.claims.values().stream().allMatch(claim -> claim.requested == world.cluster.getSpec().storage().bytes())
-        && world.claims.values().stream().noneMatch(claim -> claim.terminating || world.otherClass(claim))
+        && world.claims.values().stream().noneMatch(claim -> claim.terminating || claim.volumeTerminating || world.otherClass(claim))
         && world.claims.size() == world.members.size()
         && world.pods.values().stream().allMatch(pod -> pod.serves && pod.hash.equals(world.template))
         && world.members.keySet().stream().allMatch(name -> world.configOf(name).equals(world.config))

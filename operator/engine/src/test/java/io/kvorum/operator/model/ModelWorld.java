@@ -81,6 +81,8 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
     boolean lost;
     /** The PVC was deleted, and only its pod keeps it. */
     boolean terminating;
+    /** The PV was deleted, and only its PVC keeps it. */
+    boolean volumeTerminating;
     long requested;
     String storageClass;
     boolean copied;
@@ -111,6 +113,8 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
   final Map<String, String> configs = new HashMap<>();
   final Set<String> ordinals = new HashSet<>();
   /** A pod of one of these templates never starts. */
+  /** The members whose PVC was retained when they were released. */
+  final Set<String> keptClaims = new TreeSet<>();
   final Set<String> badTemplates = new HashSet<>();
   /** A running member refuses to reload one of these, and a process does not start with it. */
   final Set<String> badConfigs = new HashSet<>();
@@ -253,6 +257,7 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
       }
       if (running(name) && pod.mode == StartMode.FORCE_NEW_CLUSTER && store.list.size() > 1) {
         store.force(name);
+        pod.mode = StartMode.EXISTING;
       }
     });
     store.tick();
@@ -268,8 +273,7 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
         pod.ended ? "Evicted" : pod.broken || pod.rejectsFile ? "CrashLoopBackOff" : "", 0, pod.serves, pod.ended, "", termination(name), 0)));
     podStates.removeIf(pod -> !members.containsKey(pod.member()));
     List<ClaimState> claimStates = new ArrayList<>();
-    claims.forEach((name, claim) ->
-        claimStates.add(new ClaimState(name, name, name, true, claim.lost, claim.terminating, claim.requested, claim.requested, false, claim.copied, Optional.empty(), otherClass(claim))));
+    claims.keySet().forEach(name -> claimStates.add(currentClaim(name).orElseThrow()));
     List<KvorumOperation> open =
         operations.values().stream().filter(operation -> operation.getStatus() == null || !operation.getStatus().phase().isFinal()).toList();
     return new Observation(
@@ -315,6 +319,13 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
   @Override
   public void write(RevisionRecord record) {
     revisionRecord = Optional.of(record);
+  }
+
+  @Override
+  public Optional<ClaimState> currentClaim(String name) {
+    return Optional.ofNullable(claims.get(name)).map(claim -> new ClaimState(
+        name, name, name, true, claim.lost, claim.terminating, claim.requested, claim.requested, false, claim.copied, Optional.empty(), otherClass(claim),
+        claim.volumeTerminating));
   }
 
   private Inventory inventory() {
@@ -462,6 +473,9 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
     if (pod == null || !pod.uid.equals(uid) || pod.goneIn >= 0) {
       return;
     }
+    boolean votes = store.list.containsKey(member) && !store.list.get(member).learner;
+    assertThat(votes && claims.containsKey(member) && claims.get(member).terminating && pod.restore.isEmpty() && !cluster.isMarkedForDeletion())
+        .as("%s votes, and its PVC vanishes with the pod that is deleted", member).isFalse();
     if (pod.ended) {
       pods.remove(member);
       return;
@@ -507,6 +521,9 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
     }
     assertThat(store.list.containsKey(member) && !recovering() && store.clusterId != 0 && !store.list.get(member).learner)
         .as("%s is released while it votes", member).isFalse();
+    if (keepClaim) {
+      keptClaims.add(member);
+    }
     claims.remove(member);
     members.remove(member);
   }

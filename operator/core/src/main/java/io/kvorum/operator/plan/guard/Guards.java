@@ -16,14 +16,14 @@ public final class Guards {
   private static final Guard REST = new Rested();
   private static final List<Guard> STATE =
       List.of(LEASE, new LeaderAgreed(), new SameCluster(), new NothingInFlight(), new EveryoneAnswered(), new QuorumWithout(), new IntactCopyRemains(),
-          new SmallLag());
+          new SoundCopyRemains(), new SmallLag());
   private static final List<Guard> ALL =
       List.of(LEASE, new LeaderAgreed(), new SameCluster(), new NothingInFlight(), new EveryoneAnswered(), new QuorumWithout(), new IntactCopyRemains(),
-          new SmallLag(), new NotBackupSource(), REST);
+          new SoundCopyRemains(), new SmallLag(), new NotBackupSource(), REST);
 
   private Guards() {}
 
-  /** Before a restart, a removal or a transfer: all nine. */
+  /** Before a restart, a removal or a transfer: all of them. */
   public static Optional<Blocked> all(Situation situation, Kind kind, MemberView target) {
     return first(ALL, situation, new Disruption(kind, Optional.of(target)));
   }

@@ -18,6 +18,7 @@ import io.kvorum.operator.plan.MoveState;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.Steps;
+import io.kvorum.operator.plan.VolumeHealth;
 import io.kvorum.operator.plan.guard.Guards;
 import java.time.Duration;
 import java.util.Optional;
@@ -112,6 +113,12 @@ public final class AddMember implements Procedure {
       draft.ended();
       return;
     }
+    if (MemberProgress.isLate(situation, action) && !VolumeHealth.deleting(situation).isEmpty()) {
+      // A quota refuses the PVC, and the member that is being replaced may be able to make room.
+      draft.event(EventReason.MEMBER_ADD_ABANDONED, "", action.member() + " could not be created before the deadline");
+      draft.failed();
+      return;
+    }
     int ordinal = Names.ordinalOf(action.member());
     draft.current(Steps.issue(action));
     draft.act(new Action.CreateMember(action.member(), ordinal, JoinMode.JOIN, situation.clusterToken()));
@@ -149,6 +156,9 @@ public final class AddMember implements Procedure {
   public static Optional<String> faultOf(Situation situation, MemberView member) {
     if (member.volumeLost() && member.listed().isPresent()) {
       return Optional.of("its volume is gone");
+    }
+    if (member.volumeDeleting()) {
+      return Optional.of("its volume is being deleted");
     }
     if (member.damaged()) {
       return Optional.of("its data is damaged");

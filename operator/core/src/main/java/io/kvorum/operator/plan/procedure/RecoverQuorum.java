@@ -18,6 +18,7 @@ import io.kvorum.operator.plan.PendingInspections;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.Steps;
+import io.kvorum.operator.plan.VolumeHealth;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -36,6 +37,7 @@ import java.util.Optional;
  *   <li>Force: it starts alone with a forced membership of one and a new cluster token.
  *   <li>Latch: it leads, and has the revision asked for; its new cluster id is latched.
  *   <li>Settle: it is restarted without force, since a forced start that happens again would drop the members that joined meanwhile.
+ *       A survivor whose volume is being deleted could not start again, so it keeps its pod until it is replaced.
  *   <li>Discard: the other members' objects and claims go. Then the cluster grows as it always does, and {@link Aftermath} takes a backup.
  * </ol>
  *
@@ -205,7 +207,7 @@ public final class RecoverQuorum implements Procedure {
       draft.current(Steps.issue(action));
       draft.act(new Action.StartPod(
           member.name(), List.of(member.name() + "=" + member.spec().peerURL()), situation.clusterToken(), StartMode.EXISTING));
-    } else if (pod.get().uid().equals(action.podUID())) {
+    } else if (pod.get().uid().equals(action.podUID()) && !member.podHoldsVolume()) {
       if (!pod.get().terminating()) {
         draft.current(Steps.issue(action));
         draft.act(new Action.DeletePod(member.name(), pod.get().uid(), "QuorumRecovery"));
@@ -222,7 +224,7 @@ public final class RecoverQuorum implements Procedure {
     if (other.isPresent()) {
       draft.phase(other.get().name(), Phase.REMOVING);
       draft.current(Steps.issue(action));
-      draft.act(new Action.ReleaseMember(other.get().name(), false));
+      draft.act(new Action.ReleaseMember(other.get().name(), VolumeHealth.mayBeLastCopy(situation, other.get())));
       return;
     }
     draft.memory().recovered(action.operation());

@@ -17,6 +17,7 @@ import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.Steps;
+import io.kvorum.operator.plan.VolumeHealth;
 import io.kvorum.operator.plan.guard.Guards;
 import java.time.Duration;
 import java.util.Optional;
@@ -121,7 +122,7 @@ public final class RemoveMember implements Procedure {
       }
       return;
     }
-    boolean keep = action.keepVolume()
+    boolean keep = action.keepVolume() || (action.cause() != Cause.ABANDONED && VolumeHealth.mayBeLastCopy(situation, member))
         || (situation.spec().storage().retention().whenRemoved() == Policy.RETAIN && action.cause() != Cause.ABANDONED);
     draft.current(Steps.issue(at(action, RELEASE, situation)));
     draft.act(new Action.ReleaseMember(member.name(), keep));

@@ -19,7 +19,7 @@ public final class EndedPods implements Rung {
 
   @Override
   public boolean decide(Situation situation, Draft draft) {
-    return !situation.spec().hibernated() && delete(situation, draft);
+    return !situation.hibernating() && delete(situation, draft);
   }
 
   /**
@@ -31,6 +31,7 @@ public final class EndedPods implements Rung {
     Optional<PodState> found =
         situation.observation().pods().stream()
             .filter(pod -> pod.ended() && !pod.terminating())
+            .filter(pod -> mayStop(situation, pod))
             .findFirst();
     if (found.isEmpty()) {
       return false;
@@ -50,5 +51,13 @@ public final class EndedPods implements Rung {
     draft.event(EventReason.POD_RECREATED, pod.member(), why);
     draft.act(new Action.DeletePod(pod.member(), pod.uid(), "Ended"));
     return true;
+  }
+
+  /** A refused deletion would keep the rules below from replacing the member. */
+  private static boolean mayStop(Situation situation, PodState pod) {
+    return situation
+        .member(pod.member())
+        .flatMap(member -> PodStopCheck.refusal(situation, member))
+        .isEmpty();
   }
 }

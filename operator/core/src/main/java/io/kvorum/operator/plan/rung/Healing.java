@@ -79,6 +79,7 @@ public final class Healing implements Rung {
     Optional<PodState> pod = voter.pod().filter(found -> !found.terminating());
     boolean pointless =
         voter.volumeLost()
+            || voter.podHoldsVolume()
             || voter.damaged()
             || voter.unreachable()
             || Replacement.hasTemplateFault(voter);

@@ -16,7 +16,7 @@ import java.util.Optional;
 public final class Hibernation implements Rung {
   @Override
   public boolean decide(Situation situation, Draft draft) {
-    if (!situation.spec().hibernated()) {
+    if (!situation.hibernating()) {
       return false;
     }
     if (!draft.memory().hibernated() && !FinalBackup.done(situation, draft, "hibernate")) {

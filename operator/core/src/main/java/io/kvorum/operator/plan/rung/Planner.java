@@ -27,7 +27,8 @@ import java.util.Optional;
  * user's operations, changes of the spec, and last maintenance. Scaling up precedes a rolling
  * update and scaling down follows it, so that the update runs with the most redundancy.
  *
- * <p>A rule that a guard blocks records that in the plan.
+ * <p>A rule that a guard blocks records that in the plan. No plan stops a pod without passing
+ * {@link PodStopCheck}.
  */
 public final class Planner {
   private static final List<Rung> LADDER =
@@ -51,6 +52,7 @@ public final class Planner {
           new FullDatabase(),
           new Healing(),
           new Unfinished(),
+          new VolumeEvacuation(),
           new LeaderMigration(),
           new ClusterQuotas(),
           new Operations(),
@@ -67,6 +69,18 @@ public final class Planner {
   /** Returns the plan for this observation. */
   public Plan plan(Observation observation) {
     Situation situation = new Situation(observation);
+    Plan plan = decide(situation, report(situation));
+    Optional<String> refusal = PodStopCheck.refusal(situation, plan);
+    if (refusal.isEmpty()) {
+      return plan;
+    }
+    Draft instead = report(situation);
+    PodStopCheck.refuse(situation, plan, refusal.get(), instead);
+    return instead.finish(plan.rung());
+  }
+
+  /** Returns a draft with the statuses and Events that depend on no rule. */
+  private static Draft report(Situation situation) {
     Draft draft = new Draft(situation);
     Members.refresh(situation, draft);
     HealthEvents.add(situation, draft);
@@ -75,6 +89,10 @@ public final class Planner {
     reportCredentials(situation, draft);
     CertificatePhases.report(situation, draft);
     DataComparison.found(situation, draft);
+    return draft;
+  }
+
+  private static Plan decide(Situation situation, Draft draft) {
     if (!situation.facts().holdsLease()) {
       draft.progress(Reason.FROZEN, "this operator does not hold its Lease");
       return draft.finish("Lease");

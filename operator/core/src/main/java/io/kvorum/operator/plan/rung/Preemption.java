@@ -85,6 +85,9 @@ final class Preemption {
     if (running.type() != CurrentAction.Type.ADD_MEMBER) {
       rungs.add(Preemption::removeFaultyLearner);
     }
+    if (running.type() == CurrentAction.Type.DEFRAGMENT) {
+      rungs.add(new VolumeEvacuation());
+    }
     boolean waits =
         running.type() == CurrentAction.Type.RESTART_MEMBER
             || running.type() == CurrentAction.Type.ADD_MEMBER;

@@ -41,7 +41,7 @@ public final class QuorumLoss implements Rung {
     ELECTING,
     /** Members are missing, their volumes are not. */
     TRANSIENT,
-    /** A majority has lost its volume or its data, for longer than members are given to come back. */
+    /** A majority has lost its volumes, or has had damaged data for longer than members are given to come back. */
     PERMANENT,
     /** The pods are ready or their nodes do not report, and too few of them answer to tell. */
     UNOBSERVABLE
@@ -54,9 +54,9 @@ public final class QuorumLoss implements Rung {
       FinishCurrent.procedure(recovery.type()).advance(situation, recovery, draft);
       return true;
     }
-    if (situation.clusterId() == 0 || situation.spec().hibernated()) {
+    if (situation.clusterId() == 0 || situation.hibernating()) {
       // An adoption keeps this time for itself.
-      if (situation.spec().hibernated() || !(ExistingData.find(situation) instanceof ExistingData.Adoptable)) {
+      if (situation.hibernating() || !(ExistingData.find(situation) instanceof ExistingData.Adoptable)) {
         draft.memory().quorumLostSince("");
       }
       return false;
@@ -86,8 +86,7 @@ public final class QuorumLoss implements Rung {
     boolean said = situation.status().condition("QuorumAvailable").map(condition -> condition.reason().equals("PermanentLoss")).orElse(false);
     if (!waking && kind == Kind.PERMANENT && !said) {
       draft.event(EventReason.QUORUM_LOST, "",
-          "a majority of the members has lost its data, writes have failed for " + lost.toSeconds() + " s; see status.survivors, then run kubectl kvorum recover; "
-              + BackupFacts.newestVerified(situation));
+          "a majority of the members has lost its data, writes have failed for " + lost.toSeconds() + " s; " + remedy(situation));
     }
     Optional<MemberView> missing = missingPod(situation);
     Optional<MemberView> wrong = wrongPod(situation);
@@ -98,6 +97,14 @@ public final class QuorumLoss implements Rung {
       draft.act(new Action.DeletePod(wrong.get().name(), wrong.get().pod().orElseThrow().uid(), "TemplateChanged"));
     }
     return true;
+  }
+
+  /** Says what the user can do about a permanent loss. */
+  public static String remedy(Situation situation) {
+    String name = situation.cluster().getMetadata().getName();
+    return (situation.members().stream().allMatch(MemberView::volumeLost)
+        ? "no member has a volume any more, so run kubectl kvorum restore " + name : "see status.survivors, then run kubectl kvorum recover " + name)
+        + "; " + BackupFacts.newestVerified(situation);
   }
 
   /** These pods may still serve clients, so only the user can decide to restart them. */
@@ -168,7 +175,11 @@ public final class QuorumLoss implements Rung {
   public static Kind kind(Situation situation) {
     List<MemberView> voters = situation.voters();
     long gone = voters.stream().filter(voter -> voter.volumeLost() || voter.corrupt() || voter.damaged()).count();
-    if (gone > voters.size() - Situation.quorum(Math.max(1, voters.size()))) {
+    int tolerated = voters.size() - Situation.quorum(Math.max(1, voters.size()));
+    if (!voters.isEmpty() && voters.stream().filter(MemberView::volumeLost).count() > tolerated && !ExistingData.mayStillArrive(situation)) {
+      return Kind.PERMANENT;
+    }
+    if (gone > tolerated) {
       Duration lost = situation.since(situation.status().memory().quorumLostSince());
       return lost.compareTo(situation.spec().healing().untilReplace()) >= 0 ? Kind.PERMANENT : Kind.TRANSIENT;
     }

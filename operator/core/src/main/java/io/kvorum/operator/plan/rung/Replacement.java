@@ -14,6 +14,7 @@ import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.guard.Guards;
 import io.kvorum.operator.plan.procedure.RemoveMember;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 
@@ -40,6 +41,9 @@ final class Replacement implements Rung {
           "ErrImageNeverPull",
           "CreateContainerConfigError",
           "CreateContainerError");
+
+  /** A faulty voter keeps new members from joining, and a new pod cannot heal this one. */
+  private static final Duration DELETED_VOLUME_WAIT = Duration.ofMinutes(1);
 
   private record Need(Cause cause, String why) {}
 
@@ -72,6 +76,14 @@ final class Replacement implements Rung {
     }
     if (voter.volumeLost()) {
       return Optional.of(new Need(Cause.VOLUME_LOST, "its volume is gone"));
+    }
+    if (voter.volumeDeleting()
+        && voter.broken()
+        && MemberProgress.stalledFor(situation, voter, status.unhealthySince())
+                .compareTo(DELETED_VOLUME_WAIT)
+            >= 0) {
+      return Optional.of(
+          new Need(Cause.VOLUME_LOST, "it does not serve, and its volume is being deleted"));
     }
     if (voter.damaged()) {
       return Optional.of(new Need(Cause.CORRUPT, "its data is damaged"));

@@ -21,7 +21,7 @@ public final class Unfinished implements Rung {
       return false;
     }
     MemberView member = found.get();
-    boolean wanted = situation.voterCount() < situation.wantedVoters() && !member.deletedByUser() && !member.volumeLost();
+    boolean wanted = situation.voterCount() < situation.wantedVoters() && !member.deletedByUser() && !member.volumeLost() && !member.volumeDeleting();
     boolean removed = member.listed().isEmpty() && (member.id() != 0 || member.hasRun());
     if (wanted && !removed) {
       AddMember.resume(situation, draft, member.name(), "unfinished");

@@ -77,7 +77,6 @@ final class BaseObjects {
       remove(owned(Services.external(cluster), cluster));
     }
     networkPolicies(cluster);
-    budget(cluster, members);
     monitoring(cluster);
     Map<String, Pod> running = new HashMap<>();
     pods.forEach(pod -> running.put(pod.getMetadata().getName(), pod));
@@ -182,14 +181,15 @@ final class BaseObjects {
     SpecMetadata.ofPods(cluster).patch(pod).ifPresent(patch -> writes.merge(pod, patch));
   }
 
-  private void budget(KvorumCluster cluster, List<KvorumMember> members) {
+  /** Applies the PodDisruptionBudget, which allows no eviction while too few volumes would outlive their pods. */
+  void budget(KvorumCluster cluster, List<KvorumMember> members, boolean tooFewCopies) {
     int voters =
         (int)
             members.stream()
                 .map(member -> member.getStatus() == null ? null : member.getStatus().role())
                 .filter(role -> role == KvorumMemberStatus.Role.VOTER || role == KvorumMemberStatus.Role.LEADER)
                 .count();
-    Optional<PodDisruptionBudget> budget = Budget.of(cluster, voters);
+    Optional<PodDisruptionBudget> budget = tooFewCopies ? Optional.of(Budget.withoutEvictions(cluster, voters)) : Budget.of(cluster, voters);
     if (budget.isPresent()) {
       want(owned(budget.get(), cluster));
     } else {

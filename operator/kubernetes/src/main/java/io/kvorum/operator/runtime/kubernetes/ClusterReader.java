@@ -16,7 +16,6 @@ import io.kvorum.operator.observe.Observation.NodeState;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime.Target;
 import java.time.Clock;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -34,6 +33,7 @@ final class ClusterReader {
   private final Target target;
   private final LocalVolumes localVolumes;
   private final ClaimGrowth growth;
+  private final VolumeDeletions deletions;
 
   ClusterReader(
       KubernetesClient client,
@@ -48,6 +48,7 @@ final class ClusterReader {
     this.target = target;
     this.localVolumes = localVolumes;
     this.growth = growth;
+    this.deletions = new VolumeDeletions(client, clock);
   }
 
   /** Returns the members' pods. Labels are not enough, because a copy of a pod has them too. */
@@ -115,7 +116,6 @@ final class ClusterReader {
       List<PersistentVolumeClaim> claims,
       List<PodState> pods,
       List<NodeState> nodes) {
-    Instant now = clock.instant();
     Set<String> placed =
         pods.stream()
             .filter(
@@ -147,15 +147,32 @@ final class ClusterReader {
                         .endStatus()
                         .build()
                     : claim)
-        .map(
-            claim ->
-                Surroundings.claim(
-                    claim,
-                    claims,
-                    growth.problem(claim),
-                    StorageClasses.differs(cluster, claim),
-                    now))
+        .map(claim -> state(cluster, claim, claims))
         .toList();
+  }
+
+  /** Reads the member's PVC and its PV from the API server. */
+  Optional<ClaimState> currentClaim(KvorumCluster cluster, KvorumMember member) {
+    Optional<PersistentVolumeClaim> claim = claimNamed(member.getSpec().volumeClaimName());
+    claim.ifPresent(deletions::forget);
+    return claim.map(found -> state(cluster, Surroundings.labelled(found, member), List.of()));
+  }
+
+  /** Whether the PVC or its PV is being deleted. */
+  boolean isDeleting(PersistentVolumeClaim claim) {
+    return claim.isMarkedForDeletion() || deletions.isDeleting(claim);
+  }
+
+  private ClaimState state(
+      KvorumCluster cluster, PersistentVolumeClaim claim, List<PersistentVolumeClaim> all) {
+    ClaimState state =
+        Surroundings.claim(
+            claim,
+            all,
+            growth.problem(claim),
+            StorageClasses.differs(cluster, claim),
+            clock.instant());
+    return state.withVolumeTerminating(!state.member().isEmpty() && deletions.isDeleting(claim));
   }
 
   /** Returns the operations that have not ended, oldest first. */

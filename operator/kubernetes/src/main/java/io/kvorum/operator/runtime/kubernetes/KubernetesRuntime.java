@@ -29,6 +29,7 @@ import io.kvorum.operator.observe.Placement;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.Situation;
+import io.kvorum.operator.plan.VolumeHealth;
 import io.kvorum.operator.plan.rung.Rebalancing;
 import io.kvorum.operator.runtime.CertificateKeeper;
 import io.kvorum.operator.runtime.ClusterRuntime;
@@ -281,6 +282,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     RefusedException.tolerate(() -> rollouts.rememberImages(cluster, pods()));
     RefusedException.tolerate(() -> storageClasses.remember(cluster, members, reader.cachedClaims()));
     certificates.apply(cluster, members, observation.pods(), observation.store());
+    base.budget(cluster, members, VolumeHealth.tooFewCopies(new Situation(observation)));
     base.apply(cluster, members, pods(), this::effective, member -> certificates.stamp(cluster, member));
     base.claims(cluster, reader.cachedClaims());
     autoscaler.apply(new Situation(observation), pods(), seenClaims, refusals.present());
@@ -352,6 +354,11 @@ public final class KubernetesRuntime implements ClusterRuntime {
   /** A pod goes behind the client Service only when the authentication that the cluster asks for is in force. */
   private boolean mayServe() {
     return !cluster.getSpec().wantsAuth() || (AuthAtStart.isInForce(cluster) && seenAuth.orElse(true));
+  }
+
+  @Override
+  public Optional<Observation.ClaimState> currentClaim(String member) {
+    return find(member).flatMap(one -> reader.currentClaim(cluster, one));
   }
 
   @Override

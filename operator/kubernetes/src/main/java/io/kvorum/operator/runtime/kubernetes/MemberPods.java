@@ -64,7 +64,7 @@ final class MemberPods {
     pod = NodePlacement.place(pod, cluster, members, reader.nodes());
     writes.create(
         StorageClasses.ignoringReplacedMember(
-            pod, cluster, member, members, reader.cachedClaims()));
+            pod, cluster, member, members, reader.cachedClaims(), reader::isDeleting));
   }
 
   /**

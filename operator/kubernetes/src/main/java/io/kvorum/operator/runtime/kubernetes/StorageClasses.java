@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Compares the members' PVCs with the storage class that the specification names. */
@@ -94,13 +95,12 @@ final class StorageClasses {
       KvorumCluster cluster,
       KvorumMember starting,
       List<KvorumMember> members,
-      List<PersistentVolumeClaim> claims) {
+      List<PersistentVolumeClaim> claims,
+      Predicate<PersistentVolumeClaim> deleting) {
+    Predicate<PersistentVolumeClaim> replaced = deleting.or(claim -> differs(cluster, claim));
     Optional<KvorumMember> next =
         members.stream()
-            .filter(
-                member ->
-                    votes(member)
-                        && claimOf(member, claims).anyMatch(claim -> differs(cluster, claim)))
+            .filter(member -> votes(member) && claimOf(member, claims).anyMatch(replaced))
             .max(
                 Comparator.comparing(
                         (KvorumMember member) -> member.getStatus().role() != Role.LEADER)

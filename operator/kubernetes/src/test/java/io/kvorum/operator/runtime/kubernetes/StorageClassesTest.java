@@ -63,11 +63,18 @@ class StorageClassesTest {
 
     assertThat(
             StorageClasses.ignoringReplacedMember(
-                pod, cluster, joining, members, List.of(claim("fast"))))
+                pod, cluster, joining, members, List.of(claim("fast")), _ -> false))
         .isEqualTo(pod);
     assertThat(
             StorageClasses.ignoringReplacedMember(
-                    pod, cluster, joining, members, List.of(claim("slow")))
+                pod, cluster, joining, members, List.of(claim("fast")), _ -> true))
+        .as("a member whose volume is being deleted is replaced in the same way")
+        .isEqualTo(
+            StorageClasses.ignoringReplacedMember(
+                pod, cluster, joining, members, List.of(claim("slow")), _ -> false));
+    assertThat(
+            StorageClasses.ignoringReplacedMember(
+                    pod, cluster, joining, members, List.of(claim("slow")), _ -> false)
                 .getSpec()
                 .getTopologySpreadConstraints())
         .hasSize(2)
