@@ -62,6 +62,8 @@ var scenarios = []scenario{
 	{name: "deleted-by-mistake", nodes: 1, run: deletedByMistake, needs: "install-operator"},
 	{name: "behind-a-load-balancer", nodes: 1, run: behindALoadBalancer, needs: "install-operator"},
 	{name: "storage-class", nodes: 1, run: storageClass, needs: "install-operator"},
+	{name: "deleted-volumes", nodes: 3, run: deletedVolumes, needs: "install"},
+	{name: "deleted-volumes-scale-down", nodes: 3, run: deletedVolumesInAScaleDown, needs: "install"},
 	{name: "standby", nodes: 1, run: standby, needs: "install-operator"},
 	{name: "etcd-snapshot", nodes: 1, run: etcdSnapshot, needs: "install-operator"},
 	{name: "quotas", nodes: 1, run: quotas, needs: "install-operator"},

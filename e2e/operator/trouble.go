@@ -185,11 +185,6 @@ func (d deployed) lose(name string) error {
 // quorum loses two of three volumes, which no operator may mend by itself, and recovers from the survivor when told to.
 func quorum(w *world) error {
 	d := w.the()
-	// The operator calls a loss permanent only after healing.replaceAfter.
-	if err := d.patch(`{"healing": {"recreateAfter": "20s", "replaceAfter": "45s"}}`); err != nil {
-		return err
-	}
-	defer d.patch(`{"healing": null}`)
 	leader, _, err := d.leader()
 	if err != nil {
 		return err
@@ -214,12 +209,19 @@ func quorum(w *world) error {
 		return err
 	}
 	l.done.Wait()
+	// Without the pause, the operator would begin to replace the first member before the second is lost.
+	if err := d.pause(); err != nil {
+		return err
+	}
 	for name := range pods {
 		if name != leader { // the leader has every acknowledged write
 			if err := d.lose(name); err != nil {
 				return err
 			}
 		}
+	}
+	if err := d.patch(`{"paused": false}`); err != nil {
+		return err
 	}
 	begin := time.Now()
 	err = await("the loss is reported", 4*time.Minute, func() error {

@@ -89,6 +89,9 @@ func All() []Group {
 				{"restore-a-namespace"},
 			},
 		}},
+		{"deleted-volumes", 3, 420 * time.Second, [][][]string{
+			{{"install", "deleted-volumes", "deleted-volumes-scale-down"}},
+		}},
 		{"standby", 1, 420 * time.Second, [][][]string{
 			{{"install-operator"}},
 			{{"standby"}, {"restore-application-users"}},
