@@ -11,6 +11,7 @@ import (
 
 const (
 	servedRevision = "kvorum.io/served-revision"
+	forceHint      = "force the change: kubectl "
 	poolLabel      = "e2e.kvorum.io/pool"
 )
 
@@ -20,7 +21,8 @@ func unprovenChange(w *world) error {
 	if _, err := w.ctl("label", "nodes", "--all", "--overwrite", poolLabel+"=old"); err != nil {
 		return err
 	}
-	cluster := shopCluster(d.namespace, d.name, d.name, "podTemplate: {nodeSelector: {"+poolLabel+": old}}")
+	// The kubelet must not ask a registry for the mistyped image.
+	cluster := shopCluster(d.namespace, d.name, d.name, "image: {pullPolicy: Never}\n  podTemplate: {nodeSelector: {"+poolLabel+": old}}")
 	if err := w.apply(shopPlace(d.namespace, strings.Repeat("5a", 32), "") + "---" + strings.Replace(cluster, "replicas: 1", "replicas: 3", 1)); err != nil {
 		return err
 	}
@@ -218,7 +220,7 @@ func (d deployed) forceAnotherPool() error {
 	var command string
 	err := await("the status says how to force the change", time.Minute, func() error {
 		out, err := d.plugin("-n", d.namespace, "status", d.name)
-		_, rest, found := strings.Cut(out, "force the change: kubectl ")
+		_, rest, found := strings.Cut(out, forceHint)
 		if command, _, _ = strings.Cut(rest, "\n"); !found {
 			return fmt.Errorf("kubectl kvorum status: %q, %v", out, err)
 		}

@@ -27,8 +27,27 @@ func inOrder(steps ...func() error) error {
 	return nil
 }
 
+// failPoint returns when every new container gets the value. During a restore, no member can prove the change, so it is forced.
 func (d deployed) failPoint(value string) error {
-	return d.patch(`{"podTemplate": {"annotations": {"fail-point": "` + value + `"}}}`)
+	if err := d.patch(`{"podTemplate": {"annotations": {"fail-point": "` + value + `"}}}`); err != nil {
+		return err
+	}
+	return await("the fail point is in force", time.Minute, func() error {
+		o, err := d.get()
+		if err != nil || o.number("status", "observedGeneration") != o.number("metadata", "generation") {
+			return fmt.Errorf("the operator has not seen it: %v", err)
+		}
+		for _, c := range o.objects("status", "conditions") {
+			if c.text("type") != "RevisionProven" || c.text("reason") == "Forced" {
+				continue
+			}
+			if _, command, found := strings.Cut(c.text("message"), forceHint); found && c.text("reason") == "NotTried" {
+				_, err = d.ctl(strings.Fields(command)...)
+			}
+			return errors.Join(err, errors.New(c.text("message")))
+		}
+		return nil
+	})
 }
 
 // fillBlocks writes 4 MiB, so each pass over the data reaches the fail point work.advanced 64 times.

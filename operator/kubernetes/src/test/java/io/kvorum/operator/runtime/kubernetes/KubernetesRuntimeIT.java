@@ -21,6 +21,7 @@ import io.kvorum.operator.api.StartMode;
 import io.kvorum.operator.certificates.Pem;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.desired.RevisionRecord;
 import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.desired.Storage;
 import io.kvorum.operator.event.EventReason;
@@ -397,6 +398,8 @@ class KubernetesRuntimeIT extends ApiServerFixture {
     Pod serving = pod();
     report(serving, new PodStatusBuilder().withPhase("Running").addNewCondition().withType("Ready").withStatus("True").endCondition().build());
     pass();
+    KvorumCluster served = runtime.surroundings().cluster();
+    runtime.revisions().ifPresent(revisions -> revisions.write(RevisionRecord.first(served, revisions.wanted())));
 
     client.resource(
             Serialization.unmarshal(
