@@ -1,5 +1,6 @@
 package io.kvorum.server.config;
 
+import io.kvorum.server.base.FeatureLevel;
 import io.kvorum.server.base.Limits;
 import io.kvorum.server.config.Flag.Effect;
 import io.kvorum.server.config.Parsed.Notice;
@@ -87,6 +88,7 @@ final class Checks {
     timing();
     StandbyConfig.check(values);
     admission();
+    featureLevel();
     if (missingAdvertise || advertiseClient.isEmpty()) {
       throw new ConfigException("--advertise-client-urls is required when --listen-client-urls is set explicitly");
     }
@@ -223,6 +225,12 @@ final class Checks {
       AdmissionConfig.of(Options.of(table, values));
     } catch (IllegalArgumentException e) {
       throw new ConfigException(e.getMessage());
+    }
+  }
+
+  private void featureLevel() throws ConfigException {
+    if (values.number("feature-level") > Integer.MAX_VALUE) {
+      throw new ConfigException("--feature-level is too large; this version supports levels up to " + FeatureLevel.SUPPORTED);
     }
   }
 

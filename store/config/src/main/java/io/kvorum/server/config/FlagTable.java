@@ -215,6 +215,7 @@ public final class FlagTable {
     add(FEATURES, "fair-share-percent", UINT, AdmissionConfig.DEFAULT_PERCENT, ACTIVE, "With --fair-shares: share of time for one client's large requests while others are active.");
     add(FEATURES, "user-rate-limits", STRING, "", ACTIVE, "Requests per second that users may make on this member, such as alice=100,*=1000.");
     add(FEATURES, "batch-lease-expiries", BOOL, "false", ACTIVE, "Revoke many expired leases in one log entry. Once all members have it, the cluster cannot be rolled back below 0.4.0.");
+    add(FEATURES, "feature-level", UINT, "0", ACTIVE, "Feature level to enter once all members support it, which can prevent a rollback (0 means only when a feature needs it).");
     add(FEATURES, "warm-up-time", DURATION, "0s", ACTIVE, "Duration of the JIT warm-up after a start, during which /readyz fails (at most 2m).");
     add(FEATURES, "warning-apply-duration", DURATION, "100ms", ACTIVE, "Duration of an apply after which a warning is logged.");
     add(FEATURES, "downgrade-check-time", DURATION, "5s", NO_EFFECT, "Time between checks of the downgrade state.");

@@ -1,7 +1,9 @@
 package io.kvorum.server.config;
 
+import io.kvorum.server.base.FeatureLevel;
 import io.kvorum.server.base.Limits;
 import io.kvorum.server.logging.LogSettings;
+import java.math.BigInteger;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -51,8 +53,11 @@ public record ServerConfig(
     return StandbyConfig.of(options.given());
   }
 
-  public boolean batchLeaseExpiries() {
-    return "true".equals(options.given().get("batch-lease-expiries"));
+  /** Returns the feature levels that --feature-level and --batch-lease-expiries ask for. */
+  public List<Integer> requestedFeatureLevels() {
+    int level = (int) GoSyntax.integer(options.given().getOrDefault("feature-level", "0"), BigInteger.ZERO, BigInteger.valueOf(Integer.MAX_VALUE));
+    boolean batches = "true".equals(options.given().get("batch-lease-expiries"));
+    return batches ? List.of(level, FeatureLevel.BATCHED_EXPIRIES) : List.of(level);
   }
 
   /** The prefixes that have usage metrics even without a quota. */

@@ -219,6 +219,7 @@ class ConfigParserTest {
         "--election-timeout=0 | --election-timeout must be >0 (set to 0ms)",
         "--heartbeat-interval=300 | --election-timeout[1000ms] should be at least as 5 times as --heartbeat-interval[300ms]",
         "--election-timeout=60000 | --election-timeout[60000ms] is too long, and should be set less than 50000ms",
+        "--feature-level=2147483648 | --feature-level is too large; this version supports levels up to 5",
         "--warm-up-time=121s | --warm-up-time must be between 0s and 2m0s (set to 2m1s)",
         "--warm-up-time=-1s | --warm-up-time must be between 0s and 2m0s (set to -1s)",
         "--audit-log-on-failure=block | --audit-log-on-failure must be drop or refuse (set to \"block\")",

@@ -8,11 +8,12 @@ import io.kvorum.raft.RaftStatus;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.FeatureLevel;
 import io.kvorum.server.base.Proposals;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 /**
- * What the leader agrees on for the cluster: the cluster version ({@link ClusterVersions}) and the feature level, when all members have announced a higher one. Asked
+ * What the leader agrees on for the cluster: the cluster version ({@link ClusterVersions}) and the feature level ({@link FeatureLevel#toEnter}). Asked
  * regularly ({@link #run}, every second is enough) and after each leader change; at most one proposal is under way.
  */
 public final class LeaderDuties implements Runnable {
@@ -20,15 +21,15 @@ public final class LeaderDuties implements Runnable {
   private final Supplier<RaftStatus> raft;
   private final Proposals proposals;
   private final ClusterVersions versions;
-  private final boolean batchExpiries;
+  private final List<Integer> requestedLevels;
   private final AtomicBoolean underWay = new AtomicBoolean();
 
   /**
    * @param clusterVersion what a cluster gets whose members are all like this one, {@code 3.7.0}
-   * @param batchExpiries whether the user has asked for {@link FeatureLevel#BATCHED_EXPIRIES}, which prevents a rollback
+   * @param requestedLevels the feature levels that the user has asked for
    */
-  public LeaderDuties(Members members, Supplier<RaftStatus> raft, Proposals proposals, String clusterVersion, boolean batchExpiries) {
-    this.batchExpiries = batchExpiries;
+  public LeaderDuties(Members members, Supplier<RaftStatus> raft, Proposals proposals, String clusterVersion, List<Integer> requestedLevels) {
+    this.requestedLevels = List.copyOf(requestedLevels);
     this.members = members;
     this.raft = raft;
     this.proposals = proposals;
@@ -67,12 +68,9 @@ public final class LeaderDuties implements Runnable {
     // A member that has not announced itself counts as 0: nothing is known of its software yet.
     int announced = view.members().values().stream().mapToInt(Member::featureLevel).min().orElse(0);
     // After a rollback, this member's own announcement may still be that of a newer release.
-    int lowest = FeatureLevel.withFormats(Math.min(announced, FeatureLevel.SUPPORTED));
-    if (batchExpiries && announced >= FeatureLevel.BATCHED_EXPIRIES) {
-      lowest = Math.max(lowest, FeatureLevel.BATCHED_EXPIRIES);
-    }
-    if (lowest > view.featureLevel()) {
-      return LogRequest.newBuilder().setFeatureLevelSet(FeatureLevelSetRequest.newBuilder().setLevel(lowest));
+    int level = FeatureLevel.toEnter(Math.min(announced, FeatureLevel.SUPPORTED), requestedLevels);
+    if (level > view.featureLevel()) {
+      return LogRequest.newBuilder().setFeatureLevelSet(FeatureLevelSetRequest.newBuilder().setLevel(level));
     }
     return null;
   }

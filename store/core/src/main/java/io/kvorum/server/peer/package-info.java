@@ -28,7 +28,7 @@
  * members.listen(transport);
  * node.start();
  * new Publisher(proposals, timer).publish(genesis.memberId(), name, advertisedClientUrls, featureLevel, HistoryId.forNewHistory(random));
- * timer.scheduleWithFixedDelay(new LeaderDuties(members, node::status, proposals, Version.CLUSTER, false), 100, 500, MILLISECONDS);
+ * timer.scheduleWithFixedDelay(new LeaderDuties(members, node::status, proposals, Version.CLUSTER, List.of()), 100, 500, MILLISECONDS);
  * }</pre>
  *
  * <p>Stop in the order node, transport, receiver. The JVM's name caches (security properties {@code networkaddress.cache.ttl} and

@@ -192,7 +192,7 @@ class ClusterServiceTest {
 
   @Test
   void theLeaderSetsTheClusterVersionOnce() {
-    LeaderDuties duties = new LeaderDuties(rig.members, rig::status, rig, "3.7.0", false);
+    LeaderDuties duties = new LeaderDuties(rig.members, rig::status, rig, "3.7.0", List.of());
     rig.role = Role.FOLLOWER;
     duties.run();
     assertThat(rig.proposed).isEmpty();
@@ -210,7 +210,7 @@ class ClusterServiceTest {
 
   @Test
   void expiriesAreBatchedOnlyAfterEveryMemberHasAnnouncedTheirLevel() throws Exception {
-    LeaderDuties duties = new LeaderDuties(rig.members, rig::status, rig, "3.7.0", true);
+    LeaderDuties duties = new LeaderDuties(rig.members, rig::status, rig, "3.7.0", List.of(FeatureLevel.BATCHED_EXPIRIES));
     for (int announced : List.of(FeatureLevel.STANDBY_AND_QUOTAS, FeatureLevel.BATCHED_EXPIRIES)) {
       assertThat(rig.members.view().featureLevel()).isLessThanOrEqualTo(FeatureLevel.PUT_WITH_LEASE);
       new Publisher(rig, rig.timer).publish(1, "one", List.of("http://c:1"), announced, 2).get(30, TimeUnit.SECONDS);
@@ -223,7 +223,7 @@ class ClusterServiceTest {
   @Test
   void aClusterOfThisVersionKeepsTheFormatsThatTheOneBeforeCanRead() throws Exception {
     new Publisher(rig, rig.timer).publish(1, "one", List.of("http://c:1"), FeatureLevel.SUPPORTED, 2).get(30, TimeUnit.SECONDS);
-    LeaderDuties duties = new LeaderDuties(rig.members, rig::status, rig, "3.7.0", false);
+    LeaderDuties duties = new LeaderDuties(rig.members, rig::status, rig, "3.7.0", List.of());
     for (int round = 0; round < 4; round++) {
       duties.run();
     }

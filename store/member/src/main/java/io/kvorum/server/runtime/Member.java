@@ -423,7 +423,8 @@ final class Member implements AutoCloseable {
     walRepair.start(node::repairStatus, threads.timer(), threads.scrubber());
     scrubber.start(threads.scrubber());
     etcdPeers.watch(threads.timer(), failure::complete);
-    duties = new LeaderDuties(replica.members(), node::status, proposals, Version.CLUSTER, config.batchLeaseExpiries());
+    duties = new LeaderDuties(replica.members(), node::status, proposals, Version.CLUSTER, config.requestedFeatureLevels());
+    warnAboutUnsupportedLevels();
     threads.timer().scheduleWithFixedDelay(duties, DUTIES_FIRST_MILLIS, DUTIES_MILLIS, TimeUnit.MILLISECONDS);
     HistoryIdAssigner history = new HistoryIdAssigner(replica.members(), node::status, proposals, new SecureRandom());
     threads.timer().scheduleWithFixedDelay(history, DUTIES_FIRST_MILLIS, DUTIES_MILLIS, TimeUnit.MILLISECONDS);
@@ -432,7 +433,15 @@ final class Member implements AutoCloseable {
   }
 
   private int announcedLevel() {
-    return config.batchLeaseExpiries() ? FeatureLevel.SUPPORTED : services.standby.announcedLevel();
+    int needed = services.standby.announcedLevel();
+    return config.requestedFeatureLevels().stream().anyMatch(level -> level > needed) ? FeatureLevel.SUPPORTED : needed;
+  }
+
+  /** This is no error, because one configuration may serve the old and the new members of a rolling update. */
+  private void warnAboutUnsupportedLevels() {
+    config.requestedFeatureLevels().stream().filter(level -> level > FeatureLevel.SUPPORTED).forEach(level ->
+        LOG.warn("this version does not support the level of --feature-level, so the cluster does not enter it; upgrade this member or correct the flag",
+            "requested", level, "supported", FeatureLevel.SUPPORTED));
   }
 
   /** Announces name and client URLs through the log; completes when they are there, then this member is up to date as of its start. */

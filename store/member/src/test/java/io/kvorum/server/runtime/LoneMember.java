@@ -104,11 +104,11 @@ public final class LoneMember implements AutoCloseable {
     }
   }
 
-  /** Until the cluster, which begins with the first, has come to the highest feature level that this software has. */
+  /** Until the cluster, which begins with the first, has come to the feature level that it enters by itself. */
   public void awaitFeatureLevel() throws InterruptedException {
     AdminGrpc.AdminBlockingStub admin = AdminGrpc.newBlockingStub(channel);
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (admin.describe(DescribeRequest.getDefaultInstance()).getFeatureLevel() < FeatureLevel.withFormats(FeatureLevel.SUPPORTED)) {
+    while (admin.describe(DescribeRequest.getDefaultInstance()).getFeatureLevel() < FeatureLevel.PUT_WITH_LEASE) {
       assertThat(System.nanoTime()).as("the feature level rises in time").isLessThan(deadline);
       TimeUnit.MILLISECONDS.sleep(20);
     }

@@ -1,8 +1,10 @@
 package io.kvorum.server.base;
 
+import java.util.List;
+
 /**
- * Generations of the entry, peer and manifest formats. A format of a level is written only once the cluster's level, which is the minimum over the
- * members, has reached it; so members of different versions run side by side.
+ * Generations of the entry, peer and manifest formats. A format of a level is written only once all members support it, so members of different versions run
+ * side by side. A level above {@link #PUT_WITH_LEASE} prevents a rollback. A cluster therefore enters it only with the first entry that needs it, or on request.
  */
 public final class FeatureLevel {
   /** What every cluster begins with. */
@@ -23,7 +25,7 @@ public final class FeatureLevel {
   /** A standby may stage a snapshot beside its data, and skip revisions when it is promoted by force. */
   public static final int STAGED_SEEDS = 5;
 
-  /** One entry may revoke several expired leases. Only standbys and clusters with --batch-lease-expiries enter this level. */
+  /** One entry may revoke several expired leases. A cluster asks for this level with --batch-lease-expiries. */
   public static final int BATCHED_EXPIRIES = 5;
 
   /** Highest level that this software understands, as the build stamped it (-Dkvorum.featureLevel; higher than the default only to test rolls between builds). */
@@ -39,8 +41,13 @@ public final class FeatureLevel {
     return SUPPORTED == STAGED_SEEDS && !standby ? STANDBY_AND_QUOTAS : SUPPORTED;
   }
 
-  /** What the cluster's level may become when all members have announced at least this one: the highest up to it that has formats and does not wait for their first use. */
-  public static int withFormats(int announced) {
-    return announced >= ETCD_3_7 && announced <= STAGED_SEEDS ? PUT_WITH_LEASE : announced;
+  /**
+   * Returns the level that a leader enters by itself. Every release supports {@link #PUT_WITH_LEASE}, so that level needs no request.
+   *
+   * @param supportedByAll the highest level that every member supports
+   * @param requested the levels that the user has asked for
+   */
+  public static int toEnter(int supportedByAll, List<Integer> requested) {
+    return requested.stream().filter(level -> level <= supportedByAll).reduce(Math.min(supportedByAll, PUT_WITH_LEASE), Math::max);
   }
 }

@@ -99,7 +99,7 @@ class AdminTest {
     AdminGrpc.AdminBlockingStub admin = admin("root");
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
     DescribeResponse now = admin.describe(DescribeRequest.getDefaultInstance());
-    while (now.getClusterVersion().isEmpty() || now.getFeatureLevel() != FeatureLevel.withFormats(FeatureLevel.SUPPORTED)) {
+    while (now.getClusterVersion().isEmpty() || now.getFeatureLevel() != FeatureLevel.PUT_WITH_LEASE) {
       assertThat(System.nanoTime()).as("version and feature level are decided in time").isLessThan(deadline);
       TimeUnit.MILLISECONDS.sleep(5);
       now = admin.describe(DescribeRequest.getDefaultInstance());
@@ -207,7 +207,7 @@ class AdminTest {
     assertThat(answer.getEtcdVersion()).isEqualTo(status.getVersion());
     assertThat(answer.getClusterVersion()).isEqualTo("3.7.0");
     assertThat(answer.getFeatureLevelSupported()).isEqualTo(FeatureLevel.SUPPORTED).isGreaterThanOrEqualTo(FeatureLevel.PUT_WITH_LEASE);
-    assertThat(answer.getFeatureLevel()).isEqualTo(FeatureLevel.withFormats(FeatureLevel.SUPPORTED));
+    assertThat(answer.getFeatureLevel()).isEqualTo(FeatureLevel.PUT_WITH_LEASE);
     assertThat(answer.getConfigHash()).isEqualTo(hash());
     assertThat(answer.getRestartPendingList()).isEmpty();
     assertThat(answer.getIsLearner()).isFalse();
