@@ -2412,7 +2412,7 @@ spec:
                     type: "string"
                 type: "object"
               version:
-                description: "The Kvorum version that the members run, which is also the tag of their image, for example 0.4.0. A change causes a rolling update. Raise it by one minor version at a time. You can roll back until every member has run a new minor version. As an exception, 0.4 can follow 0.1 to 0.3, and can return to them if they support the cluster's feature level."
+                description: "The Kvorum version that the members run, which is also the tag of their image, for example 0.4.0. A change causes a rolling update. Raise it by one minor version at a time, except that 0.4 can follow 0.1 to 0.3. The condition RollbackPossible says to which version the cluster can return."
                 maxLength: 64
                 pattern: "^[0-9]{1,4}\\.[0-9]{1,4}\\.[0-9]{1,4}(-[0-9A-Za-z.-]+)?$"
                 type: "string"

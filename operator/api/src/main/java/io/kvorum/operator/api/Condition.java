@@ -31,7 +31,8 @@ public record Condition(
 
   /** Whether it is not as it should be: most are good when they hold, some when they do not. */
   public boolean trouble() {
-    return status != (GOOD_WHEN_FALSE.contains(type) ? Status.FALSE : Status.TRUE);
+    // A healthy cluster may have no version to return to.
+    return !"RollbackPossible".equals(type) && status != (GOOD_WHEN_FALSE.contains(type) ? Status.FALSE : Status.TRUE);
   }
 
   /** It holds, or it does not, or nobody knows. */

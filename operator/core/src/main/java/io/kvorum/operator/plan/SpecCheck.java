@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** What the API server's rules cannot see of a specification: version path, options that the operator owns, secrets that do not exist, schedules. */
 public final class SpecCheck {
@@ -35,14 +36,7 @@ public final class SpecCheck {
   /** The first thing that is wrong; empty when the specification can be carried out. */
   public static Optional<Refusal> check(Situation situation) {
     KvorumClusterSpec spec = situation.spec();
-    String agreed = situation.status().version() == null ? "" : situation.status().version().cluster();
-    boolean changed = !spec.version().equals(situation.cluster().acceptedVersion());
-    // The tag of the releases before 0.4.0 can hold any build, and kvorum up runs its own build for it. Keeping that tag is no rollback.
-    boolean keepsOldTag = !changed && KvorumClusterSpec.isBefore04(spec.version());
-    Optional<String> path = VersionPath.refusal(agreed == null || keepsOldTag ? "" : agreed, spec.version());
-    if (path.isEmpty() && changed && agreed != null && situation.status().standby() != null) {
-      path = VersionPath.standbyRefusal(agreed, spec.version());
-    }
+    Optional<String> path = versionRefusal(situation);
     if (path.isPresent()) {
       return Optional.of(new Refusal(Reason.UNSUPPORTED_VERSION_PATH, path.get()));
     }
@@ -50,7 +44,7 @@ public final class SpecCheck {
     if (reserved.isPresent()) {
       return Optional.of(new Refusal(Reason.RESERVED_OPTION, "config." + reserved.get() + " is set by the operator itself; remove it from config"));
     }
-    Optional<String> option = ConfigOptions.problem(spec.config());
+    Optional<String> option = ConfigOptions.problem(spec.config()).or(() -> Rollback.optionProblem(spec));
     if (option.isPresent()) {
       return Optional.of(new Refusal(Reason.INVALID_OPTION, option.get()));
     }
@@ -64,6 +58,22 @@ public final class SpecCheck {
     List<String> missing = situation.facts().missingSecrets();
     return missing.isEmpty() ? Optional.empty() : Optional.of(new Refusal(
         Reason.MISSING_SECRET, missing.stream().map(name -> "secret " + name + (name.contains(" ") ? "" : " does not exist")).collect(Collectors.joining("; "))));
+  }
+
+  private static Optional<String> versionRefusal(Situation situation) {
+    String wanted = situation.spec().version();
+    if (wanted.equals(situation.cluster().acceptedVersion())) {
+      // The tag of the releases before 0.4.0 can hold any build, and kvorum up runs its own build for it. Keeping that tag is no rollback.
+      return KvorumClusterSpec.isBefore04(wanted)
+          ? Optional.empty()
+          : VersionPath.refusal(Rollback.agreedVersion(situation), wanted).or(() -> Rollback.levelRefusal(situation, wanted));
+    }
+    // In the middle of a rolling update, the wanted version must be able to follow each version that still runs.
+    return Stream.concat(Stream.of(""), Rollback.versions(situation).stream())
+        .flatMap(running -> VersionPath.refusal(running, wanted).stream())
+        .findFirst()
+        .or(() -> Rollback.levelRefusal(situation, wanted))
+        .or(() -> Rollback.reasonToWait(situation, wanted));
   }
 
   /** Whether members can take their configuration file. A name that they pass over does not keep them from the rest. */

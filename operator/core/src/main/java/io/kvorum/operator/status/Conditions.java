@@ -17,6 +17,7 @@ import io.kvorum.operator.plan.MemberRepairs;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan;
 import io.kvorum.operator.plan.Plan.Reason;
+import io.kvorum.operator.plan.Rollback;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.SpecCheck;
 import io.kvorum.operator.plan.StandbyFacts;
@@ -64,6 +65,7 @@ final class Conditions {
     all.progressing();
     all.degraded();
     all.accepted();
+    Rollback.finding(situation).ifPresent(rollback -> all.set(Rollback.POSSIBLE, rollback.status(), Api.word(rollback.reason()), rollback.message()));
     all.identity();
     all.data();
     all.repairs();

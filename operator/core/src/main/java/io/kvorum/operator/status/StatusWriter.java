@@ -14,6 +14,7 @@ import io.kvorum.operator.api.KvorumClusterStatus.Version;
 import io.kvorum.operator.api.KvorumClusterStatusBuilder;
 import io.kvorum.operator.api.KvorumMemberStatus;
 import io.kvorum.operator.api.Sizes;
+import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.Observation.DataReport;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
@@ -23,6 +24,7 @@ import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.RevisionTrials;
+import io.kvorum.operator.plan.Rollback;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.SpecCheck;
 import io.kvorum.operator.plan.StandbyFacts;
@@ -170,7 +172,10 @@ public final class StatusWriter {
       return situation.spec().version();
     }
     Version old = situation.status().version();
-    return old == null ? "" : old.target() != null ? old.target() : old.cluster() != null ? old.cluster() : "";
+    String before = old == null ? "" : old.target() != null ? old.target() : old.cluster() != null ? old.cluster() : "";
+    // The feature level has risen since a rollback was accepted. The tag of the releases before 0.4.0 can hold any build.
+    boolean overtaken = !KvorumClusterSpec.isBefore04(before) && Rollback.levelRefusal(situation, before).isPresent();
+    return overtaken ? Rollback.newestVersion(situation).orElse(before) : before;
   }
 
   private static Quorum quorum(Situation situation) {

@@ -63,14 +63,14 @@ final class Change {
     return new MemberAnswer(answer.member(), answer.at(), answer.clusterId(), answer.memberId(), answer.leaderId(), answer.term(), answer.term(),
         answer.raftIndex(), answer.appliedIndex(), answer.revision(), answer.databaseBytes(), answer.inUseBytes(), answer.learner(), answer.ready(),
         answer.kvorumVersion(), answer.clusterVersion(), answer.configHash(), answer.certificateFingerprints(), answer.errors(),
-        Optional.of(new ClockReading(aheadMillis, uncertaintyMillis)), answer.capacity(), answer.repairs());
+        Optional.of(new ClockReading(aheadMillis, uncertaintyMillis)), answer.capacity(), answer.repairs(), answer.featureLevel());
   }
 
   static MemberAnswer capacity(MemberAnswer answer, Capacity capacity) {
     return new MemberAnswer(answer.member(), answer.at(), answer.clusterId(), answer.memberId(), answer.leaderId(), answer.term(), answer.term(),
         answer.raftIndex(), answer.appliedIndex(), answer.revision(), answer.databaseBytes(), answer.inUseBytes(), answer.learner(), answer.ready(),
         answer.kvorumVersion(), answer.clusterVersion(), answer.configHash(), answer.certificateFingerprints(), answer.errors(), answer.clock(),
-        Optional.of(capacity), answer.repairs());
+        Optional.of(capacity), answer.repairs(), answer.featureLevel());
   }
 
   static PodState terminated(PodState pod, Termination termination, int restarts, long memoryLimitBytes) {

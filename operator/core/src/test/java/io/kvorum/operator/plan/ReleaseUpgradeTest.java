@@ -3,12 +3,9 @@ package io.kvorum.operator.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.operator.api.KvorumClusterStatus.Version;
-import io.kvorum.operator.api.StandbyStatus;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.Images;
 import io.kvorum.operator.desired.MemberPod;
-import io.kvorum.operator.model.Specs;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -20,6 +17,9 @@ class ReleaseUpgradeTest {
   private static Scene scene(String reported, String accepted, String wanted) {
     Scene scene = Scene.of(3).spec("version", wanted);
     scene.version = new Version(reported, accepted);
+    for (int ordinal = 0; ordinal < 3; ordinal++) {
+      scene.answer(ordinal, answer -> answer.withVersion(reported, 2));
+    }
     return scene;
   }
 
@@ -47,36 +47,25 @@ class ReleaseUpgradeTest {
   @CsvSource({
     "0.1.0, 0.5.0",
     "0.5.0, 0.3.0",
-    "0.6.0, 0.5.0",
+    "0.6.0, 0.4.0",
     "0.4.0, 0.6.0",
     "0.4.0, 0.0.1",
     "1.1.0, 1.4.0"
   })
-  void otherVersionsStillMoveForwardOneMinorAtATime(String from, String to) {
+  void otherVersionsMoveOneMinorAtATime(String from, String to) {
     assertThat(scene(from, from, to).written().version().target()).isEqualTo(from);
   }
 
   @Test
-  void aStandbyIsNotRolledBackOnceAllItsMembersAreUpgraded() {
-    Scene scene = standby(scene("0.4.0", "0.4.0", "0.1.0"));
-    assertThat(SpecCheck.check(scene.situation()).orElseThrow().message())
-        .contains("feature level 5");
-    assertThat(SpecCheck.check(standby(scene("0.1.0", "0.4.0", "0.1.0")).situation())).isEmpty();
-  }
-
-  @Test
   void aNewBuildUnderTheOldTagIsNoRollback() {
-    assertThat(SpecCheck.check(standby(scene("0.4.0", "0.1.0", "0.1.0")).situation())).isEmpty();
+    Scene scene = scene("0.4.0", "0.1.0", "0.1.0");
+    scene.answer(0, answer -> answer.withVersion("0.4.0", 5));
+    assertThat(SpecCheck.check(scene.situation())).isEmpty();
   }
 
   @Test
   void aClusterKeepsTheOldTagWhateverBuildItHolds() {
     assertThat(SpecCheck.check(scene("0.5.0", "0.1.0", "0.1.0").situation())).isEmpty();
     assertThat(SpecCheck.check(scene("0.5.0", "0.5.0", "0.1.0").situation())).isPresent();
-  }
-
-  private static Scene standby(Scene scene) {
-    scene.storedStandby = Specs.of(Map.of(), StandbyStatus.class);
-    return scene;
   }
 }

@@ -132,7 +132,8 @@ final class Scene {
     one.pod = new PodState(one.name, "uid-" + ordinal, NOW.minusSeconds(3600), template, "0.1.0", true, true, false, node, "", 0, !learner);
     one.claim = new ClaimState(one.name, one.name, "cu-" + ordinal, true, false, false, 1L << 30, 1L << 30, false, false);
     one.answer = new MemberAnswer(
-        one.name, NOW, CLUSTER, id, 0x100, 7, 7, 5000, 5000, 4000, 1000, 900, learner, true, "0.1.0", "3.6.0", config, Set.of(), List.of());
+        one.name, NOW, CLUSTER, id, 0x100, 7, 7, 5000, 5000, 4000, 1000, 900, learner, true, "0.1.0", "3.6.0", config, Set.of(), List.of())
+        .withVersion("0.1.0", 2);
     one.listed = new ListedMember(id, one.name, List.of(url(one.name)), List.of(), learner);
     one.status = status(Api.id(id), learner ? Role.LEARNER : Role.VOTER, learner ? Phase.CATCHING_UP : Phase.VOTING, "", 0);
     members.put(one.name, one);

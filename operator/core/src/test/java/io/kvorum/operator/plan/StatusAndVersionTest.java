@@ -20,9 +20,9 @@ class StatusAndVersionTest {
   @ParameterizedTest
   @CsvSource({
     "'', 0.4.0, true", "0.1.0, 0.1.3, true", "0.1.3, 0.1.0, true", "0.1.0, 0.2.0, true", "0.1.0-SNAPSHOT, 0.2.1, true", "0.1.0, 0.3.0, false",
-    "0.2.0, 0.1.9, false", "0.9.0, 1.0.0, false", "1.0.0, 0.9.0, false", "0.1.0, latest, false"
+    "0.2.0, 0.1.9, true", "0.6.0, 0.4.0, false", "0.9.0, 1.0.0, false", "1.0.0, 0.9.0, false", "0.1.0, latest, false"
   })
-  void oneMinorForwardsAndNeverBackAcrossOne(String agreed, String wanted, boolean accepted) {
+  void theNumbersAllowOneMinorVersionInEitherDirection(String agreed, String wanted, boolean accepted) {
     assertThat(VersionPath.refusal(agreed, wanted).isEmpty()).isEqualTo(accepted);
   }
 
@@ -65,7 +65,7 @@ class StatusAndVersionTest {
     assertThat(status.quorum().faultTolerance()).isEqualTo(1);
     assertThat(status.condition("Ready").orElseThrow().status()).isEqualTo(Condition.Status.TRUE);
     assertThat(status.conditions()).extracting(Condition::type).containsExactly(
-        "Ready", "QuorumAvailable", "Progressing", "Degraded", "SpecAccepted", "ClusterIdentityConsistent", "DataConsistent", "DataIntact", "StorageHealthy",
+        "Ready", "QuorumAvailable", "Progressing", "Degraded", "SpecAccepted", "RollbackPossible", "ClusterIdentityConsistent", "DataConsistent", "DataIntact", "StorageHealthy",
         "VolumesIntact",
         "CertificatesValid", "BackupHealthy", "FaultDomainsSpread", "WorkloadsServed",
         "OperatorAttention");

@@ -76,9 +76,8 @@ public record KvorumClusterSpec(
     @JsonPropertyDescription(
             "The Kvorum version that the members run, which is also the tag of their image, for"
                 + " example 0.4.0. A change causes a rolling update. Raise it by one minor version"
-                + " at a time. You can roll back until every member has run a new minor version. As"
-                + " an exception, 0.4 can follow 0.1 to 0.3, and can return to them if they support"
-                + " the cluster's feature level.")
+                + " at a time, except that 0.4 can follow 0.1 to 0.3. The condition"
+                + " RollbackPossible says to which version the cluster can return.")
         @Required
         @Size(max = 64)
         @Pattern("^[0-9]{1,4}\\.[0-9]{1,4}\\.[0-9]{1,4}(-[0-9A-Za-z.-]+)?$")

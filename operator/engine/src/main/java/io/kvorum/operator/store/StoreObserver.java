@@ -142,7 +142,8 @@ final class StoreObserver {
             List.copyOf(status.getErrorsList()),
             reading(described.getClockMillis(), asked, answered),
             CapacityReader.of(described),
-            RepairReader.of(described.getRepairs()));
+            RepairReader.of(described.getRepairs()),
+            described.getFeatureLevel());
     return new Answer(
         endpoint, answer, described.getAlarmsList().stream().flatMap(StoreObserver::alarm).toList(), StandbyCalls.report(described.getStandby()),
         identity(answer, members, described));

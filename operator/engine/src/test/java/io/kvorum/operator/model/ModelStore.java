@@ -173,6 +173,7 @@ final class ModelStore implements StoreAdmin {
             endpoint.member(), world.now(), clusterId, entry.id, quorum() ? leader : 0, term, term, entry.applied, entry.applied, entry.applied, 1000, 900,
             entry.learner, true, world.version(endpoint.member()), "3.6.0", world.configOf(endpoint.member()),
             world.trust.map(model -> model.fingerprints(endpoint.member())).orElse(Set.of()), List.of())
+            .withVersion(world.version(endpoint.member()), 2)
             .withRepairs(world.repairs.getOrDefault(endpoint.member(), RepairReport.NONE)));
       }
     }

@@ -8,6 +8,7 @@ import io.kvorum.operator.api.StandbyStatus;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.plan.MemberProgress;
+import io.kvorum.operator.plan.Rollback;
 import io.kvorum.operator.plan.MemberRepairs;
 import io.kvorum.operator.plan.WriteRefusal;
 import io.kvorum.operator.status.TextTable;
@@ -48,6 +49,7 @@ final class StatusText {
     if (status.storage() != null && status.storage().databaseSize() != null) {
       line(text, "Database", status.storage().databaseSize() + ", " + status.storage().inUse() + " in use, quota used " + status.storage().quotaUsedPercent() + " %");
     }
+    status.condition(Rollback.POSSIBLE).ifPresent(rollback -> line(text, "Rollback", rollback.message()));
     if (status.currentAction() != null) {
       line(text, "Doing", doing(status.currentAction()));
     }
