@@ -152,20 +152,30 @@ func (d deployed) unchanged(before map[string]string) error {
 	return nil
 }
 
-// version rolls to the build with the higher version and feature level.
+// version rolls to the build with the higher version and feature level. The cluster keeps its level, so it can still return.
 func version(w *world) error {
 	d := w.the()
-	before, err := d.uids()
-	if err != nil {
-		return err
-	}
 	old, err := d.featureLevels()
 	if err != nil {
 		return err
 	}
-	return d.underWrites("version", 1, func(*ledger) error {
+	return inTurn(
+		func() error {
+			return d.rollTo(newVersion, func() error { return d.patch(`{"version": "` + newVersion + `"}`) })
+		},
+		func() error { return d.hasLevels(featureLevels{supported: old.supported + 1, active: old.active}) },
+		func() error { return d.canReturnTo(oldVersion, old.active) })
+}
+
+// rollTo makes a change under load, and fails unless it restarts every member with this version.
+func (d deployed) rollTo(version string, change func() error) error {
+	before, err := d.uids()
+	if err != nil {
+		return err
+	}
+	return d.underWrites("version-"+version, 1, func(*ledger) error {
 		begin := time.Now()
-		if err := d.patch(`{"version": "` + newVersion + `"}`); err != nil {
+		if err := change(); err != nil {
 			return err
 		}
 		if err := d.rolled(before, 6*time.Minute); err != nil {
@@ -177,18 +187,11 @@ func version(w *world) error {
 			return err
 		}
 		for _, m := range o.objects("status", "members") {
-			if m.text("version") != newVersion {
+			if m.text("version") != version {
 				return fmt.Errorf("%s reports version %q", m.text("name"), m.text("version"))
 			}
 		}
-		want := featureLevels{supported: old.supported + 1, active: old.supported + 1}
-		return await("the cluster has the next feature level", 30*time.Second, func() error {
-			now, err := d.featureLevels()
-			if err == nil && now != want {
-				err = fmt.Errorf("the levels are %+v instead of %+v", now, want)
-			}
-			return err
-		})
+		return nil
 	})
 }
 

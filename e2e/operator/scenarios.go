@@ -27,6 +27,7 @@ var scenarios = []scenario{
 	{name: "compaction", nodes: 1, run: compaction, needs: "install"},
 	{name: "configuration", nodes: 3, run: configuration, needs: "install"},
 	{name: "version", nodes: 1, run: version, needs: "install"},
+	{name: "feature-level", nodes: 1, run: featureLevel, needs: "install-operator"},
 	{name: "growth", nodes: 1, run: growth, needs: "install"},
 	{name: "hibernate", nodes: 1, run: hibernate, needs: "install"},
 	{name: "native", nodes: 1, run: native, needs: "install"},
@@ -85,4 +86,5 @@ var scenarios = []scenario{
 	{name: "quorum", nodes: 3, run: quorum, needs: "install"},
 	{name: "gone", nodes: 1, run: gone, needs: "install", removes: "install", alone: true},
 	{name: "first-week", nodes: 1, run: firstWeek, alone: true},
+	{name: "rollback", nodes: 1, run: rollback, removes: "install", alone: true},
 }

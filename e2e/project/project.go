@@ -8,6 +8,12 @@ import (
 	"path/filepath"
 )
 
+// The last release, which the tests upgrade from and roll back to.
+const (
+	LastRelease = "2f309a73"
+	LastVersion = "0.4.0"
+)
+
 // Versions returns the version in the root pom.xml and the next minor version, which are the tags
 // of k8s/images.sh. It initializes variables, so it panics outside a checkout.
 func Versions() (built, next string) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"kvorum.io/e2e/operator/groups"
+	"kvorum.io/e2e/project"
 )
 
 // Lanes are the parallel jobs of the workflows. docs/testing.md has the same table, and a test compares the two.
@@ -30,7 +31,7 @@ var (
 )
 
 const (
-	lastRelease   = "2f309a73"
+	lastRelease   = project.LastRelease
 	thirdRelease  = "d7a6619"
 	secondRelease = "6336d31"
 	firstRelease  = "6848120"
@@ -201,6 +202,7 @@ func preparations(s settings) []step {
 		{name: "s3-server", run: "backup/s3.sh build", after: []string{"go-programs"}},
 		{name: "older-etcd", run: `[ -x "$PEERS_BIN/3.6/common.test" ] && [ -x "$PEERS_BIN/etcdctl34" ] || peers/build.sh "$PEERS_BIN" older`},
 		{name: "etcd-3.5", run: `[ -x "$PEERS_BIN/3.5/etcdutl" ] || peers/build.sh "$PEERS_BIN" 3.5`},
+		{name: "images-" + lastRelease, run: "k8s/release.sh " + lastRelease, after: built, requires: []requirement{history, gcc, jq}},
 	}
 	for _, release := range []string{lastRelease, thirdRelease, secondRelease, firstRelease} {
 		steps = append(steps, step{name: "build-" + release, run: "roll/build.sh " + release, after: built, requires: []requirement{history}})
@@ -253,6 +255,9 @@ func scenarioGroups(s settings) []step {
 			group := scenarios(s, "operator-"+g.Name, g.Name)
 			if g.Name == "backups" {
 				group.needs = append([]string{"s3-server"}, group.needs...)
+			}
+			if g.Name == "rollback" {
+				group.needs = append([]string{"images-" + lastRelease}, group.needs...)
 			}
 			if g.Name == "sidecar" {
 				group.requires = append([]requirement{musl}, group.requires...)

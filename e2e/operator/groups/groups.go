@@ -111,6 +111,12 @@ func All() []Group {
 		{"first-week", 1, 330 * time.Second, [][][]string{
 			{{"first-week"}},
 		}},
+		{"rollback", 1, 420 * time.Second, [][][]string{
+			{{"rollback"}},
+		}},
+		{"feature-level", 1, 210 * time.Second, [][][]string{
+			{{"install-operator", "feature-level"}},
+		}},
 		{"native", 1, 20 * time.Minute, [][][]string{
 			{{"install", "native", "certificates", "inject", "discovery"}},
 		}},
