@@ -184,6 +184,21 @@ test('kvorum up with mTLS and authentication', { timeout: 400_000 }, async (t) =
     await page.getByRole('row', { name: /^last 10\.0\.0\.4:80.*Drained split/ }).waitFor();
   });
 
+  await t.test('huge entries are reported and do not hide the next service', async () => {
+    const huge = 'x'.repeat(1_250_000);
+    for (let index = 0; index < 4; index++) {
+      await put(`shop/huge/a/key-${index}${huge}`, '{"Addr":"10.0.0.5:80"}');
+      await put(`shop/huge/a/value-${index}`, huge);
+    }
+    await put('shop/huge/b/small', '{"Addr":"10.0.0.6:80"}');
+    await go('/services?prefix=shop/huge/');
+    await says(page, 'Clients skip it, because its key has 1250017 bytes, and the limit is 1024');
+    await page.getByRole('link', { name: 'Next services' }).click();
+    await says(page, 'Clients skip it, because its value has 1250000 bytes, and the limit is 32768');
+    await page.getByRole('row', { name: /^small 10\.0\.0\.6:80/ }).waitFor();
+    await call('kv/deleterange', { key: base64('shop/huge/'), range_end: base64('shop/huge0') });
+  });
+
   await t.test('a store user sees only its own sizes and load', async () => {
     await go('/usage');
     await says(page, 'The sizes cover only the keys that your store user may read.');

@@ -84,7 +84,8 @@ func newPlan(s settings) plan {
 		{"histories", reliability, "clients see nothing impossible while several faults overlap", histories(s)},
 		{"disasters", reliability, "a primary, its standby and their backups come through sequences of disasters", []step{disasters(s)}},
 		{"tenants", reliability, "the bugs of one application do not harm another one", []step{
-			{name: "tenants", run: goTest + `./tenants -server "$SERVER" -logs "$WORK" -seed "$SEED"` + pick(s, "", " -pairs all"), needs: builtWithGo, cores: 2, jvm: quick},
+			{name: "tenants", run: goTest + `./tenants -server "$SERVER" -old "$(roll/build.sh ` + lastRelease + `)" -logs "$WORK" -seed "$SEED"` + pick(s, "", " -pairs all"),
+				needs: append([]string{"build-" + lastRelease}, builtWithGo...), cores: 2, jvm: quick},
 		}},
 		{"planted", extended, "the history checker finds bugs that are planted in the server", []step{
 			{name: "planted-bugs", run: `go run ./histories/planted -server "$JVM_BUILD/bin/kvorum" ` + pick(s, "-only lease", ""), needs: builtWithGo, requires: faultPrograms, cores: 1.2},

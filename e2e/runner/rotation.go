@@ -40,7 +40,7 @@ func rotation() []turn {
 		of("etcd-tests", 340, `^e2e/peers/`, coreFiles, `^store/config/src/main/`),
 		of("java-store-processes", 200, `^store/`),
 		of("hostile", 60, `^e2e/hostile/`, portFiles),
-		of("tenants", 330, `^e2e/tenants/|^store/.*/main/.*/(audit|auth|kv|lease|load|propose|quota|share|watch)/`, portFiles),
+		of("tenants", 420, `^e2e/tenants/|^store/client/src/main/|/agent/dns/|^store/.*/main/.*/(audit|auth|kv|lease|load|propose|quota|share|watch)/`, portFiles),
 		of("gateway", 15, `^e2e/clients/`, portFiles),
 		of("apiserver", 300, `^operator/(kubernetes|src)/`, operatorFiles),
 		of("agent", 60, `^(e2e|store)/agent/`),

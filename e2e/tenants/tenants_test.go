@@ -1,7 +1,8 @@
 // Package tenants tests that the bugs of one application do not harm another one. The user buggy
 // runs them against three small members, while the user shop works from the same IP address.
+// A second test has a neighbour that misuses the service registry.
 //
-//	go test ./tenants -v -timeout 0 -server PROGRAM [-seed N] [-pairs all] [-only a,b+c]
+//	go test ./tenants -v -timeout 0 -server PROGRAM -old PROGRAM [-seed N] [-pairs all] [-only a,b+c]
 //	go test ./tenants -v -timeout 0 -run '^$' -bench . -benchtime 3x -server PROGRAM
 package tenants
 
@@ -21,6 +22,7 @@ import (
 
 var (
 	server = flag.String("server", "", "the server's executable")
+	old    = flag.String("old", "", "the executable of the last release")
 	flags  = flag.String("flags", "", "further flags of the members, separated by spaces")
 	heap   = flag.String("heap", "128m", "the heap size of each member, which most limits follow")
 	logs   = flag.String("logs", "", "where the clusters of a failed run are kept (default: the temporary directory)")

@@ -9,6 +9,7 @@ import io.kvorum.client.FollowedInstances;
 import io.kvorum.client.Route;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ScheduledExecutorService;
@@ -17,6 +18,8 @@ import java.util.random.RandomGenerator;
 /** Turns the keys of a service into a list of instances. Values of another format are ignored. */
 final class InstanceTracker implements FollowedInstances.Listener<ServiceInstance> {
   private static final System.Logger LOG = System.getLogger(ServiceDirectory.class.getName());
+  private static final int INSTANCE_BYTES = 384;
+  private static final int FIELD_BYTES = 112;
 
   /** Called in the synchronization context. */
   interface Listener {
@@ -31,6 +34,9 @@ final class InstanceTracker implements FollowedInstances.Listener<ServiceInstanc
 
     /** Receives the number of expired instances that are kept, whenever it changes. */
     default void keeping(int instances) {}
+
+    /** An entry exceeds a limit, or there was no room for it. */
+    default void skipped() {}
   }
 
   private final String service;
@@ -72,6 +78,35 @@ final class InstanceTracker implements FollowedInstances.Listener<ServiceInstanc
   @Override
   public Optional<ServiceInstance> parse(String key, ByteString value) {
     return ServiceInstance.parse(key, value.toStringUtf8());
+  }
+
+  @Override
+  public long heapBytes(String key, ServiceInstance instance) {
+    long bytes = INSTANCE_BYTES + 2L * (key.length() + instance.address().length());
+    for (Map.Entry<String, String> field : instance.metadata().entrySet()) {
+      bytes += FIELD_BYTES + 2L * (field.getKey().length() + field.getValue().length());
+    }
+    return bytes;
+  }
+
+  @Override
+  public void skipped(FollowedInstances.Skipped entry) {
+    listener.skipped();
+    LOG.log(
+        entry.warn() ? System.Logger.Level.WARNING : System.Logger.Level.DEBUG,
+        "skipping the entry {0}, because {1}",
+        entry.key(),
+        entry
+            .violation()
+            .orElse(
+                "there is no room for it; remove entries with similar keys, or raise the heap"));
+  }
+
+  @Override
+  public void full(boolean full) {
+    if (!full) {
+      LOG.log(System.Logger.Level.INFO, "there is room for all instances of {0} again", service);
+    }
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.kvorum.discovery;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
+import io.kvorum.client.EntryLimits;
 import io.kvorum.client.Route;
 import io.kvorum.client.ServiceEntry;
 import io.kvorum.client.registration.Reason;
@@ -61,6 +62,7 @@ public final class LeasedPut implements AutoCloseable {
     if (ttl.toSeconds() < 1) {
       throw new IllegalArgumentException("the TTL must be at least one second, not " + ttl);
     }
+    EntryLimits.check(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(value));
     this.store = store;
     this.key = key;
     this.service = ServiceEntry.parse(value).isPresent();
@@ -103,13 +105,22 @@ public final class LeasedPut implements AutoCloseable {
     return new LeasedPut(Route.of(channel), key, value, ttl, System::nanoTime, new SecureRandom());
   }
 
-  /** Registers an instance under its key, in the format of clientv3's naming/endpoints. */
+  /**
+   * Registers an instance under its key, in the format of clientv3's naming/endpoints.
+   *
+   * @throws IllegalArgumentException if it exceeds the {@link EntryLimits}
+   */
   public static LeasedPut register(ServiceInstance instance, Duration ttl, StoreOptions options) {
     return start(instance.key(), instance.toJson(), ttl, options);
   }
 
-  /** Writes another value under the same lease, in the background. */
+  /**
+   * Writes another value under the same lease, in the background.
+   *
+   * @throws IllegalArgumentException if the value is an entry that exceeds the {@link EntryLimits}
+   */
   public void set(String newValue) {
+    EntryLimits.check(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(newValue));
     if (!closed) {
       registrant.set(ByteString.copyFromUtf8(newValue));
     }

@@ -17,6 +17,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 
 /**
@@ -41,6 +42,7 @@ public final class ServiceDirectory implements AutoCloseable {
   private volatile List<ServiceInstance> instances = List.of();
   private volatile Status trouble;
   private volatile int kept;
+  private final LongAdder skipped = new LongAdder();
 
   private ServiceDirectory(String service, Route store, Duration keepExpired) {
     this.store = store;
@@ -70,6 +72,11 @@ public final class ServiceDirectory implements AutoCloseable {
               @Override
               public void keeping(int expired) {
                 kept = expired;
+              }
+
+              @Override
+              public void skipped() {
+                skipped.increment();
               }
             });
     context.execute(follower::start);
@@ -124,6 +131,11 @@ public final class ServiceDirectory implements AutoCloseable {
   /** Returns how many of the {@link #instances} have expired and are kept. */
   public int keptInstances() {
     return kept;
+  }
+
+  /** Returns how often an entry was skipped, because it exceeds a limit or there was no room for it. */
+  public long skippedEntries() {
+    return skipped.sum();
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.kvorum.discovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Grpc;
@@ -9,6 +10,7 @@ import io.grpc.ManagedChannel;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseLeasesRequest;
+import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.health.HealthCheckRequest;
@@ -93,6 +95,25 @@ class DiscoveryIT {
       }
     } finally {
       channel.shutdownNow().awaitTermination(5, TimeUnit.SECONDS);
+    }
+  }
+
+  @Test
+  void entries_beyond_the_limits_are_refused_by_writers_and_skipped_by_readers() throws Exception {
+    ServiceInstance large = new ServiceInstance("services/a/large", "a:1", Map.of("a", "x".repeat(1_450_000)));
+    assertThatThrownBy(() -> LeasedPut.register(large, LONG, options)).hasMessageContaining("the limit is 32768");
+    for (int i = 0; i < 48; i++) {
+      KVGrpc.newBlockingStub(store.channel()).put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("services/a/" + i)).setValue(ByteString.copyFromUtf8(large.toJson())).build());
+    }
+    ServiceInstance small = new ServiceInstance("services/b/1", "b:1", Map.of());
+    try (LeasedPut put = LeasedPut.register(small, LONG, options)) {
+      put.await(LONG);
+      assertThatThrownBy(() -> put.set(large.toJson())).hasMessageContaining("the limit is 32768");
+      try (ServiceDirectory all = ServiceDirectory.open("services", options)) {
+        all.await(LONG);
+        assertThat(all.instances()).containsExactly(small);
+        assertThat(all.skippedEntries()).isEqualTo(48);
+      }
     }
   }
 

@@ -67,9 +67,10 @@ export class ServicesPage {
 
   #service(service, instances) {
     const link = ({ key, name }) => html`<a href=${this.#at('keys', { prefix: this.#prefix, key: base64url(bytesOf(key)) })}>${foreign(name || '(no name)')}</a>`;
-    const invalid = html`<span class="warn">${sign('warn')}Not a registration, so clients ignore it</span>`;
+    const invalid = (limit) =>
+      html`<span class="warn">${sign('warn')}${limit ? `Clients skip it, because ${limit}` : 'Not a registration, so clients ignore it'}</span>`;
     const endless = html`<span class="warn">${sign('warn')}None, so it never expires</span>`;
-    const where = ({ status: state, address: at }) => (state === 'invalid' ? invalid : html`<span class="key">${foreign(at ?? '')}</span>`);
+    const where = ({ status: state, address: at, exceedsLimit }) => (state === 'invalid' ? invalid(exceedsLimit) : html`<span class="key">${foreign(at ?? '')}</span>`);
     const chips = ({ metadata, weightOverride }) =>
       html`${Object.entries(metadata).map(([name, value]) => html`<span class="chip">${foreign(name)}=${foreign(value)}</span> `)}${weightOverride === null ? nothing : html`<span class="muted">(weight set to ${weightOverride})</span>`}`;
     const lease = ({ lease: id, status: state, address: at }) =>

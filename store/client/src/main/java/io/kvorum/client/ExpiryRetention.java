@@ -51,6 +51,9 @@ final class ExpiryRetention<V> {
 
     /** Removes an instance, if it is there. */
     void hide(String key);
+
+    /** The retention no longer refers to the key's instance, which is hidden. */
+    default void released(String key) {}
   }
 
   private enum State {
@@ -152,7 +155,12 @@ final class ExpiryRetention<V> {
         services.remove(serviceOf(key));
       }
     }
+    release(key);
+  }
+
+  private void release(String key) {
     view.hide(key);
+    view.released(key);
   }
 
   private void forget(Service<V> service, String key) {
@@ -166,7 +174,7 @@ final class ExpiryRetention<V> {
   void endBatch() {
     for (String key : batch) {
       Service<V> service = services.get(serviceOf(key));
-      Missing<V> deleted = service.missing.get(key);
+      Missing<V> deleted = service == null ? null : service.missing.get(key);
       if (deleted == null) {
         continue;
       }
@@ -227,7 +235,7 @@ final class ExpiryRetention<V> {
       Map.Entry<Long, Long> range = lastByFirst.floorEntry(one.revision);
       if (range == null || range.getValue() < one.revision) {
         service.missing.remove(key);
-        view.hide(key);
+        release(key);
       } else {
         if (one.state == State.HELD) {
           heldAndExpired.add(key);
@@ -270,7 +278,7 @@ final class ExpiryRetention<V> {
       for (String key : List.copyOf(service.missing.keySet())) {
         if (hasTimedOut(service.missing.get(key), recovered, nowNanos)) {
           forget(service, key);
-          view.hide(key);
+          release(key);
         }
       }
       if (service.missing.isEmpty()) {

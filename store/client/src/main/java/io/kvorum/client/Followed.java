@@ -16,6 +16,7 @@ import io.kvorum.protocol.etcdserverpb.WatchRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.protocol.mvccpb.KeyValue;
+import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -24,14 +25,16 @@ import java.util.function.Consumer;
  * Lists and then watches a key range, and keeps a listener up to date.
  *
  * <ol>
- *   <li>The range is listed with serializable reads at one revision, in pages of {@value
+ *   <li>The range is listed with serializable reads at one revision, in pages of up to {@value
  *       #PAGE_KEYS} keys. If the listing is older than the known revision, because the member lags,
  *       it is repeated with linearizable reads, whose result is always accepted.
  *   <li>A watch continues from the listing's revision. If its stream breaks, it resumes where it
- *       was.
- *   <li>The range is listed again if that revision was compacted, the cluster was replaced, or the
- *       client lost its permission. A restored cluster is recognized by its {@link HistoryId}, its
- *       cluster id, or a linearizable read below the known revision.
+ *       was. Kvorum sends a large revision in fragments. etcd is not asked to, because it needs
+ *       quadratic time for that.
+ *   <li>The range is listed again if that revision was compacted, a response of the watch was too
+ *       large, the cluster was replaced, or the client lost its permission. A restored cluster is
+ *       recognized by its {@link HistoryId}, its cluster id, or a linearizable read below the known
+ *       revision.
  * </ol>
  *
  * <p>Every failure is retried with backoff at the route's next member. All methods and the listener
@@ -41,10 +44,8 @@ public final class Followed {
   /** The maximum number of keys in one response of a listing. */
   public static final int PAGE_KEYS = 1_000;
 
-  /**
-   * The maximum response size. A typical page has a hundredth of it; a larger page is a failure.
-   */
-  private static final int ANSWER_BYTES_MAX = 64 << 20;
+  /** Twice the size of a fragment. Small events take several times as much when decoded. */
+  private static final int EVENTS_BYTES_MAX = 4 << 20;
 
   private static final long PAGE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -55,6 +56,9 @@ public final class Followed {
 
   /** Receives the key-value pairs and their changes. */
   public interface Listener {
+    /** The first call. The listener may run the task later to get a new listing. */
+    default void started(Runnable listAgain) {}
+
     /**
      * A new listing begins. The pairs passed to {@link #put} from now on replace all known pairs.
      */
@@ -111,6 +115,7 @@ public final class Followed {
   /** Identifies the current attempt. Responses to earlier attempts are ignored. */
   private int attempt;
 
+  private PageSize pageSize = PageSize.growingTo(PAGE_KEYS);
   private ClientCallStreamObserver<WatchRequest> stream;
   private SynchronizationContext.ScheduledHandle calm;
   private boolean closed;
@@ -151,7 +156,15 @@ public final class Followed {
   /** Starts for a listener that has the pairs of a revision, so an older listing needs a quorum. */
   public void start(long knownRevision) {
     revision = knownRevision;
+    listener.started(this::listAgain);
     load(true);
+  }
+
+  private void listAgain() {
+    if (loaded && !closed) {
+      loaded = false;
+      again();
+    }
   }
 
   /** Stops watching. The listener is not called afterwards. The caller closes the route. */
@@ -174,6 +187,7 @@ public final class Followed {
 
   private void load(boolean serializable) {
     listener.begin();
+    pageSize = PageSize.growingTo(PAGE_KEYS);
     page(++attempt, route.channel(), from, 0, serializable);
   }
 
@@ -182,7 +196,7 @@ public final class Followed {
         RangeRequest.newBuilder()
             .setKey(next)
             .setRangeEnd(to)
-            .setLimit(PAGE_KEYS)
+            .setLimit(pageSize.keys())
             .setRevision(at)
             .setSerializable(serializable)
             .build();
@@ -192,7 +206,11 @@ public final class Followed {
   private void range(
       int mine, Channel channel, RangeRequest request, Consumer<RangeResponse> then) {
     Calls.unary(
-            history.track(channel), KVGrpc.getRangeMethod(), request, PAGE_NANOS, ANSWER_BYTES_MAX)
+            history.track(channel),
+            KVGrpc.getRangeMethod(),
+            request,
+            PAGE_NANOS,
+            pageSize.bytesMax())
         .whenComplete(
             (answer, failure) ->
                 inTurn(
@@ -200,10 +218,29 @@ public final class Followed {
                     () -> {
                       if (failure == null) {
                         then.accept(answer);
-                      } else {
-                        failed(channel, Status.fromThrowable(failure));
+                        return;
                       }
+                      Status status = Status.fromThrowable(failure);
+                      smaller(request, status)
+                          .ifPresentOrElse(
+                              less -> range(mine, channel, less, then),
+                              () -> failed(channel, status));
                     }));
+  }
+
+  /** Asks for fewer keys, and finally for a single key without its value. */
+  private Optional<RangeRequest> smaller(RangeRequest request, Status failure) {
+    if (request.getKeysOnly()) {
+      return Optional.empty();
+    }
+    // A new listing would ask for the same slow page again.
+    boolean slow = failure.getCode() == Status.Code.DEADLINE_EXCEEDED;
+    if (slow ? pageSize.shrinkAfterTimeout() : pageSize.shrink(failure)) {
+      return Optional.of(request.toBuilder().setLimit(pageSize.keys()).build());
+    }
+    return Calls.isTooLarge(failure)
+        ? Optional.of(request.toBuilder().setKeysOnly(true).build())
+        : Optional.empty();
   }
 
   private void inTurn(int mine, Runnable task) {
@@ -227,6 +264,7 @@ public final class Followed {
       return;
     }
     page.getKvsList().forEach(listener::put);
+    pageSize.received(page);
     if (page.getMore() && page.getKvsCount() > 0) {
       ByteString last = page.getKvs(page.getKvsCount() - 1).getKey();
       page(mine, channel, last.concat(AFTER), of, serializable);
@@ -250,17 +288,23 @@ public final class Followed {
     int mine = ++attempt;
     Channel channel = route.channel();
     WatchGrpc.newStub(Headers.withLeader(history.track(channel)))
-        .withMaxInboundMessageSize(ANSWER_BYTES_MAX)
+        .withMaxInboundMessageSize(EVENTS_BYTES_MAX)
         .watch(
             new ClientResponseObserver<WatchRequest, WatchResponse>() {
+              private ClientCallStreamObserver<WatchRequest> own;
+
               @Override
               public void beforeStart(ClientCallStreamObserver<WatchRequest> requests) {
+                // Responses must not pile up in the synchronization context while it is busy.
+                requests.disableAutoRequestWithInitial(1);
                 stream = requests;
+                own = requests;
               }
 
               @Override
               public void onNext(WatchResponse response) {
                 inTurn(mine, () -> take(channel, response));
+                inTurn(mine, () -> own.request(1));
               }
 
               @Override
@@ -280,6 +324,7 @@ public final class Followed {
             .setRangeEnd(to)
             .setStartRevision(revision + 1)
             .setProgressNotify(true)
+            .setFragment(!history.id().isEmpty())
             .build();
     stream.onNext(WatchRequest.newBuilder().setCreateRequest(create).build());
   }
@@ -306,7 +351,11 @@ public final class Followed {
       revision = Math.max(revision, response.getHeader().getRevision());
     } else {
       response.getEventsList().forEach(this::take);
-      listener.reached(revision);
+      // A watch that breaks between two fragments must get the whole revision again.
+      if (!response.getFragment()) {
+        revision = response.getEvents(response.getEventsCount() - 1).getKv().getModRevision();
+        listener.reached(revision);
+      }
     }
   }
 
@@ -348,9 +397,8 @@ public final class Followed {
 
   private void take(Event event) {
     KeyValue pair = event.getKv();
-    revision = pair.getModRevision();
     if (event.getType() == Event.EventType.DELETE) {
-      listener.delete(pair.getKey(), revision);
+      listener.delete(pair.getKey(), pair.getModRevision());
     } else {
       listener.put(pair);
     }
@@ -358,7 +406,10 @@ public final class Followed {
 
   private void failed(Channel channel, Status reason) {
     route.turn(channel);
-    loaded &= !Calls.isRefusal(reason) && reason.getCode() != Status.Code.OUT_OF_RANGE;
+    loaded &=
+        !Calls.isRefusal(reason)
+            && !Calls.isTooLarge(reason)
+            && reason.getCode() != Status.Code.OUT_OF_RANGE;
     listener.failed(reason);
     again();
   }

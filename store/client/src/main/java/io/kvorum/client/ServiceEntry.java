@@ -7,6 +7,7 @@ import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.Strictness;
+import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.Locale;
 import java.util.Map;
@@ -88,9 +89,19 @@ public record ServiceEntry(String address, SortedMap<String, String> metadata) {
    * Parses an entry by Go's rules: field names are case-insensitive, and unknown fields are
    * ignored.
    *
-   * @return empty for an entry that Go's resolver would also skip, or that has no address
+   * @return empty for an entry that Go's resolver would also skip, that has no address, or that
+   *     exceeds the {@link EntryLimits}
    */
   public static Optional<ServiceEntry> parse(String json) {
+    boolean fits =
+        json.length() <= EntryLimits.VALUE_BYTES_MAX
+            && json.getBytes(StandardCharsets.UTF_8).length <= EntryLimits.VALUE_BYTES_MAX;
+    return fits
+        ? parseAnySize(json).filter(entry -> EntryLimits.ofFields(entry).isEmpty())
+        : Optional.empty();
+  }
+
+  static Optional<ServiceEntry> parseAnySize(String json) {
     JsonElement parsed;
     try {
       parsed = GSON.fromJson(json, JsonElement.class);

@@ -53,6 +53,7 @@ class FollowedTest {
   private Followed followed;
   private long revision = 10;
   private long cluster = 1;
+  private volatile long watchedFrom;
 
   @BeforeEach
   void start() throws Exception {
@@ -146,6 +147,7 @@ class FollowedTest {
         public void onNext(WatchRequest request) {
           synchronized (pairs) {
             watches.add(observer);
+            watchedFrom = request.getCreateRequest().getStartRevision();
             observer.onNext(
                 WatchResponse.newBuilder().setHeader(header()).setCreated(true).build());
           }
@@ -195,6 +197,32 @@ class FollowedTest {
     awaitHeard("2001 pairs at 2012", "following");
     put("a/x");
     awaitHeard("2002 pairs at 2013");
+  }
+
+  @Test
+  void a_watch_that_breaks_between_fragments_gets_the_revision_again() throws Exception {
+    context.execute(followed::start);
+    awaitHeard("0 pairs at 10", "following");
+    synchronized (pairs) {
+      KeyValue pair = KeyValue.newBuilder().setModRevision(++revision).build();
+      tell(WatchResponse.newBuilder().setFragment(true).addEvents(Event.newBuilder().setKv(pair)));
+      watches.getLast().onError(Status.UNAVAILABLE.withDescription("gone").asRuntimeException());
+    }
+    awaitHeard("UNAVAILABLE gone", "following");
+    assertThat(watchedFrom).isEqualTo(11);
+  }
+
+  @Test
+  void a_response_that_is_too_large_leads_to_a_listing() throws Exception {
+    context.execute(followed::start);
+    awaitHeard("0 pairs at 10", "following");
+    String tooLarge = "gRPC message exceeds maximum size 1: 2";
+    synchronized (pairs) {
+      watches
+          .getLast()
+          .onError(Status.RESOURCE_EXHAUSTED.withDescription(tooLarge).asRuntimeException());
+    }
+    awaitHeard("RESOURCE_EXHAUSTED " + tooLarge, "0 pairs at 10", "following");
   }
 
   @Test

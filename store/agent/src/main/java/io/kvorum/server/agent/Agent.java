@@ -153,10 +153,19 @@ final class Agent implements AutoCloseable {
     InboundBudget inbound = new InboundBudget(Math.max(2L * AgentPorts.REQUEST_BYTES_MAX, Runtime.getRuntime().maxMemory() / INBOUND_SHARE), System::nanoTime);
     AgentHealth health = new AgentHealth(upstream.channel(), settings.upstream().loginTimeout(), () -> mirroring != null && mirroring.servesCutOff());
     metrics.addAll(List.of(upstream, access, outbound, inbound, new ProcessMetrics()));
-    List<ServerServiceDefinition> services = services(tokens, inbound);
+    CopyReads reads = null;
+    if (mirroring != null) {
+      reads = new CopyReads(mirroring.copy(), shown, mirroring.settings().staleReads(), upstream::connected, readers, System::nanoTime);
+      metrics.addAll(List.of(mirroring.copy(), reads));
+      mirroring.copy().whenForgotten(shown::reset);
+    }
+    Ranges ranges = new Ranges(budgeted, shown, reads);
+    metrics.add(ranges);
+    List<ServerServiceDefinition> services = services(budgeted, ranges, tokens, inbound);
     String name = "agent-" + Long.toHexString(random.nextLong());
     own = new LocalPort(name + "-own");
-    own.start(services, List.of(), null);
+    Channel limited = ClientInterceptors.intercept(budgeted, new OwnResponseLimit());
+    own.start(services(limited, new Ranges(limited, shown, reads), tokens, inbound), List.of(), null);
     discovery = Discovery.open(settings.discovery(), upstream.channel(), loops, timer, random);
     metrics.add(discovery);
     if (dns != null) {
@@ -166,16 +175,8 @@ final class Agent implements AutoCloseable {
     discovery.start();
   }
 
-  private List<ServerServiceDefinition> services(LocalTokens tokens, InboundBudget inbound) {
-    CopyReads reads = null;
-    if (mirroring != null) {
-      reads = new CopyReads(mirroring.copy(), shown, mirroring.settings().staleReads(), upstream::connected, readers, System::nanoTime);
-      metrics.addAll(List.of(mirroring.copy(), reads));
-      mirroring.copy().whenForgotten(shown::reset);
-    }
-    Ranges ranges = new Ranges(budgeted, shown, reads);
-    metrics.add(ranges);
-    Forwarding forwarding = new Forwarding(ClientInterceptors.intercept(budgeted, new UpstreamRequestLimit(inbound)), shown);
+  private List<ServerServiceDefinition> services(Channel cluster, Ranges ranges, LocalTokens tokens, InboundBudget inbound) {
+    Forwarding forwarding = new Forwarding(ClientInterceptors.intercept(cluster, new UpstreamRequestLimit(inbound)), shown);
     HistoryHeader history = new HistoryHeader(upstream.history()::id);
     return List.of(
         ServerInterceptors.intercept(forwarding.service(KVGrpc.getServiceDescriptor(), ranges.methods()), history),

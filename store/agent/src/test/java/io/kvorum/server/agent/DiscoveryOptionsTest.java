@@ -96,6 +96,13 @@ class DiscoveryOptionsTest {
   }
 
   @Test
+  void an_entry_that_readers_would_skip_is_refused() {
+    assertThatThrownBy(() -> settings(POD, "--register=web", "--register-port=80", "--register-metadata=a=" + "x".repeat(40_000)))
+        .isInstanceOf(IOException.class)
+        .hasMessage("cannot register services/web/web-0, because its value has 40049 bytes, and the limit is 32768");
+  }
+
+  @Test
   void an_upstream_resolver_needs_no_port() throws IOException {
     assertThat(settings(POD, "--dns-listen=127.0.0.1:53", "--dns-forward=127.0.0.2,127.0.0.1:54,::1,[::1]:54").dns().forward())
         .containsExactly(new InetSocketAddress("127.0.0.2", 53), new InetSocketAddress("127.0.0.1", 54), new InetSocketAddress("::1", 53), new InetSocketAddress("::1", 54));

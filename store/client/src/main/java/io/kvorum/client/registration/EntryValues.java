@@ -5,6 +5,7 @@ import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
+import io.kvorum.client.EntryLimits;
 import io.kvorum.client.ServiceEntry;
 import java.util.Map;
 import java.util.Optional;
@@ -38,7 +39,9 @@ final class EntryValues {
   }
 
   static Optional<ServiceEntry> parse(ByteString value) {
-    return ServiceEntry.parse(value.toStringUtf8());
+    return value.size() > EntryLimits.VALUE_BYTES_MAX
+        ? Optional.empty()
+        : ServiceEntry.parse(value.toStringUtf8());
   }
 
   /** Returns the weight in a valid entry's metadata, or JSON's null. */
@@ -54,7 +57,8 @@ final class EntryValues {
    * Replaces the weight of an entry and keeps all else, also metadata that is not text.
    *
    * @param weight JSON's null removes the weight
-   * @return empty if the value is no entry, or if its metadata is neither null nor an object
+   * @return empty if the value is no entry, if its metadata is neither null nor an object, or if
+   *     the result would exceed a limit
    */
   static Optional<ByteString> withWeight(ByteString entry, JsonElement weight) {
     if (parse(entry).isEmpty()) {
@@ -74,12 +78,13 @@ final class EntryValues {
     fields.add(field, sorted.isEmpty() ? JsonNull.INSTANCE : metadata);
     // These are the escapes of Go's encoder, which ServiceEntry also writes.
     return Optional.of(
-        ByteString.copyFromUtf8(
-            fields
-                .toString()
-                .replace("<", "\\u003c")
-                .replace(">", "\\u003e")
-                .replace("&", "\\u0026")));
+            ByteString.copyFromUtf8(
+                fields
+                    .toString()
+                    .replace("<", "\\u003c")
+                    .replace(">", "\\u003e")
+                    .replace("&", "\\u0026")))
+        .filter(edited -> parse(edited).isPresent());
   }
 
   /** Go matches the names of fields in any case, and the last one counts. */

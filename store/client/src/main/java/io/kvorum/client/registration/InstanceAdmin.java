@@ -2,6 +2,7 @@ package io.kvorum.client.registration;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonNull;
+import com.google.gson.JsonPrimitive;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Calls;
@@ -62,8 +63,9 @@ public final class InstanceAdmin {
             + " Go's endpoints manager, Kvorum before 0.4.0, or a user without permission for the"
             + " service's prefix"),
 
-    /** Go's endpoints manager allows metadata of any type. */
-    NO_PLACE_FOR_WEIGHT("its metadata is not a JSON object, so it cannot have a weight"),
+    /** Go's endpoints manager allows metadata of any type, and a weight needs room in it. */
+    NO_PLACE_FOR_WEIGHT(
+        "its metadata is not a JSON object or is at its limit, so it cannot have a weight"),
 
     /** Every attempt has met another change. */
     KEEPS_CHANGING("its keys keep changing; try again");
@@ -176,7 +178,11 @@ public final class InstanceAdmin {
         true,
         state ->
             entryValue(state)
-                    .filter(entry -> EntryValues.withWeight(entry, JsonNull.INSTANCE).isEmpty())
+                    .filter(
+                        entry ->
+                            EntryValues.withWeight(
+                                    entry, new JsonPrimitive(Integer.toString(weight)))
+                                .isEmpty())
                     .isPresent()
                 ? Optional.of(Refusal.NO_PLACE_FOR_WEIGHT)
                 : unknown(state),

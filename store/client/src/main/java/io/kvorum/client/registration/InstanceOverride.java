@@ -7,6 +7,7 @@ import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
 import com.google.protobuf.ByteString;
+import io.kvorum.client.EntryLimits;
 import java.util.OptionalInt;
 
 /**
@@ -24,6 +25,9 @@ record InstanceOverride(
 
   /** Returns {@link #NONE} for any other value, and ignores fields that it does not understand. */
   static InstanceOverride parse(ByteString value) {
+    if (value.size() > EntryLimits.VALUE_BYTES_MAX) {
+      return NONE;
+    }
     String text = value.toStringUtf8();
     try {
       if (text.startsWith(PREFIX)

@@ -1,6 +1,7 @@
 package io.kvorum.client.registration;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.client.EntryLimits;
 import io.kvorum.client.ServiceEntry;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import java.util.List;
@@ -20,7 +21,7 @@ public final class InstanceState {
     /** The instance is not registered. It may still have a weight for when it returns. */
     ABSENT,
 
-    /** The value of the key is not an entry, so consumers ignore it. */
+    /** The value of the key is not an entry, or it exceeds a limit, so consumers ignore it. */
     INVALID
   }
 
@@ -40,7 +41,11 @@ public final class InstanceState {
     this.drainedPair = find(pairs, keys.drained());
     this.overridePair = find(pairs, keys.override());
     this.override = InstanceOverride.parse(overridePair.getValue());
-    this.visibleEntry = EntryValues.parse(entryPair.getValue());
+    this.visibleEntry = parse(entryPair.getValue());
+  }
+
+  private Optional<ServiceEntry> parse(ByteString value) {
+    return key().size() > EntryLimits.KEY_BYTES_MAX ? Optional.empty() : EntryValues.parse(value);
   }
 
   private static KeyValue find(List<KeyValue> pairs, ByteString key) {
@@ -82,9 +87,20 @@ public final class InstanceState {
    * ready.
    */
   public Optional<ServiceEntry> entry() {
-    return isOccupied(entryPair)
-        ? visibleEntry
-        : EntryValues.parse(EntryValues.reveal(drainedPair.getValue()));
+    return isOccupied(entryPair) ? visibleEntry : parse(EntryValues.reveal(drainedPair.getValue()));
+  }
+
+  /** Returns the {@linkplain EntryLimits limit} because of which consumers skip the instance. */
+  public Optional<String> violation() {
+    return entry().isPresent()
+        ? Optional.empty()
+        : EntryLimits.violation(
+            key(), EntryValues.reveal(pair().map(KeyValue::getValue).orElse(ByteString.EMPTY)));
+  }
+
+  /** Returns the key for display. One that exceeds its limit is cut off. */
+  public ByteString shownKey() {
+    return key().substring(0, Math.min(key().size(), EntryLimits.KEY_BYTES_MAX));
   }
 
   /**

@@ -82,6 +82,18 @@ class ServicesCommandTest {
   }
 
   @Test
+  void aLongValuePadsNoOtherRowAndJsonEscapesWhatATerminalWouldObey() throws Exception {
+    String entry = "{\"Addr\":\"a:1\",\"Metadata\":{\"a\":\"%s\"}}";
+    String controls = new String(new int[] {0x7f, 0x9b, 0x202e, 0xe0041}, 0, 4);
+    put("services/a/1", entry.formatted(controls), 0);
+    put("services/b/1", entry.formatted("x".repeat(20_000)), 0);
+    assertThat(kvorum("services --instances").output().lines().filter(row -> row.length() > 200))
+        .hasSize(1);
+    assertThat(kvorum("services a -w json").output())
+        .contains("\\u007f\\u009b\\u202e\\udb40\\udc41");
+  }
+
+  @Test
   void anAgentsInstanceIsListedDrainedReweightedAndRestoredWithoutLeftovers() throws Exception {
     try (TestAgent agent =
         new TestAgent(

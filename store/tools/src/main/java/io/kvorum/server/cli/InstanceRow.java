@@ -22,7 +22,8 @@ record InstanceRow(ByteString service, ByteString name, InstanceState state) {
   private static final Pattern HOST_AND_PORT = Pattern.compile("([^:/]+|\\[.+]):[0-9]{1,5}");
 
   static InstanceRow of(ByteString prefix, InstanceState state) {
-    ByteString path = state.key().substring(Math.min(prefix.size(), state.key().size()));
+    ByteString key = state.shownKey();
+    ByteString path = key.substring(Math.min(prefix.size(), key.size()));
     int slash = path.size() - 1;
     while (slash >= 0 && path.byteAt(slash) != '/') {
       slash--;
@@ -57,6 +58,7 @@ record InstanceRow(ByteString service, ByteString name, InstanceState state) {
 
   private List<String> notes() {
     List<String> notes = new ArrayList<>();
+    state.violation().ifPresent(violation -> notes.add("skipped, because " + violation));
     boolean drained = state.status() == InstanceState.Status.DRAINED;
     if (drained && !state.drainReason().isEmpty()) {
       notes.add(cell(state.drainReason()));
@@ -81,7 +83,7 @@ record InstanceRow(ByteString service, ByteString name, InstanceState state) {
     JsonObject json = new JsonObject();
     json.addProperty("service", service.toStringUtf8());
     json.addProperty("instance", name.toStringUtf8());
-    json.addProperty("key", state.key().toStringUtf8());
+    json.addProperty("key", state.shownKey().toStringUtf8());
     json.addProperty("status", status());
     json.addProperty("address", state.entry().map(ServiceEntry::address).orElse(null));
     JsonObject fields = new JsonObject();
@@ -93,6 +95,7 @@ record InstanceRow(ByteString service, ByteString name, InstanceState state) {
         "weight_override",
         state.weightOverride().isPresent() ? (Integer) state.weightOverride().getAsInt() : null);
     json.addProperty("obeys_overrides", state.obeysOverrides());
+    state.violation().ifPresent(violation -> json.addProperty("exceeds_limit", violation));
     return json;
   }
 

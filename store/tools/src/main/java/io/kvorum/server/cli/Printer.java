@@ -41,7 +41,29 @@ final class Printer {
   }
 
   void line(Object text) throws IOException {
-    out.write((text + "\n").getBytes(StandardCharsets.UTF_8));
+    write(text + "\n");
+  }
+
+  void write(String text) throws IOException {
+    out.write((json ? escaped(text) : text).getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** JSON allows these characters in strings, but a terminal would obey or hide them. */
+  private static String escaped(String json) {
+    StringBuilder safe = new StringBuilder(json.length());
+    json.codePoints()
+        .forEach(
+            point -> {
+              int type = Character.getType(point);
+              if (point > '~' && (type == Character.CONTROL || type == Character.FORMAT)) {
+                for (char unit : Character.toChars(point)) {
+                  safe.append("\\u").append(HexFormat.of().toHexDigits(unit));
+                }
+              } else {
+                safe.appendCodePoint(point);
+              }
+            });
+    return safe.toString();
   }
 
   void pair(KeyValue pair) throws IOException {

@@ -1,20 +1,26 @@
 package io.kvorum.server.cli;
 
-import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ClientInterceptors;
+import io.grpc.MethodDescriptor;
+import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Followed;
+import io.kvorum.client.PageSize;
 import io.kvorum.client.registration.InstancePage;
 import io.kvorum.client.registration.InstanceState;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
+import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -28,6 +34,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class ServicesListCommand extends ServicesCommand {
   private static final int PAGE_KEYS = 2_000;
+  private static final int SORTED_SERVICES_MAX = 10_000;
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   @Parameters(
@@ -42,6 +49,13 @@ public final class ServicesListCommand extends ServicesCommand {
       fallbackValue = "true",
       description = "list the instances of all services")
   private boolean instances;
+
+  /** The number of entries that exceed a limit. */
+  private long skipped;
+
+  private interface Action<T> {
+    void accept(T value) throws IOException;
+  }
 
   /** The number of a service's instances that are serving, and that are drained. */
   private record Counts(long serving, long drained) {
@@ -59,28 +73,51 @@ public final class ServicesListCommand extends ServicesCommand {
     if (service == null && !instances) {
       printServices(printer);
     } else if (printer.isJson()) {
-      printInstancesAsJson(printer);
+      JsonList list = new JsonList(printer, "instances", "\n");
+      forEachInstance(row -> list.add(row.json()));
+      list.end();
     } else {
       Table table = new Table(0, InstanceRow.HEADINGS);
-      forEachInstance(row -> table.add(row.cells(printer)));
+      forEachInstance(
+          row -> {
+            table.add(row.cells(printer));
+            table.printIfLarge(printer);
+          });
       table.print(printer);
     }
     printer.flush();
+    if (skipped > 0) {
+      warn(
+          skipped
+              + (skipped == 1 ? " entry exceeds" : " entries exceed")
+              + " a limit that consumers enforce; --instances shows which");
+    }
     return 0;
   }
 
-  /** Prints nothing before all pages have been read, so that a failure leaves no partial JSON. */
-  private void printInstancesAsJson(Printer printer) throws IOException, InterruptedException {
-    List<String> objects = new ArrayList<>();
-    forEachInstance(row -> objects.add(row.json().toString()));
-    printer.line("{\"instances\":[");
-    for (int i = 0; i < objects.size(); i++) {
-      printer.line(objects.get(i) + (i < objects.size() - 1 ? "," : ""));
+  private void printServices(Printer printer) throws IOException, InterruptedException {
+    if (printer.isJson()) {
+      JsonList list = new JsonList(printer, "services", "");
+      forEachService(entry -> list.add(json(entry.getKey(), entry.getValue())));
+      list.end();
+    } else {
+      Table table = new Table(0, List.of("SERVICE", "SERVING", "DRAINED"));
+      forEachService(
+          entry -> {
+            table.add(
+                List.of(
+                    InstanceRow.cell(printer, entry.getKey()),
+                    Long.toString(entry.getValue().serving()),
+                    Long.toString(entry.getValue().drained())));
+            table.printIfLarge(printer);
+          });
+      table.print(printer);
     }
-    printer.line("]}");
   }
 
-  private void printServices(Printer printer) throws IOException, InterruptedException {
+  /** Sorts the services by name, in blocks of up to {@value #SORTED_SERVICES_MAX}. */
+  private void forEachService(Action<Map.Entry<ByteString, Counts>> action)
+      throws IOException, InterruptedException {
     Map<ByteString, Counts> services =
         new TreeMap<>(ByteString.unsignedLexicographicalComparator());
     forEachInstance(
@@ -91,21 +128,18 @@ public final class ServicesListCommand extends ServicesCommand {
           } else if (status == InstanceState.Status.DRAINED) {
             services.merge(row.service(), new Counts(0, 1), Counts::plus);
           }
+          if (services.size() > SORTED_SERVICES_MAX) {
+            // Later keys can belong only to this service, or to one that it is nested in.
+            ByteString path = row.service().concat(SLASH);
+            for (ByteString name : List.copyOf(services.keySet())) {
+              if (!name.isEmpty() && !path.startsWith(name.concat(SLASH))) {
+                action.accept(Map.entry(name, services.remove(name)));
+              }
+            }
+          }
         });
-    if (printer.isJson()) {
-      JsonArray all = new JsonArray();
-      services.forEach((name, counts) -> all.add(json(name, counts)));
-      printer.line("{\"services\":" + all + "}");
-    } else {
-      Table table = new Table(0, List.of("SERVICE", "SERVING", "DRAINED"));
-      services.forEach(
-          (name, counts) ->
-              table.add(
-                  List.of(
-                      InstanceRow.cell(printer, name),
-                      Long.toString(counts.serving()),
-                      Long.toString(counts.drained()))));
-      table.print(printer);
+    for (Map.Entry<ByteString, Counts> entry : services.entrySet()) {
+      action.accept(entry);
     }
   }
 
@@ -118,25 +152,51 @@ public final class ServicesListCommand extends ServicesCommand {
   }
 
   /** Each page is read at the newest revision, so a compaction cannot interrupt a long list. */
-  private void forEachInstance(Consumer<InstanceRow> action)
+  private void forEachInstance(Action<InstanceRow> action)
       throws IOException, InterruptedException {
     ByteString prefix = prefix();
     ByteString listed = service == null ? prefix : prefix.concat(bytes(service)).concat(SLASH);
     RangeRequest.Builder range =
-        RangeRequest.newBuilder()
-            .setRangeEnd(listed.isEmpty() ? ZERO : Followed.behind(listed))
-            .setLimit(PAGE_KEYS);
+        RangeRequest.newBuilder().setRangeEnd(listed.isEmpty() ? ZERO : Followed.behind(listed));
+    PageSize size = PageSize.growingTo(PAGE_KEYS);
     try (Session session = open()) {
       Optional<ByteString> from = Optional.of(listed.isEmpty() ? ZERO : listed);
       while (from.isPresent()) {
-        InstancePage page =
-            InstancePage.of(
-                session.call(
-                    Session.Kind.LINEARIZABLE_READ,
-                    KVGrpc.getRangeMethod(),
-                    range.setKey(from.get()).build()));
-        page.instances().forEach(state -> action.accept(InstanceRow.of(prefix, state)));
+        InstancePage page = InstancePage.of(read(session, range.setKey(from.get()), size));
+        for (InstanceState state : page.instances()) {
+          skipped += state.violation().isPresent() ? 1 : 0;
+          action.accept(InstanceRow.of(prefix, state));
+        }
         from = page.last().map(last -> last.concat(ZERO));
+      }
+    }
+  }
+
+  private static RangeResponse read(Session session, RangeRequest.Builder range, PageSize size)
+      throws IOException, InterruptedException {
+    ClientInterceptor limit =
+        new ClientInterceptor() {
+          @Override
+          public <Q, R> ClientCall<Q, R> interceptCall(
+              MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+            return next.newCall(method, options.withMaxInboundMessageSize(size.bytesMax()));
+          }
+        };
+    while (true) {
+      try {
+        RangeResponse page =
+            session.call(
+                session.endpoints(),
+                Session.Kind.LINEARIZABLE_READ,
+                KVGrpc.getRangeMethod(),
+                range.setLimit(size.keys()).build(),
+                channel -> ClientInterceptors.intercept(channel, limit));
+        size.received(page);
+        return page;
+      } catch (StatusRuntimeException failure) {
+        if (!size.shrink(failure.getStatus())) {
+          throw failure;
+        }
       }
     }
   }

@@ -4,10 +4,18 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Prints rows in aligned columns. */
+/** Prints rows in aligned columns. A very long cell shifts only the rest of its own row. */
 final class Table {
+  private static final int WIDTH_MAX = 120;
+  private static final int BLOCK_CHARS = 4 << 20;
+
+  /** What a cell costs besides its text. */
+  private static final int CELL_CHARS = 32;
+
   private final List<List<String>> rows = new ArrayList<>();
   private final int numberColumns;
+  private final int[] widths;
+  private long chars;
 
   /**
    * Creates a table.
@@ -16,30 +24,40 @@ final class Table {
    */
   Table(int numberColumns, List<String> headings) {
     this.numberColumns = numberColumns;
-    rows.add(headings);
+    this.widths = new int[headings.size()];
+    add(headings);
   }
 
   void add(List<String> row) {
     rows.add(row);
+    for (int i = 0; i < row.size(); i++) {
+      int length = row.get(i).length();
+      widths[i] = length > WIDTH_MAX ? widths[i] : Math.max(widths[i], length);
+      chars += CELL_CHARS + length;
+    }
   }
 
-  void print(Printer printer) throws IOException {
-    int[] widths = new int[rows.getFirst().size()];
-    for (List<String> row : rows) {
-      for (int i = 0; i < row.size(); i++) {
-        widths[i] = Math.max(widths[i], row.get(i).length());
-      }
+  /** Bounds the memory of a table of any length. Later rows may have wider columns. */
+  void printIfLarge(Printer printer) throws IOException {
+    if (chars > BLOCK_CHARS) {
+      print(printer);
     }
+  }
+
+  /** Prints the rows that have not been printed yet. */
+  void print(Printer printer) throws IOException {
     for (List<String> row : rows) {
       StringBuilder line = new StringBuilder();
       for (int i = 0; i < row.size(); i++) {
         String padding =
             i == row.size() - 1 && i >= numberColumns
                 ? ""
-                : " ".repeat(widths[i] - row.get(i).length());
+                : " ".repeat(Math.max(0, widths[i] - row.get(i).length()));
         line.append(i < numberColumns ? padding + row.get(i) : row.get(i) + padding).append("  ");
       }
       printer.line(line.toString().stripTrailing());
     }
+    rows.clear();
+    chars = 0;
   }
 }

@@ -1,5 +1,7 @@
 package io.kvorum.server.agent.dns;
 
+import io.kvorum.client.EntryLimits;
+import io.kvorum.client.InstanceBudget;
 import io.kvorum.server.agent.saved.Position;
 import io.kvorum.server.agent.saved.SavedState;
 import java.time.Duration;
@@ -7,6 +9,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * What {@link SavedServices} has saved in the agent's previous run.
@@ -24,21 +27,36 @@ record RestoredServices(ServiceMap table, Position position, Map<String, Duratio
   static Optional<RestoredServices> load(SavedState state, ServiceMap table, Duration keepExpired) {
     Instant now = state.now();
     Map<String, Duration> keptFor = new HashMap<>();
+    // The file has every change, also of entries for which the previous run had no room.
+    InstanceBudget budget = new InstanceBudget(ServiceMap.budgetBytes());
+    Consumer<String> drop =
+        key -> {
+          budget.remove(key);
+          table.delete(key);
+          keptFor.remove(key);
+        };
     Optional<Position> position =
         state.load(
             ENTRY_BYTES_MAX,
-            (key, value) -> {
-              keptFor.remove(key.toStringUtf8());
+            (keyBytes, value) -> {
+              String key = keyBytes.toStringUtf8();
+              drop.accept(key);
               Optional<KeptEntry> kept = KeptEntry.parse(value);
-              if (kept.isEmpty()) {
-                table.put(key, value);
+              Optional<Duration> left =
+                  kept.map(entry -> Duration.between(now, entry.until()))
+                      .map(time -> time.compareTo(keepExpired) < 0 ? time : keepExpired);
+              if (keyBytes.size() > EntryLimits.KEY_BYTES_MAX
+                  || !left.map(Duration::isPositive).orElse(true)) {
                 return;
               }
-              Duration left = Duration.between(now, kept.get().until());
-              left = left.compareTo(keepExpired) < 0 ? left : keepExpired;
-              if (left.isPositive() && table.put(key, kept.get().entry())) {
-                keptFor.put(key.toStringUtf8(), left);
-              }
+              table
+                  .parse(key, kept.map(KeptEntry::entry).orElse(value))
+                  .ifPresent(
+                      instance -> {
+                        table.put(key, instance);
+                        left.ifPresent(time -> keptFor.put(key, time));
+                        budget.put(key, ServiceMap.heapBytes(key, instance)).forEach(drop);
+                      });
             });
     return position.map(found -> new RestoredServices(table, found, keptFor));
   }

@@ -2,6 +2,7 @@ package io.kvorum.server.agent.dns;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
+import io.kvorum.client.EntryLimits;
 import io.kvorum.client.Followed;
 import io.kvorum.client.FollowedInstances;
 import io.kvorum.protocol.mvccpb.KeyValue;
@@ -84,6 +85,11 @@ final class SavedServices implements Followed.Listener {
   }
 
   @Override
+  public void started(Runnable listAgain) {
+    next.started(listAgain);
+  }
+
+  @Override
   public void begin() {
     listing = true;
     next.begin();
@@ -93,10 +99,18 @@ final class SavedServices implements Followed.Listener {
   public void put(KeyValue pair) {
     if (!listing) {
       // A client's value must not pass for a kept instance.
-      boolean reserved = KeptEntry.parse(pair.getValue()).isPresent();
-      state.changed(pair.getKey(), reserved ? ByteString.EMPTY : pair.getValue());
+      boolean unusable =
+          pair.getValue().size() > EntryLimits.VALUE_BYTES_MAX
+              || KeptEntry.parse(pair.getValue()).isPresent();
+      changed(pair.getKey(), unusable ? ByteString.EMPTY : pair.getValue());
     }
     next.put(pair);
+  }
+
+  private void changed(ByteString key, ByteString value) {
+    if (key.size() <= EntryLimits.KEY_BYTES_MAX) {
+      state.changed(key, value);
+    }
   }
 
   @Override
@@ -106,7 +120,7 @@ final class SavedServices implements Followed.Listener {
 
   @Override
   public void delete(ByteString key, long revision) {
-    state.changed(key, ByteString.EMPTY);
+    changed(key, ByteString.EMPTY);
     next.delete(key, revision);
   }
 

@@ -1,6 +1,7 @@
 package io.kvorum.server.agent.dns;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.client.InstanceBudget;
 import io.kvorum.client.ServiceEntry;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -14,11 +15,13 @@ import java.util.TreeMap;
 /**
  * The services and instances of the entries under a prefix. Thread-safe.
  *
- * <p>It holds at most {@value #INSTANCES_MAX} instances. A further entry is ignored until there is
- * room and it changes.
+ * <p>Those who fill it keep within an {@link InstanceBudget} of {@link #budgetBytes}.
  */
 final class ServiceMap implements ServiceTable {
-  static final int INSTANCES_MAX = 100_000;
+  private static final int HEAP_SHARE = 4;
+  private static final int INSTANCE_BYTES = 384;
+  private static final int PORT_BYTES = 64;
+  private static final int SUFFIX_BYTES = 96;
 
   private static final Comparator<Place> ORDER =
       Comparator.comparingLong(Place::rank).thenComparing(Place::key);
@@ -69,6 +72,27 @@ final class ServiceMap implements ServiceTable {
         .filter(ZoneNames::isServiceName);
   }
 
+  /** A listing fills a second map while the first is served, so the heap must hold two. */
+  static long budgetBytes() {
+    return Runtime.getRuntime().maxMemory() / HEAP_SHARE;
+  }
+
+  /** Estimates the heap of an instance that shares no text with others. */
+  static long heapBytes(String key, ServiceInstance instance) {
+    long bytes =
+        INSTANCE_BYTES
+            + instance.host().length()
+            + 2L * (key.length() + instance.zone().length() + instance.version().length());
+    for (String port : instance.namedPorts().keySet()) {
+      bytes += PORT_BYTES + 2L * port.length();
+    }
+    int end = key.lastIndexOf('/');
+    for (int dot = key.indexOf('.'); dot >= 0 && dot < end; dot = key.indexOf('.', dot + 1)) {
+      bytes += SUFFIX_BYTES + end - dot;
+    }
+    return bytes;
+  }
+
   private Place placeOf(String key) {
     return new Place(new SplittableRandom(salt + key.hashCode()).nextLong(), key);
   }
@@ -85,20 +109,15 @@ final class ServiceMap implements ServiceTable {
   boolean put(ByteString key, ByteString value) {
     String text = key.toStringUtf8();
     Optional<ServiceInstance> instance = parse(text, value);
-    if (instance.isEmpty()) {
-      delete(text);
-    }
-    return instance.isPresent() && put(text, instance.get());
+    instance.ifPresentOrElse(found -> put(text, found), () -> delete(text));
+    return instance.isPresent();
   }
 
-  /** Adds or replaces a {@linkplain #parse parsed} instance, and returns whether there is room. */
-  synchronized boolean put(String key, ServiceInstance instance) {
+  /** Adds or replaces a {@linkplain #parse parsed} instance. */
+  synchronized void put(String key, ServiceInstance instance) {
     String name = serviceOf(key).orElseThrow();
     Place place = placeOf(key);
     Service service = services.get(name);
-    if (instances >= INSTANCES_MAX && (service == null || !service.instances.containsKey(place))) {
-      return false;
-    }
     if (service == null) {
       service = new Service();
       services.put(name, service);
@@ -108,7 +127,6 @@ final class ServiceMap implements ServiceTable {
       instances++;
     }
     service.listed = Optional.empty();
-    return true;
   }
 
   synchronized void delete(String key) {

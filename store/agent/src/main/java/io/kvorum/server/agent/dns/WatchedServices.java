@@ -7,8 +7,10 @@ import io.grpc.SynchronizationContext;
 import io.grpc.SynchronizationContext.ScheduledHandle;
 import io.kvorum.client.Backoff;
 import io.kvorum.client.Calls;
+import io.kvorum.client.EntryLimits;
 import io.kvorum.client.Followed;
 import io.kvorum.client.FollowedInstances;
+import io.kvorum.client.InstanceBudget;
 import io.kvorum.client.Route;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
@@ -73,6 +75,8 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
   private final ServiceMap services;
   private final Optional<SavedState> saved;
   private final LongAdder passedOver = new LongAdder();
+  private final LongAdder tooLarge = new LongAdder();
+  private final LongAdder withoutRoom = new LongAdder();
   private final LongAdder resyncs = new LongAdder();
   private final AtomicBoolean closed = new AtomicBoolean();
   private final CountDownLatch listed = new CountDownLatch(1);
@@ -82,6 +86,7 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
 
   private Optional<Changes> changes = Optional.empty();
   private volatile boolean watching;
+  private volatile boolean full;
   private volatile int keptInstances;
 
   /** Creates the table from the saved state, which it closes later. Nothing blocks on the timer. */
@@ -175,7 +180,8 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
       this.channel = channel;
       Route route = Route.of(channel);
       FollowedInstances<ServiceInstance> instances =
-          new FollowedInstances<>(settings.keepExpired(), route, queue, timer, this);
+          new FollowedInstances<>(
+              settings.keepExpired(), ServiceMap.budgetBytes(), route, queue, timer, this);
       this.saving = saved.map(state -> new SavedServices(state, services, instances));
       Followed.Listener first = saving.isPresent() ? saving.get() : instances;
       this.followed = new Followed(route, begin, end, queue, timer, new Backoff(random), first);
@@ -198,7 +204,8 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
     @Override
     public Optional<ServiceInstance> parse(String key, ByteString value) {
       Optional<ServiceInstance> instance = services.parse(key, value);
-      if (instance.isEmpty()) {
+      // An entry beyond a limit is reported as skipped.
+      if (instance.isEmpty() && EntryLimits.violation(ByteString.EMPTY, value).isEmpty()) {
         passOver(key);
       }
       return instance;
@@ -206,8 +213,44 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
 
     @Override
     public void show(String key, ServiceInstance instance) {
-      if (!listing.orElse(services).put(key, instance)) {
-        passOver(key);
+      listing.orElse(services).put(key, instance);
+    }
+
+    @Override
+    public long heapBytes(String key, ServiceInstance instance) {
+      return ServiceMap.heapBytes(key, instance);
+    }
+
+    @Override
+    public void skipped(FollowedInstances.Skipped entry) {
+      passedOver.increment();
+      (entry.violation().isPresent() ? tooLarge : withoutRoom).increment();
+      if (entry.warn() && entry.violation().isPresent()) {
+        LOG.warn(
+            "DNS skips an entry that exceeds a limit; kvorum services --instances lists all of"
+                + " them",
+            "key",
+            entry.key(),
+            "reason",
+            entry.violation().get());
+      } else if (entry.warn()) {
+        LOG.warn(
+            "DNS has no room for all instances, and skips some of the services that take the most;"
+                + " remove entries with keys like this one, or give the agent more memory",
+            "key",
+            entry.key(),
+            "instances-max",
+            InstanceBudget.INSTANCES_MAX,
+            "bytes-max",
+            ServiceMap.budgetBytes());
+      }
+    }
+
+    @Override
+    public void full(boolean now) {
+      full = now;
+      if (!now) {
+        LOG.info("DNS has room for all instances again");
       }
     }
 
@@ -427,7 +470,19 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
             "kvorum_agent_dns_entries_passed_over_total",
             "Registered entries not served over DNS (invalid label, no address, or over the"
                 + " limit).",
-            passedOver.sum());
+            passedOver.sum())
+        .counter(
+            "kvorum_agent_dns_entries_too_large_total",
+            "Entries that DNS skipped, because they exceed a limit on size, ports or metadata.",
+            tooLarge.sum())
+        .counter(
+            "kvorum_agent_dns_entries_without_room_total",
+            "Instances that DNS skipped or dropped, because its table was full.",
+            withoutRoom.sum())
+        .gauge(
+            "kvorum_agent_dns_full",
+            "1 while DNS lacks instances because its table is full, else 0.",
+            full ? 1 : 0);
   }
 
   /** Stops watching, and saves the table, which stays as it is. */

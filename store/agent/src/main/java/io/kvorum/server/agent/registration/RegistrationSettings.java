@@ -1,6 +1,7 @@
 package io.kvorum.server.agent.registration;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.client.EntryLimits;
 import io.kvorum.client.ServiceEntry;
 import io.kvorum.server.agent.probe.ReadinessSettings;
 import java.nio.charset.StandardCharsets;
@@ -27,7 +28,8 @@ public record RegistrationSettings(
   /**
    * Validates the settings.
    *
-   * @throws IllegalArgumentException with a message that names the wrong flag
+   * @throws IllegalArgumentException with a message that names the wrong flag, or the limit that
+   *     the entry exceeds
    */
   public RegistrationSettings {
     prefix = withSlash(prefix);
@@ -37,6 +39,9 @@ public record RegistrationSettings(
     check(
         ttlSeconds >= TTL_MIN_SECONDS && ttlSeconds <= TTL_MAX_SECONDS,
         "--register-ttl must be from " + TTL_MIN_SECONDS + " to " + TTL_MAX_SECONDS + " seconds");
+    EntryLimits.check(
+        ByteString.copyFromUtf8(prefix + service + "/" + instance),
+        ByteString.copyFromUtf8(endpoint.toJson()));
   }
 
   /** Adds the trailing slash that clientv3's resolver expects, unless the prefix is empty. */
