@@ -245,6 +245,24 @@ subjects:
   name: "kvorum-operator"
   namespace: "kvorum-system"
 ---
+# Source: kvorum/templates/public-lease.yaml
+# kubectl kvorum status reads the Lease to tell whether an operator runs. It holds only a pod's name and times.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: "kvorum-operator-lease-reader"
+  namespace: "kvorum-system"
+  labels:
+    app.kubernetes.io/name: kvorum-operator
+    app.kubernetes.io/instance: "kvorum"
+    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/managed-by: kubectl
+rules:
+- apiGroups: [coordination.k8s.io]
+  resources: [leases]
+  resourceNames: [kvorum-operator]
+  verbs: [get]
+---
 # Source: kvorum/templates/rbac.yaml
 # The Lease for leader election.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -282,6 +300,26 @@ rules:
   resources: [secrets]
   resourceNames: ["kvorum-operator-webhook"]
   verbs: [get, patch]
+---
+# Source: kvorum/templates/public-lease.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: "kvorum-operator-lease-reader"
+  namespace: "kvorum-system"
+  labels:
+    app.kubernetes.io/name: kvorum-operator
+    app.kubernetes.io/instance: "kvorum"
+    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/managed-by: kubectl
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: "kvorum-operator-lease-reader"
+subjects:
+- apiGroup: rbac.authorization.k8s.io
+  kind: Group
+  name: system:authenticated
 ---
 # Source: kvorum/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -402,6 +440,8 @@ spec:
         - name: KVORUM_ASSIGNED_USERS
           value: "auto"
         - name: KVORUM_UPDATE_KINDS
+          value: "true"
+        - name: KVORUM_PUBLIC_LEASE
           value: "true"
         - name: KVORUM_CLUSTER_DOMAIN
           value: "cluster.local"

@@ -232,6 +232,27 @@ subjects:
   name: "own"
   namespace: "kvorum-system"
 ---
+# Source: kvorum/templates/public-lease.yaml
+# kubectl kvorum status reads the Lease to tell whether an operator runs. It holds only a pod's name and times.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: "kvorum-operator-lease-reader"
+  namespace: "kvorum-system"
+  labels:
+    cost-center: "4711"
+    team: common
+    app.kubernetes.io/name: kvorum-operator
+    app.kubernetes.io/instance: "kvorum"
+    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: "kvorum-0.5.0"
+rules:
+- apiGroups: [coordination.k8s.io]
+  resources: [leases]
+  resourceNames: [kvorum-operator]
+  verbs: [get]
+---
 # Source: kvorum/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -452,6 +473,29 @@ rules:
   resourceNames: ["kvorum-operator-webhook"]
   verbs: [get, patch]
 ---
+# Source: kvorum/templates/public-lease.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: "kvorum-operator-lease-reader"
+  namespace: "kvorum-system"
+  labels:
+    cost-center: "4711"
+    team: common
+    app.kubernetes.io/name: kvorum-operator
+    app.kubernetes.io/instance: "kvorum"
+    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: "kvorum-0.5.0"
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: "kvorum-operator-lease-reader"
+subjects:
+- apiGroup: rbac.authorization.k8s.io
+  kind: Group
+  name: system:authenticated
+---
 # Source: kvorum/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -648,6 +692,8 @@ spec:
           value: "true"
         - name: KVORUM_UPDATE_KINDS
           value: "false"
+        - name: KVORUM_PUBLIC_LEASE
+          value: "true"
         - name: KVORUM_CLUSTER_DOMAIN
           value: "example.local"
         - name: KVORUM_WEBHOOK_SERVICE

@@ -111,5 +111,9 @@ dashboards:
   labels: {grafana_dashboard: "1"}
   annotations: {}    # For example, {grafana_folder: Kvorum}.
 
+# Lets every authenticated user read the operator's Lease, so that kubectl kvorum status can warn when no operator runs.
+# Turn it off if a policy forbids bindings to the group system:authenticated.
+publicLease: true
+
 # Adds Kvorum's resources to the built-in ClusterRoles admin, edit and view.
 aggregatedRoles: true

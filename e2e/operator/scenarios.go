@@ -84,6 +84,7 @@ var scenarios = []scenario{
 	{name: "operator-upgraded", nodes: 1, run: operatorUpgraded, needs: "install", alone: true},
 	{name: "namespaces", nodes: 1, run: namespaces, needs: "install", alone: true},
 	{name: "quorum", nodes: 3, run: quorum, needs: "install"},
+	{name: "true-status", nodes: 1, run: trueStatus, needs: "install-operator", alone: true},
 	{name: "gone", nodes: 1, run: gone, needs: "install", removes: "install", alone: true},
 	{name: "first-week", nodes: 1, run: firstWeek, alone: true},
 	{name: "rollback", nodes: 1, run: rollback, removes: "install", alone: true},

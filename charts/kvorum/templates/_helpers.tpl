@@ -8,7 +8,7 @@ each template that reads one of these includes it first. Such an installation wa
 */}}
 {{- define "kvorum.defaults" -}}
 {{- include "kvorum.fill" (list .Values (dict "architecture" "" "assignedUsers" "auto" "crds" (dict) "injection" (dict) "console" (dict) "dashboards" (dict))) -}}
-{{- include "kvorum.fill" (list .Values (dict "deletionProtection" (dict))) -}}
+{{- include "kvorum.fill" (list .Values (dict "deletionProtection" (dict) "publicLease" true)) -}}
 {{- include "kvorum.fill" (list .Values.deletionProtection (dict "admissionPolicy" true)) -}}
 {{- include "kvorum.fill" (list .Values.injection (dict "port" 8443)) -}}
 {{- include "kvorum.fill" (list .Values.console (dict "port" 8082 "actions" false)) -}}

@@ -79,6 +79,8 @@ spec:
         {{- end }}
         - name: KVORUM_UPDATE_KINDS
           value: {{ include "kvorum.updatesCrds" . | quote }}
+        - name: KVORUM_PUBLIC_LEASE
+          value: {{ .Values.publicLease | quote }}
         - name: KVORUM_CLUSTER_DOMAIN
           value: {{ .Values.clusterDomain | quote }}
         {{- if .Values.injection.enabled }}

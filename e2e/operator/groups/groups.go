@@ -79,6 +79,9 @@ func All() []Group {
 		{"spread", 3, 420 * time.Second, [][][]string{
 			{{"install-operator", "spread-by-restart", "spread-by-replacement"}},
 		}},
+		{"status", 1, 390 * time.Second, [][][]string{
+			{{"install-operator", "true-status"}},
+		}},
 		{"platforms", 3, 270 * time.Second, [][][]string{
 			{{"install-operator", "pod-policy", "autoscaler"}},
 		}},

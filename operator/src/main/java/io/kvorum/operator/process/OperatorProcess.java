@@ -35,6 +35,7 @@ import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime;
 import io.kvorum.operator.runtime.kubernetes.OrphanedSecrets;
 import io.kvorum.operator.runtime.kubernetes.UserObjects;
 import io.kvorum.operator.runtime.kubernetes.WorkloadRuntime;
+import io.kvorum.operator.status.StatusAuthor;
 import io.kvorum.operator.status.StatusWriter;
 import io.kvorum.operator.store.GrpcStoreAdmin;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
@@ -112,7 +113,8 @@ public final class OperatorProcess {
     KubernetesRuntime.Installation installation =
         new KubernetesRuntime.Installation(client, informers, settings.defaults(), clock, new SecureRandom(), settings.instance(), leads, settings.leaseNamespace());
     Operator made = operator(settings, client, identity);
-    made.register(new ClusterReconciler(informers, id -> unit(installation, id), new ClusterMetrics(metrics)), override -> watch(override, settings));
+    StatusAuthor author = new StatusAuthor(identity, settings.leaseNamespace(), settings.publicLease());
+    made.register(new ClusterReconciler(informers, id -> unit(installation, author, id), new ClusterMetrics(metrics)), override -> watch(override, settings));
     made.register(new OperationAdmission(clock), override -> watch(override, settings));
     BackupInformers backups = new BackupInformers();
     BackupRuntime runtime = new BackupRuntime(installation, backups);
@@ -183,11 +185,12 @@ public final class OperatorProcess {
         });
   }
 
-  private static ClusterReconciler.Unit unit(KubernetesRuntime.Installation installation, ResourceID id) {
+  private static ClusterReconciler.Unit unit(KubernetesRuntime.Installation installation, StatusAuthor author, ResourceID id) {
     KubernetesRuntime runtime =
         new KubernetesRuntime(installation, new KubernetesRuntime.Target(id.getNamespace().orElseThrow(), id.getName()));
     GrpcStoreAdmin store = new GrpcStoreAdmin(runtime::access, installation.clock());
-    return new ClusterReconciler.Unit(new ClusterEngine(runtime, store, new Planner()::plan, StatusWriter::status, ClusterEngine.Progress.NONE), store);
+    return new ClusterReconciler.Unit(
+        new ClusterEngine(runtime, store, new Planner()::plan, (seen, plan) -> author.sign(StatusWriter.status(seen, plan), seen.cluster(), seen.at()), ClusterEngine.Progress.NONE), store);
   }
 
   void stop(@Observes ShutdownEvent event) {

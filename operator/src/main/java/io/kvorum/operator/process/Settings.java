@@ -21,15 +21,16 @@ import java.util.stream.Collectors;
  * @param updatesKinds the operator brings the definitions of its kinds up to date when it starts
  * @param dnsNameservers the cluster's DNS servers, or none to take those of the operator's pod
  * @param dnsSearches the nodes' search domains, or none to take those of the operator's pod
+ * @param publicLease every user may read the lease
  */
 public record Settings(
     Set<String> namespaces, Defaults defaults, String instance, String leaseNamespace, String webhookService, int webhookPort, boolean updatesKinds,
-    List<String> dnsNameservers, List<String> dnsSearches) {
+    List<String> dnsNameservers, List<String> dnsSearches, boolean publicLease) {
 
   /**
    * From the environment: KVORUM_NAMESPACES (by commas), KVORUM_IMAGE_REPOSITORY, KVORUM_IMAGE_DIGESTS (VERSION@DIGEST by commas), KVORUM_IMAGE_PULL_SECRETS (by
    * commas), KVORUM_IMAGE_ARCHITECTURE, KVORUM_ASSIGNED_USERS (true where the platform gives pods their users, auto for "on OpenShift"), KVORUM_CLUSTER_DOMAIN, KVORUM_WEBHOOK_SERVICE, KVORUM_WEBHOOK_PORT, KVORUM_UPDATE_KINDS,
-   * KVORUM_AGENT_REPOSITORY, KVORUM_AGENT_DIGESTS, KVORUM_DNS_NAMESERVERS and KVORUM_DNS_SEARCHES (by commas), POD_NAME, POD_NAMESPACE.
+   * KVORUM_AGENT_REPOSITORY, KVORUM_AGENT_DIGESTS, KVORUM_DNS_NAMESERVERS and KVORUM_DNS_SEARCHES (by commas), KVORUM_PUBLIC_LEASE, POD_NAME, POD_NAMESPACE.
    */
   public static Settings of(Map<String, String> environment, BooleanSupplier onOpenShift) {
     String users = environment.get("KVORUM_ASSIGNED_USERS");
@@ -44,7 +45,7 @@ public record Settings(
         Set.copyOf(entries(environment, "KVORUM_NAMESPACES")), defaults, environment.getOrDefault("POD_NAME", "kvorum-operator"),
         environment.getOrDefault("POD_NAMESPACE", ""), environment.getOrDefault("KVORUM_WEBHOOK_SERVICE", ""),
         Integer.parseInt(environment.getOrDefault("KVORUM_WEBHOOK_PORT", "8443")), Boolean.parseBoolean(environment.get("KVORUM_UPDATE_KINDS")),
-        entries(environment, "KVORUM_DNS_NAMESERVERS"), entries(environment, "KVORUM_DNS_SEARCHES"));
+        entries(environment, "KVORUM_DNS_NAMESERVERS"), entries(environment, "KVORUM_DNS_SEARCHES"), Boolean.parseBoolean(environment.get("KVORUM_PUBLIC_LEASE")));
   }
 
   /** Returns the DNS settings of pods, given the resolv.conf of the operator's own pod. */

@@ -88,10 +88,7 @@ public final class Moves {
     Set<String> reachable =
         situation.observation().placement().reachable().getOrDefault(voter.name(), Set.of());
     // The others must keep the quorum, and the pod must be able to return if no node has room.
-    boolean mayRestart =
-        situation.voterCount() >= 3
-            && from.usableSince().isPresent()
-            && voter.claim().filter(claim -> !claim.terminating()).isPresent();
+    boolean mayRestart = situation.voterCount() >= 3 && from.usableSince().isPresent();
     List<String> byRestart = best(voter, better, to -> mayRestart && reachable.contains(to.name()));
     if (!byRestart.isEmpty()) {
       return Optional.of(new Move(voter, byRestart, true));

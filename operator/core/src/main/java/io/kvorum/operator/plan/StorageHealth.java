@@ -60,7 +60,7 @@ public record StorageHealth(State state, String message) {
   }
 
   /** Whether the member reports that it has stopped replicating because its volume is full. */
-  static boolean isOutOfSpace(MemberAnswer answer) {
+  public static boolean isOutOfSpace(MemberAnswer answer) {
     return answer.errors().stream().anyMatch(error -> error.contains("it has no disk space"));
   }
 
@@ -129,7 +129,7 @@ public record StorageHealth(State state, String message) {
         ? new StorageHealth(
             State.VOLUME_RELIEVED,
             "writes are refused until the operator has disarmed the NOSPACE alarm; the volumes have"
-                + " room again")
+                + " room again, so wait")
         : new StorageHealth(
             State.NO_SPACE_ALARM,
             "writes are refused, because the NOSPACE alarm is still raised; the members that"

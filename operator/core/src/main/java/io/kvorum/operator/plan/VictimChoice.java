@@ -26,7 +26,7 @@ public final class VictimChoice {
     List<MemberView> candidates = situation.members().stream().filter(member -> member.listed().isPresent()).toList();
     boolean oneLeft = candidates.stream().filter(MemberView::otherStorageClass).count() == 1;
     // A move is for nothing unless a crowded voter leaves, even if that is the leader or a backup reads from it.
-    boolean moved = MoveState.of(situation.status()).equals(Optional.of(MoveState.MOVED)) && candidates.stream().allMatch(situation::healthy);
+    boolean moved = MoveState.of(situation.status()).equals(Optional.of(MoveState.MOVED)) && candidates.stream().allMatch(member -> situation.healthy(member) && !member.volumeDeleting());
     Moves moves = new Moves(situation);
     return candidates.stream()
         .sorted(Comparator.comparing(MemberView::volumeDeleting)

@@ -5,6 +5,7 @@ import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.api.Condition.Status;
 import io.kvorum.operator.api.KvorumMemberStatus;
 import io.kvorum.operator.api.KvorumMemberStatusBuilder;
+import io.kvorum.operator.event.Explanation;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.observe.Observation.Certificates;
@@ -91,7 +92,8 @@ final class Conditions {
     boolean version = status.version().equals(situation.spec().version());
     String cause = MemberDiagnosis.of(situation, member);
     List<Condition> conditions = new ArrayList<>(List.of(
-        carried(status.conditions(), "Ready", healthy ? Status.TRUE : Status.FALSE, why, cause, situation),
+        carried(status.conditions(), "Ready", healthy ? Status.TRUE : Status.FALSE, why,
+            healthy ? "" : new Explanation(cause, NextSteps.ofMember(situation, member)).text(MESSAGE), situation),
         carried(status.conditions(), "VersionMatches", version ? Status.TRUE : Status.FALSE, version ? "Matches" : "Differs", "", situation)));
     MemberDiagnosis.reachable(situation, member).ifPresent(reachable -> conditions.add(carried(
         status.conditions(), MemberDiagnosis.REACHABLE, reachable, reachable == Status.TRUE ? "Answers" : "NoAnswer", reachable == Status.TRUE ? "" : cause,
@@ -101,44 +103,72 @@ final class Conditions {
     return KvorumMemberStatusBuilder.builder(status).conditions(conditions).build();
   }
 
+  /** Why the cluster is not ready. */
+  private record NotReady(Status status, String reason, Explanation explanation) {}
+
   private void ready() {
+    notReady().ifPresentOrElse(
+        found -> set("Ready", found.status(), found.reason(), found.explanation().text(MESSAGE)), () -> set("Ready", Status.TRUE, "AllHealthy", ""));
+  }
+
+  private static Optional<NotReady> because(String reason, String cause, String nextStep) {
+    return because(reason, new Explanation(cause, nextStep));
+  }
+
+  private static Optional<NotReady> because(String reason, Explanation explanation) {
+    return Optional.of(new NotReady(Status.FALSE, reason, explanation));
+  }
+
+  private Optional<NotReady> notReady() {
     Optional<WriteRefusal> refusal = WriteRefusal.of(situation);
     Optional<Identity.Finding> split = Identity.find(situation).filter(finding -> finding.problem() == Identity.Problem.SPLIT_BRAIN);
+    String change = NextSteps.ofChange(situation, plan);
+    String progress = plan.progress().message();
     if (deleting() && situation.healthyVoters().size() < Math.max(1, situation.voterCount())) {
-      set("Ready", Status.FALSE, "Deleting", plan.progress().message());
+      return because("Deleting", joined("the cluster is being deleted", progress), change);
     } else if (situation.hibernating()) {
-      set("Ready", Status.FALSE, "Hibernated", "");
+      return because("Hibernated", "the cluster is set to hibernate", NextSteps.WAKE);
     } else if (plan.clusterId() == 0) {
-      set("Ready", Status.FALSE, "Bootstrapping", bootstrapping(plan.progress().message()));
+      List<MemberView> started = situation.members().stream().filter(member -> member.pod().isPresent() && member.answer().isEmpty()).toList();
+      return changing("Bootstrapping", joined("the cluster has not started yet", bootstrapping(progress)), NextSteps.ofMembers(situation, started, change));
     } else if (ExistingData.arrivedLate(situation)) {
-      set("Ready", Status.FALSE, "UnusedVolumes", ExistingData.describeUnused(ExistingData.unused(situation)));
+      return because("UnusedVolumes", Explanation.of(ExistingData.describeUnused(ExistingData.unused(situation)), change));
     } else if (split.isPresent()) {
-      set("Ready", Status.FALSE, "SplitBrain", split.get().message());
-    } else if (!situation.quorumAvailable() && QuorumLoss.kind(situation) == QuorumLoss.Kind.UNOBSERVABLE) {
-      set("Ready", Status.UNKNOWN, "Unobservable", withoutQuorum());
+      return because("SplitBrain", split.get().message(), "follow the condition OperatorAttention");
     } else if (!situation.quorumAvailable()) {
-      set("Ready", Status.FALSE, "QuorumLost", withoutQuorum());
+      Explanation lost = new Explanation(withoutQuorum(), NextSteps.withoutQuorum(situation));
+      return QuorumLoss.kind(situation) == QuorumLoss.Kind.UNOBSERVABLE ? Optional.of(new NotReady(Status.UNKNOWN, "Unobservable", lost)) : because("QuorumLost", lost);
     } else if (refusal.isPresent()) {
-      set("Ready", Status.FALSE, refusal.get().reason(), joined(refusal.get().message(), unhealthy()));
+      Explanation refused = Explanation.of(refusal.get().message(), change);
+      return because(refusal.get().reason(), joined(refused.cause(), unhealthy()), refused.nextStep());
     } else if (!VolumeHealth.deleting(situation).isEmpty()) {
-      set("Ready", Status.FALSE, "VolumeDeleting", joined(VolumeHealth.of(situation).message(), allCauses()));
+      Explanation doomed = Explanation.of(VolumeHealth.of(situation).message(), change);
+      return because("VolumeDeleting", joined(doomed.cause(), allCauses()), doomed.nextStep());
     } else if (situation.voterCount() != situation.spec().replicas() || !situation.learners().isEmpty()) {
-      set("Ready", Status.FALSE, "Scaling", joined(situation.voterCount() + " voters, " + situation.learners().size() + " learners", allCauses()));
+      String size = situation.voterCount() + " voters, " + situation.learners().size() + " learners, and spec.replicas is " + situation.spec().replicas();
+      return because("Scaling", joined(joined(size, progress), allCauses()), NextSteps.ofMembers(situation, situation.members(), change));
     } else if (situation.healthyVoters().size() < situation.voterCount()) {
-      set("Ready", Status.FALSE, "MembersUnhealthy", unhealthy());
+      return because("MembersUnhealthy", unhealthy().isEmpty() ? "a voter has no KvorumMember" : unhealthy(), NextSteps.ofMembers(situation, situation.voters(), change));
     } else if (situation.voters().stream().anyMatch(situation::outdated)) {
-      set("Ready", Status.FALSE, "Updating", plan.progress().message());
+      String outdated = situation.voters().stream().filter(situation::outdated).map(MemberView::name).collect(Collectors.joining(", "));
+      return changing("Updating", joined("the spec is not yet in force on " + outdated, progress), change);
     } else if (!StatusWriter.target(situation).equals(situation.cluster().acceptedVersion())) {
-      set("Ready", Status.FALSE, "Updating", "version " + StatusWriter.target(situation) + " is about to be rolled out");
+      return because("Updating", "version " + StatusWriter.target(situation) + " is about to be rolled out", change);
     } else if (standby(StandbyFacts.Reason.SEEDING).isPresent()) {
-      set("Ready", Status.FALSE, "StandbySeeding", standby(StandbyFacts.Reason.SEEDING).get());
+      return because("StandbySeeding", standby(StandbyFacts.Reason.SEEDING).get(), "wait until the standby has copied its source, and check the source if this lasts");
     } else if (standby(StandbyFacts.Reason.DIVERGED).isPresent()) {
-      set("Ready", Status.FALSE, "StandbyDiverged", standby(StandbyFacts.Reason.DIVERGED).get());
+      return because("StandbyDiverged", standby(StandbyFacts.Reason.DIVERGED).get(), "follow the condition OperatorAttention");
     } else if (Authentication.pending(situation)) {
-      set("Ready", Status.FALSE, "Updating", "authentication is about to be switched " + (situation.spec().wantsAuth() ? "on" : "off"));
-    } else {
-      set("Ready", Status.TRUE, "AllHealthy", "");
+      return because("Updating", "authentication is about to be switched " + (situation.spec().wantsAuth() ? "on" : "off"), change);
     }
+    return Optional.empty();
+  }
+
+  /** Explains a change, which does not go on while the spec is rejected. */
+  private Optional<NotReady> changing(String reason, String cause, String nextStep) {
+    return SpecCheck.check(situation)
+        .map(rejected -> because(reason, "the spec is rejected: " + rejected.message(), NextSteps.CORRECT_SPEC))
+        .orElseGet(() -> because(reason, cause, nextStep));
   }
 
   private boolean deleting() {

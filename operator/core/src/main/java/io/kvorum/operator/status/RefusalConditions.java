@@ -5,6 +5,8 @@ import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.api.Condition.Status;
 import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.api.KvorumClusterStatusBuilder;
+import io.kvorum.operator.event.EventReason;
+import io.kvorum.operator.event.Explanation;
 import io.kvorum.operator.event.Text;
 import java.time.Instant;
 import java.util.List;
@@ -61,8 +63,14 @@ public final class RefusalConditions {
     }
     String reason =
         condition.status() == Status.TRUE ? missing.getFirst().reason().text() : condition.reason();
-    return changed(
-        condition, Status.FALSE, reason, texts(missing.stream(), condition.message()), before, at);
+    String step =
+        missing.getFirst().reason() == EventReason.NAME_TAKEN
+            ? "remove that object unless it is being deleted, or give the cluster another name"
+            : "correct the spec, or the quota or policy that refuses it, and the operator retries";
+    // The refusal comes first, because it is what the rest of the message waits for.
+    String refused = new Explanation(texts(missing.stream(), ""), step).text(MESSAGE_BYTES);
+    String message = condition.message().isEmpty() ? refused : refused + "; " + condition.message();
+    return changed(condition, Status.FALSE, reason, Text.bytes(message, MESSAGE_BYTES), before, at);
   }
 
   private static String texts(Stream<Refusal> refusals, String first) {

@@ -227,7 +227,7 @@ public final class UserPlanner {
           Optional.of(
               Finding.no(
                   Reason.WAITING_FOR_SECRET,
-                  "the Secret " + name + " is being deleted; a new one is created afterwards"));
+                  "the Secret " + name + " is being deleted; wait for the new one"));
       case OTHERS ->
           Optional.of(
               Finding.no(

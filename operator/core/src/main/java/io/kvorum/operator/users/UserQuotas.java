@@ -129,8 +129,8 @@ public record UserQuotas(List<QuotaChange> changes, Map<UserId, Finding> problem
                     Reason.QUOTA_NOT_APPLIED,
                     "the store has not accepted the quota of the prefix \""
                         + quota.prefix()
-                        + "\"; all members must run a version with quotas, and the operator's log"
-                        + " has the store's response"));
+                        + "\"; check that all members run a version with quotas, and read the"
+                        + " store's response in the operator's log"));
   }
 
   private static String owner(UserId id) {

@@ -6,6 +6,7 @@ import io.kvorum.operator.api.Condition.Status;
 import io.kvorum.operator.api.KvorumUser;
 import io.kvorum.operator.api.KvorumUserStatus;
 import io.kvorum.operator.event.EventReason;
+import io.kvorum.operator.event.Explanation;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.event.Text;
 import java.time.Instant;
@@ -81,7 +82,7 @@ public final class UserStatus {
   /** The stored status with another condition Ready. */
   public static KvorumUserStatus withReady(KvorumUser user, Finding ready, Instant now) {
     KvorumUserStatus before = user.known();
-    List<Condition> conditions = new ArrayList<>(List.of(condition(user, READY, ready, now)));
+    List<Condition> conditions = new ArrayList<>(List.of(ready(user, ready, now)));
     before.condition(ROTATED).ifPresent(conditions::add);
     return new KvorumUserStatus(
         user.getMetadata().getGeneration(),
@@ -107,7 +108,7 @@ public final class UserStatus {
         Text.bytes(credentials.request(), REQUEST_BYTES),
         credentials.previous().stream().map(one -> one.login().username()).toList(),
         List.of(
-            condition(user, READY, ready, seen.now()),
+            ready(user, ready, seen.now()),
             condition(user, ROTATED, rotation.finding(credentials), seen.now())));
   }
 
@@ -132,6 +133,45 @@ public final class UserStatus {
   private static boolean isWarning(String reason) {
     return List.of(Reason.values()).stream()
         .anyMatch(one -> one.warning && Api.word(one).equals(reason));
+  }
+
+  private static Condition ready(KvorumUser user, Finding finding, Instant now) {
+    String message =
+        finding.status() == Status.TRUE ? finding.message() : explain(finding).text(MESSAGE_BYTES);
+    return condition(user, READY, new Finding(finding.status(), finding.reason(), message), now);
+  }
+
+  /** A new reason does not compile until it has a next step. */
+  private static Explanation explain(Finding finding) {
+    String cause = finding.message();
+    return switch (finding.reason()) {
+      case CLUSTER_NOT_FOUND ->
+          new Explanation(cause, "correct spec.clusterRef, or create or change that cluster");
+      case CLUSTER_UNAVAILABLE ->
+          new Explanation(cause, "wait, and check the cluster's condition Ready if this lasts");
+      case PREFIX_NOT_ALLOWED ->
+          new Explanation(cause, "remove that prefix, or have the cluster's owner allow it");
+      case SECRET_REFUSED ->
+          new Explanation(cause, "correct spec.secretTemplate, or the quota or policy");
+      case CHANGE_REFUSED ->
+          new Explanation(cause, "check the cluster's conditions, and the operator retries");
+      case CERTIFICATE_UNAVAILABLE ->
+          new Explanation(cause, "change the cluster's TLS settings, or use a password");
+      case INVALID_SECRET_TEMPLATE -> new Explanation(cause, "correct spec.secretTemplate");
+      case QUOTA_TAKEN, QUOTA_NOT_APPLIED -> Explanation.of(cause, "correct spec.quotas");
+      case AUTH_DISABLED,
+          USERNAME_TAKEN,
+          USER_INHERITED,
+          SECRET_TAKEN,
+          WAITING_FOR_SECRET,
+          PROVISIONED,
+          COMPLETE,
+          GRACE_PERIOD,
+          ROTATION_PENDING,
+          PODS_NOT_RESTARTED,
+          INVALID_SCHEDULE ->
+          Explanation.of(cause, "wait, and read the Events of this KvorumUser if this lasts");
+    };
   }
 
   private static Condition condition(KvorumUser user, String type, Finding finding, Instant now) {

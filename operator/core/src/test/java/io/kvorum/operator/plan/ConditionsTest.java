@@ -9,6 +9,7 @@ import io.kvorum.operator.observe.StoreState.ActiveAlarm;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -32,6 +33,17 @@ class ConditionsTest {
     Condition degraded = condition(scene, "Degraded");
     assertThat(degraded.reason()).isEqualTo(reason);
     assertThat(degraded.status()).isEqualTo(reason.equals("Healthy") ? Status.FALSE : Status.TRUE);
+  }
+
+  @Test
+  void aRejectedPodIsNamedAsTheReasonWhyAServingClusterIsNotReady() {
+    Scene scene = Scene.of(3);
+    scene.template = "t2";
+    scene.podRejection = Optional.of("it violates PodSecurity");
+    assertThat(condition(scene, "Ready").status()).isEqualTo(Status.FALSE);
+    assertThat(condition(scene, "Ready").message()).startsWith("the spec is rejected").endsWith("it violates PodSecurity; correct or revert the spec");
+    scene.podRejection = Optional.of("x".repeat(4_000));
+    assertThat(condition(scene, "Ready").message()).endsWith("x; correct or revert the spec");
   }
 
   @Test

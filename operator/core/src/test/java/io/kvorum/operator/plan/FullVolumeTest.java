@@ -84,7 +84,9 @@ class FullVolumeTest {
         Change.capacity(full, new Capacity(1024 * MIB, 30 * MIB, 72 * MIB, false, false));
 
     assertThat(condition("Ready").message())
-        .isEqualTo("c-1 has stopped replicating, because its volume is full");
+        .isEqualTo(
+            "c-1 has stopped replicating, because its volume is full; raise spec.storage.size, or"
+                + " delete keys and compact");
     assertThat(condition("StorageHealthy").reason()).isEqualTo("MemberVolumeFull");
     assertThat(WriteRefusal.of(scene.situation())).isEmpty();
     assertThat(pass()).contains(EventReason.MEMBER_VOLUME_FULL);

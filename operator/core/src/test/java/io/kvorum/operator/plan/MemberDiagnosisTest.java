@@ -14,6 +14,8 @@ import org.junit.jupiter.api.Test;
 
 /** The status and the Events name why a member does not serve. */
 class MemberDiagnosisTest {
+  private static final String REACH =
+      "; check that the operator can reach the member if this lasts";
   private static final String TIMEOUT = "does not respond to the operator at port 2379: timeout";
   private static final Termination KILLED =
       new Termination("OOMKilled", 137, "", Scene.NOW.minusSeconds(5));
@@ -45,7 +47,7 @@ class MemberDiagnosisTest {
   void aFirstMemberThatDoesNotAnswerIsNamedAtOnceAndWarnedOfAfterAMinute() {
     Scene scene = silent();
     scene.status.put("clusterID", "");
-    assertThat(condition(scene, "Ready").message()).endsWith("c-0 runs but " + TIMEOUT);
+    assertThat(condition(scene, "Ready").message()).endsWith("c-0 runs but " + TIMEOUT + REACH);
     assertThat(pass(scene, EventReason.MEMBER_UNREACHABLE)).isEmpty();
     assertThat(condition(scene, "OperatorAttention").status()).isEqualTo(Condition.Status.FALSE);
 
@@ -126,7 +128,7 @@ class MemberDiagnosisTest {
     Scene scene = Scene.of(1).spec("replicas", 3);
     scene.add(1, true).answer = null;
     scene.failures.put("c-1", TIMEOUT);
-    assertThat(condition(scene, "Ready").message()).endsWith("c-1 runs but " + TIMEOUT);
+    assertThat(condition(scene, "Ready").message()).endsWith("c-1 runs but " + TIMEOUT + REACH);
     assertThat(condition(scene, "Progressing").message()).endsWith("c-1 runs but " + TIMEOUT);
   }
 
@@ -185,7 +187,9 @@ class MemberDiagnosisTest {
     Scene scene = Scene.of(3).dead(1, Scene.NOW.minusSeconds(5).toString());
     scene.nodes.compute("n1", (name, node) -> Change.down(node));
     assertThat(condition(scene, "Ready").message())
-        .isEqualTo("c-1 is on node n1, which is not ready");
+        .isEqualTo(
+            "c-1 is on node n1, which is not ready; repair the node, or wait for a replacement"
+                + " after healing.replaceAfter");
     assertThat(condition(scene, "Progressing").reason()).isEqualTo("WaitingForNode");
     assertThat(condition(scene, "Progressing").message())
         .contains("n1", "the operator waits for the node");

@@ -42,7 +42,9 @@ class RefusalConditionsTest {
     assertThat(condition(told, "Ready").status()).isEqualTo(Status.FALSE);
     assertThat(condition(told, "Ready").reason()).isEqualTo("ObjectRefused");
     assertThat(condition(told, "Ready").message())
-        .isEqualTo("as before; Pod c-0: exceeded quota: q");
+        .isEqualTo(
+            "Pod c-0: exceeded quota: q; correct the spec, or the quota or policy that refuses it,"
+                + " and the operator retries; as before");
     assertThat(condition(told, "Ready").lastTransitionTime()).isEqualTo("2026-01-02T00:00:00Z");
     assertThat(condition(told, "Progressing").message())
         .isEqualTo("the first member is c-0; Pod c-0: exceeded quota: q");

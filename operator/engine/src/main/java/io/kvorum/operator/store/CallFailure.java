@@ -21,6 +21,11 @@ import javax.net.ssl.SSLException;
  * gRPC's own descriptions contain timings, which would change the status in every pass.
  */
 final class CallFailure {
+  /** The description of a call that failed because the member could not check the password. */
+  static final String NO_LOGIN =
+      "cannot log the operator in yet, because it has no leader or is too busy; check that a"
+          + " majority of the members runs if this lasts";
+
   private static final int CAUSES_MAX = 16;
   private static final int DETAIL_BYTES = 300;
   private static final String CHECK_NETWORK =
@@ -30,6 +35,9 @@ final class CallFailure {
 
   static String describe(Endpoint member, StatusRuntimeException failure) {
     Status status = failure.getStatus();
+    if (NO_LOGIN.equals(status.getDescription())) {
+      return NO_LOGIN;
+    }
     if (Login.wantsToken(status) || status.getCode() == Status.Code.PERMISSION_DENIED) {
       return "refuses the operator's credentials ("
           + detail(status.getDescription())

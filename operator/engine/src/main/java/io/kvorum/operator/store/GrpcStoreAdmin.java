@@ -279,41 +279,58 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
       if (now.login().isEmpty() || !(wrongUser || Login.wantsToken(e.getStatus()))) {
         throw e;
       }
-      token.set(tokenOf(channel, now).orElseGet(() -> tokenOfVoter(endpoint, now)));
-      return what.apply(prepared.get());
+      LoginResult login = logIn(channel, now).orElseGet(() -> logInAtVoter(endpoint, now));
+      token.set(login.token());
+      try {
+        // Without a token, the client certificate may still be root's.
+        return what.apply(prepared.get());
+      } catch (StatusRuntimeException again) {
+        boolean forLackOfToken = Login.wantsToken(again.getStatus()) || EtcdError.PERMISSION_DENIED.is(again.getStatus());
+        throw forLackOfToken && !login.answered() ? Status.UNAVAILABLE.withDescription(CallFailure.NO_LOGIN).asRuntimeException() : again;
+      }
     }
   }
 
   /**
-   * The token for the first password that a member takes, {@link Login#NONE} when it gives none.
+   * What came of a login.
+   *
+   * @param token {@link Login#NONE} unless a password was accepted
+   * @param answered false if no member has judged the password, which takes a leader
+   */
+  private record LoginResult(String token, boolean answered) {}
+
+  /**
+   * Logs in with the first password that a member takes.
    *
    * @return empty when the member is a learner, which logs nobody in but takes the tokens of voters
    */
-  private static Optional<String> tokenOf(Channel member, StoreAccess now) {
+  private static Optional<LoginResult> logIn(Channel member, StoreAccess now) {
     for (StoreAccess.Login login : now.logins()) {
       try {
-        return Optional.of(Calls.join(Login.once(member, login.user(), login.password(), now.limits().requestTimeout(TIMEOUT).toNanos())));
+        return Optional.of(new LoginResult(Calls.join(Login.once(member, login.user(), login.password(), now.limits().requestTimeout(TIMEOUT).toNanos())), true));
       } catch (StatusRuntimeException e) {
         if (EtcdError.NOT_SUPPORTED_FOR_LEARNER.is(e.getStatus())) {
           return Optional.empty();
         }
         if (!EtcdError.AUTHENTICATION_FAILED.is(e.getStatus())) {
-          break;
+          return Optional.of(new LoginResult(Login.NONE, reason(e.getStatus()) == StoreException.Reason.REFUSED));
         }
       }
     }
-    return Optional.of(Login.NONE);
+    return Optional.of(new LoginResult(Login.NONE, true));
   }
 
-  /** A token for a learner, from the first of the others that gives one. */
-  private String tokenOfVoter(Endpoint learner, StoreAccess now) {
+  /** Gets a token for a learner, from the first of the others that gives one. */
+  private LoginResult logInAtVoter(Endpoint learner, StoreAccess now) {
+    boolean answered = false;
     for (Endpoint other : observed) {
-      String token = other.equals(learner) ? Login.NONE : tokenOf(channels.to(other, now), now).orElse(Login.NONE);
-      if (!token.isEmpty()) {
-        return token;
+      Optional<LoginResult> login = other.equals(learner) ? Optional.empty() : logIn(channels.to(other, now), now);
+      if (login.filter(result -> !result.token().isEmpty()).isPresent()) {
+        return login.get();
       }
+      answered |= login.filter(LoginResult::answered).isPresent();
     }
-    return Login.NONE;
+    return new LoginResult(Login.NONE, answered);
   }
 
   /** Asks one member after the other until one answers for good, at most three. */

@@ -381,6 +381,7 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
 
   @Override
   public KvorumCluster writeStatus(KvorumCluster changed) {
+    ReadyMessages.assertExplained(changed.getStatus().conditions());
     cluster.setStatus(changed.getStatus());
     return cluster;
   }
@@ -389,6 +390,7 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
   public void writeMember(KvorumMember member) {
     KvorumMember stored = members.get(member.getMetadata().getName());
     if (stored != null) {
+      ReadyMessages.assertExplained(member.getStatus().conditions());
       stored.setStatus(member.getStatus());
     }
   }

@@ -36,6 +36,8 @@ class LearnerLoginTest {
 
   private final List<Server> servers = new ArrayList<>();
 
+  private volatile boolean leaderless;
+
   @AfterEach
   void stop() {
     servers.forEach(Server::shutdownNow);
@@ -79,6 +81,17 @@ class LearnerLoginTest {
     }
   }
 
+  @Test
+  void the_password_is_blamed_only_when_a_member_has_refused_it() throws Exception {
+    List<Endpoint> members = List.of(member("learner", true), member("voter", false));
+    StoreAccess access = new StoreAccess(Optional.empty(), Optional.of(new StoreAccess.Login("root", "wrong")));
+    try (GrpcStoreAdmin admin = new GrpcStoreAdmin(() -> access, Clock.systemUTC())) {
+      assertThat(admin.observe(members).failures().values()).hasSize(2).allMatch(text -> text.contains("root's password"));
+      leaderless = true;
+      assertThat(admin.observe(members).failures().values()).hasSize(2).allMatch(text -> text.contains("no leader") && !text.contains("password"));
+    }
+  }
+
   private Endpoint member(String name, boolean learner) throws Exception {
     return member(name, learner, Status.INVALID_ARGUMENT.withDescription("etcdserver: user name is empty").asRuntimeException());
   }
@@ -90,6 +103,10 @@ class LearnerLoginTest {
           public void authenticate(AuthenticateRequest request, StreamObserver<AuthenticateResponse> observer) {
             if (learner) {
               observer.onError(Status.UNAVAILABLE.withDescription("etcdserver: rpc not supported for learner").asRuntimeException());
+              return;
+            }
+            if (leaderless) {
+              observer.onError(EtcdError.NO_LEADER.exception());
               return;
             }
             if (!request.getPassword().equals("secret")) {

@@ -9,6 +9,7 @@ import io.kvorum.operator.api.KvorumUserSpec;
 import io.kvorum.operator.certificates.KeyPairPem;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Secrets;
+import io.kvorum.operator.model.ReadyMessages;
 import io.kvorum.operator.runtime.StoreUsers;
 import io.kvorum.operator.store.StoreAdmin.StoreException;
 import io.kvorum.operator.workload.AuthChange;
@@ -158,6 +159,7 @@ final class UserWorld {
     if (left > 0) {
       UserStatus.warnings(user.known(), plan.status())
           .forEach(one -> events.add(one.reason().text()));
+      ReadyMessages.assertExplained(plan.status().conditions());
       user.setStatus(plan.status());
     } else {
       operator = new StoreUsers(store);

@@ -8,6 +8,9 @@ import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.net.HttpURLConnection;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -21,9 +24,7 @@ record HttpKubernetesApi(KubernetesClient client, String namespace) implements K
 
   @Override
   public InputStream open(String path, boolean endless) throws IOException {
-    String server = client.getMasterUrl().toString().replaceAll("/+$", "");
-    HttpRequest request = client.getHttpClient().newHttpRequestBuilder().uri(server + path).build();
-    HttpResponse<InputStream> response = send(request);
+    HttpResponse<InputStream> response = send(path);
     InputStream body = new Body(response.body());
     if (!endless || !response.isSuccessful()) {
       CompletableFuture.delayedExecutor(BODY_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
@@ -70,7 +71,21 @@ record HttpKubernetesApi(KubernetesClient client, String namespace) implements K
     }
   }
 
-  private HttpResponse<InputStream> send(HttpRequest request) throws IOException {
+  @Override
+  public Instant now() throws IOException {
+    HttpResponse<InputStream> response = send("/version");
+    try (InputStream body = new Body(response.body())) {
+      body.readNBytes(ERROR_BYTES);
+      return DateTimeFormatter.RFC_1123_DATE_TIME.parse(
+          String.valueOf(response.header("Date")), Instant::from);
+    } catch (DateTimeParseException e) {
+      throw new IOException("the API server's response has no valid Date header", e);
+    }
+  }
+
+  private HttpResponse<InputStream> send(String path) throws IOException {
+    String server = client.getMasterUrl().toString().replaceAll("/+$", "");
+    HttpRequest request = client.getHttpClient().newHttpRequestBuilder().uri(server + path).build();
     var response = client.getHttpClient().sendAsync(request, InputStream.class);
     try {
       return response.get(HEADERS_TIMEOUT.toSeconds(), TimeUnit.SECONDS);

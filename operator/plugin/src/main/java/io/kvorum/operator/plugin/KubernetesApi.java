@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -48,6 +49,9 @@ interface KubernetesApi {
    * @param endless the body has no time limit
    */
   InputStream open(String path, boolean endless) throws IOException;
+
+  /** Returns the time of the API server. */
+  Instant now() throws IOException;
 
   default JsonNode get(String path) throws IOException {
     try (InputStream body = open(path, false)) {

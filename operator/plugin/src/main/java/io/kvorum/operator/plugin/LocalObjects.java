@@ -36,6 +36,11 @@ final class LocalObjects implements Objects {
   }
 
   @Override
+  public Optional<String> doubt(KvorumCluster cluster) {
+    return read(folder::isInUse) ? Optional.empty() : OperatorCheck.warning("kvorum up does not run in " + data + "; start it again");
+  }
+
+  @Override
   public Optional<KvorumOperation> operation(String name) {
     return read(() -> folder.operation(name));
   }

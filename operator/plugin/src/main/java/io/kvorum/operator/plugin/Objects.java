@@ -13,6 +13,11 @@ interface Objects extends AutoCloseable {
 
   Optional<KvorumCluster> cluster(String name);
 
+  /** Returns a line for the user if nothing may be keeping the cluster's status current. */
+  default Optional<String> doubt(KvorumCluster cluster) {
+    return new OperatorCheck(api()).doubt(cluster);
+  }
+
   Optional<KvorumOperation> operation(String name);
 
   /** Asks for an operation; its name was made unique by the caller. */

@@ -104,7 +104,8 @@ public final class Plugin {
         StringBuilder text = new StringBuilder();
         for (KvorumCluster found : cluster == null ? objects.clusters() : List.of(cluster(objects, cluster))) {
           String backups = BackupCommands.table(objects.backups(found.getMetadata().getName()));
-          text.append(text.isEmpty() ? "" : "\n").append(StatusText.render(found)).append(backups.isEmpty() ? "" : "\n" + backups);
+          text.append(text.isEmpty() ? "" : "\n").append(objects.doubt(found).map(line -> line + "\n").orElse(""));
+          text.append(StatusText.render(found)).append(backups.isEmpty() ? "" : "\n" + backups);
         }
         if (!text.toString().equals(shown)) {
           shown = text.toString();
@@ -138,6 +139,11 @@ public final class Plugin {
   int report(@Parameters(paramLabel = "CLUSTER") String cluster, @Mixin ReportCommand report) {
     try (Objects objects = objects()) {
       report.run(objects.api(), cluster, Instant.now(), out(), spec.commandLine().getErr());
+      try {
+        objects.cluster(cluster).ifPresent(found -> warn(objects, found));
+      } catch (KubernetesClientException unreadable) {
+        // The report has already noted that the cluster cannot be read.
+      }
       return 0;
     }
   }
@@ -228,6 +234,7 @@ public final class Plugin {
       throws InterruptedException {
     try (Objects objects = objects()) {
       BackupCommands backups = new BackupCommands(objects, out());
+      warn(objects, cluster(objects, cluster));
       String name = backups.ask(cluster(objects, cluster), type, verify, delete ? KvorumBackupSpec.DeletionPolicy.DELETE : KvorumBackupSpec.DeletionPolicy.RETAIN);
       return noWait && !wait ? 0 : backups.follow(name, verify);
     }
@@ -297,7 +304,7 @@ public final class Plugin {
 
   private int ask(String cluster, String verb, KvorumOperationSpecBuilder choice, Map<String, String> annotations) throws InterruptedException {
     try (Objects objects = objects()) {
-      cluster(objects, cluster);
+      warn(objects, cluster(objects, cluster));
       KvorumOperation operation = new KvorumOperation();
       String name = cluster + "-" + verb + "-" + UUID.randomUUID().toString().substring(0, 8);
       operation.setMetadata(new ObjectMetaBuilder().withName(name).withAnnotations(annotations).build());
@@ -337,6 +344,10 @@ public final class Plugin {
       TimeUnit.NANOSECONDS.sleep(LOOK.toNanos());
     }
     throw new PluginException("operation " + name + " did not finish in time; is the operator running?");
+  }
+
+  private void warn(Objects objects, KvorumCluster cluster) {
+    objects.doubt(cluster).ifPresent(spec.commandLine().getErr()::println);
   }
 
   private static KvorumCluster cluster(Objects objects, String name) {

@@ -55,11 +55,12 @@ final class StatusText {
     }
     progress(cluster).forEach(member -> line(text, "Progress", member));
     text.append('\n').append(members(status.members()));
-    Set<String> printed = new HashSet<>();
+    Set<String> printed = new HashSet<>(Set.of(""));
     for (Condition condition : status.conditions()) {
       if (!condition.type().equals(MemberProgress.CONDITION) && (condition.trouble() || hasNotice(condition))) {
         text.append('\n').append(condition.type()).append(": ").append(word(condition.status())).append(", ").append(condition.reason());
-        text.append(condition.message().isEmpty() || !printed.add(condition.message()) ? "" : ": " + condition.message());
+        text.append(printed.stream().anyMatch(earlier -> earlier.contains(condition.message())) ? "" : ": " + condition.message());
+        printed.add(condition.message());
       }
     }
     return text.append(text.charAt(text.length() - 1) == '\n' ? "" : "\n").toString();

@@ -5,6 +5,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +15,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 
 /** An API server in memory. The longest pattern that is found in a request's path answers it. */
 final class FakeApi implements KubernetesApi {
+  static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
+
   private static final KubernetesSerialization YAML = new KubernetesSerialization();
   private static final String FORBIDDEN = "forbidden";
 
@@ -52,6 +55,11 @@ final class FakeApi implements KubernetesApi {
   @Override
   public String namespace() {
     return "db";
+  }
+
+  @Override
+  public Instant now() {
+    return NOW;
   }
 
   @Override

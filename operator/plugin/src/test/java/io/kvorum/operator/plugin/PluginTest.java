@@ -37,6 +37,7 @@ class PluginTest {
   private final List<KvorumBackup> taken = new ArrayList<>();
   private final Deque<String> steps = new ArrayDeque<>();
   private boolean none;
+  private Optional<String> doubt = Optional.empty();
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();
 
@@ -62,6 +63,15 @@ class PluginTest {
     assertThat(asked.getFirst().getSpec().transferLeader().to()).isEqualTo("main-2");
     assertThat(asked.getFirst().getSpec().restart()).isNull();
     assertThat(out.toString()).contains("Running  Transfer  to main-2").contains("main-2 leads");
+  }
+
+  @Test
+  void a_missing_operator_is_reported_before_the_status_and_with_an_operation() {
+    doubt = Optional.of("Warning: no operator");
+    assertThat(run("status", "main")).isZero();
+    assertThat(out.toString()).startsWith("Warning: no operator\nCluster:");
+    assertThat(run("compact", "main", "--no-wait")).isZero();
+    assertThat(err.toString()).contains("Warning: no operator");
   }
 
   @Test
@@ -263,6 +273,11 @@ class PluginTest {
     @Override
     public Optional<KvorumCluster> cluster(String name) {
       return clusters().stream().filter(cluster -> cluster.getMetadata().getName().equals(name)).findFirst();
+    }
+
+    @Override
+    public Optional<String> doubt(KvorumCluster cluster) {
+      return doubt;
     }
 
     @Override

@@ -22,6 +22,7 @@ import io.kvorum.operator.plan.Rollout;
 import io.kvorum.operator.plan.Schedules;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.SpecCheck;
+import io.kvorum.operator.plan.VolumeHealth;
 import io.kvorum.operator.plan.guard.Guards;
 import io.kvorum.operator.plan.procedure.AddMember;
 import io.kvorum.operator.plan.procedure.RestartMember;
@@ -235,6 +236,9 @@ public final class Rebalancing implements Rung {
         || StorageClassChange.describe(situation).isPresent()
         || RollingUpdate.lockout(situation).isPresent()) {
       return Optional.of("the move waits until the spec is in force");
+    }
+    if (!VolumeHealth.deleting(situation).isEmpty()) {
+      return Optional.of("the move waits until the deleted volumes are replaced");
     }
     if (!situation.mayBegin()) {
       return Optional.of("the move waits until " + situation.status().memory().retryAfter());

@@ -154,6 +154,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     if (cluster == null) {
       throw new GoneException(target);
     }
+    refusals.observe(cluster);
     List<KvorumMember> labelled = client.resources(KvorumMember.class).inNamespace(target.namespace()).withLabel(Names.CLUSTER, target.name()).list().getItems();
     formerMembers = labelled.stream().filter(member -> Ownership.ofMember(member, cluster) == Ownership.Owner.FORMER).toList();
     members =

@@ -2,6 +2,8 @@ package io.kvorum.operator.runtime.kubernetes;
 
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kvorum.operator.api.CurrentAction;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.runtime.RefusedException;
@@ -12,14 +14,15 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
  * Tracks one cluster's writes that the API server rejects: by validation, a quota, Pod Security, a
- * LimitRange, an admission webhook or a name conflict. An entry is kept until the write succeeds or
- * has not been attempted for a while. Not thread-safe.
+ * LimitRange, an admission webhook or a name conflict. An entry is kept until the write succeeds,
+ * may no longer be wanted, or has not been attempted for a while. Not thread-safe.
  */
 final class RefusalTracker {
   private static final int UNPROCESSABLE = 422;
@@ -39,6 +42,9 @@ final class RefusalTracker {
 
   private final Clock clock;
   private final Map<String, Entry> byObject = new TreeMap<>();
+
+  private long generation;
+  private String busyMember = "";
 
   private record Entry(Refusal refusal, Instant at) {}
 
@@ -84,6 +90,21 @@ final class RefusalTracker {
   RefusedException note(Refusal refusal) {
     byObject.put(refusal.object(), new Entry(refusal, clock.instant()));
     return new RefusedException(refusal);
+  }
+
+  /**
+   * Forgets all refusals when the spec has changed, or when the procedure has left its member. The
+   * refused write may not be wanted any more, and one that is wanted is soon refused again.
+   */
+  void observe(KvorumCluster cluster) {
+    long seen = Objects.requireNonNullElse(cluster.getMetadata().getGeneration(), 0L);
+    CurrentAction action = cluster.known().currentAction();
+    String member = action == null ? "" : action.member();
+    if (seen != generation || (!busyMember.isEmpty() && !busyMember.equals(member))) {
+      byObject.clear();
+    }
+    generation = seen;
+    busyMember = member;
   }
 
   /** Returns the current refusals, sorted by object. */

@@ -18,6 +18,7 @@ import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterSpec;
+import io.kvorum.operator.event.Explanation;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.observe.StoreState.ListedMember;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
@@ -189,13 +190,24 @@ final class EndpointClusterSource implements ClusterSource, AutoCloseable {
             + ", at the given endpoints or at their advertised URLs";
     Condition ready;
     if (answers.isEmpty()) {
-      ready = condition("Ready", false, "Unreachable", unreachable);
+      ready =
+          notReady(
+              "Unreachable", unreachable, "check the endpoints, the credentials and the members");
     } else if (split.isPresent()) {
-      ready = condition("Ready", false, "SplitBrain", split.get());
+      ready =
+          notReady("SplitBrain", split.get(), "stop the clients, and compare the members' lists");
     } else if (!serving) {
-      ready = condition("Ready", false, "QuorumLost", "there is no leader, so writes fail");
+      ready =
+          notReady(
+              "QuorumLost",
+              "there is no leader, so writes fail",
+              "start a majority of the members");
     } else if (alarm) {
-      ready = condition("Ready", false, "Alarm", "writes are refused because of an alarm");
+      ready =
+          notReady(
+              "Alarm",
+              "writes are refused because of an alarm",
+              "run etcdctl alarm list to see it");
     } else {
       ready = condition("Ready", true, "Serving", "");
     }
@@ -267,6 +279,10 @@ final class EndpointClusterSource implements ClusterSource, AutoCloseable {
         null,
         null,
         null);
+  }
+
+  private Condition notReady(String reason, String cause, String nextStep) {
+    return condition("Ready", false, reason, new Explanation(cause, nextStep).text(Api.MESSAGE));
   }
 
   private Condition condition(String type, boolean holds, String reason, String message) {

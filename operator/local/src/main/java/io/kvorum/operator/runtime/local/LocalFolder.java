@@ -3,6 +3,8 @@ package io.kvorum.operator.runtime.local;
 import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.crd.KvorumCluster;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -13,8 +15,10 @@ import java.util.Optional;
 public final class LocalFolder {
   private final ObjectFiles<KvorumCluster> clusters;
   private final ObjectFiles<KvorumOperation> operations;
+  private final Path lock;
 
   private LocalFolder(Path root) throws IOException {
+    this.lock = root.resolve("lock");
     this.clusters = new ObjectFiles<>(root.resolve("cluster"), KvorumCluster.class);
     this.operations = new ObjectFiles<>(root.resolve("operations"), KvorumOperation.class);
   }
@@ -33,6 +37,17 @@ public final class LocalFolder {
 
   public List<KvorumCluster> clusters() throws IOException {
     return clusters.all();
+  }
+
+  /** Whether a {@code kvorum up} runs in this folder. The test holds its lock for a moment. */
+  public boolean isInUse() throws IOException {
+    try (FileChannel channel = FileChannel.open(lock)) {
+      return channel.tryLock(0, Long.MAX_VALUE, true) == null;
+    } catch (OverlappingFileLockException heldByThisProcess) {
+      return true;
+    } catch (NoSuchFileException neverStarted) {
+      return false;
+    }
   }
 
   public Optional<KvorumOperation> operation(String name) throws IOException {

@@ -37,6 +37,7 @@ import java.util.stream.IntStream;
  * run takes them over.
  */
 public final class Up {
+  private static final long LOCK_RETRY_MILLIS = 100;
   private static final Duration STOP_LIMIT = Duration.ofSeconds(25);
   private static final Duration LONGEST_PAUSE = Duration.ofMillis(250);
   private static final long LOOK_MILLIS = 50;
@@ -72,6 +73,11 @@ public final class Up {
     Files.createDirectories(options.data());
     try (FileChannel channel = FileChannel.open(options.data().resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
       Optional<FileLock> lock = lock(channel);
+      if (lock.isEmpty()) {
+        // kubectl kvorum status holds the lock for a moment when it tests it.
+        Thread.sleep(LOCK_RETRY_MILLIS);
+        lock = lock(channel);
+      }
       if (lock.isEmpty()) {
         out.println("kvorum up: " + options.data() + " is in use by another kvorum up");
         return 1;

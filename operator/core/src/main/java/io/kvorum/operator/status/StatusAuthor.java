@@ -1,0 +1,76 @@
+package io.kvorum.operator.status;
+
+import io.kvorum.operator.api.Api;
+import io.kvorum.operator.api.Condition;
+import io.kvorum.operator.api.KvorumClusterStatus;
+import io.kvorum.operator.api.KvorumClusterStatusBuilder;
+import io.kvorum.operator.crd.KvorumCluster;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The operator process that wrote a status, as the condition {@value #CONDITION} names it. A reader
+ * compares it with the leader election Lease to tell whether the status is kept current, so an idle
+ * operator needs no heartbeat of its own.
+ *
+ * <p>This is a condition because an older operator removes it after a rollback, whereas it would
+ * leave an annotation behind. Released plugins parse the message, so its form must not change.
+ *
+ * @param identity the holder of the Lease, which is unique to one process
+ * @param leaseNamespace the namespace of the Lease, or empty for an operator without one
+ * @param publicLease whether the installation lets every user read the Lease
+ */
+public record StatusAuthor(String identity, String leaseNamespace, boolean publicLease) {
+  public static final String CONDITION = "Managed";
+
+  private static final String PUBLIC = "PublicLease";
+  private static final String PRIVATE = "PrivateLease";
+  private static final Pattern MESSAGE =
+      Pattern.compile(
+          "this status is current while the operator (\\S+)"
+              + "(?: holds its Lease in the namespace ([a-z0-9-]+)| runs)");
+
+  /** Returns the author that a status names, which an operator before 0.5.0 does not do. */
+  public static Optional<StatusAuthor> of(KvorumClusterStatus status) {
+    Optional<Condition> condition = status.condition(CONDITION);
+    return condition
+        .map(found -> MESSAGE.matcher(found.message()))
+        .filter(Matcher::matches)
+        .map(
+            parts ->
+                new StatusAuthor(
+                    parts.group(1),
+                    Api.orEmpty(parts.group(2)),
+                    PUBLIC.equals(condition.get().reason())));
+  }
+
+  /** Returns the status with this author. */
+  public KvorumClusterStatus sign(KvorumClusterStatus status, KvorumCluster stored, Instant now) {
+    String since =
+        stored
+            .known()
+            .condition(CONDITION)
+            .map(Condition::lastTransitionTime)
+            .orElse(Api.time(now));
+    String message =
+        "this status is current while the operator "
+            + identity
+            + (leaseNamespace.isEmpty()
+                ? " runs"
+                : " holds its Lease in the namespace " + leaseNamespace);
+    Condition managed =
+        new Condition(
+            CONDITION,
+            Condition.Status.TRUE,
+            publicLease ? PUBLIC : PRIVATE,
+            message,
+            since,
+            stored.getMetadata().getGeneration());
+    return KvorumClusterStatusBuilder.builder(status)
+        .conditions(Stream.concat(status.conditions().stream(), Stream.of(managed)).toList())
+        .build();
+  }
+}
