@@ -78,7 +78,7 @@ public record RevisionTrials(
         || (quorumIsLost() && record.previousId().equals(wanted.id()))) {
       return record.withServed(wanted);
     }
-    if (situation.recovering() || situation.spec().hibernated()) {
+    if (situation.recovering() || situation.hibernating()) {
       return record.withTrial("");
     }
     boolean inPlace = templateHash.apply(record.served()).equals(situation.facts().templateHash());
