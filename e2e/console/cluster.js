@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { holds } from './visit.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
-const UP = process.env.KVORUM_UP ?? `${root}operator/target/kvorum-operator/bin/kvorum-up`;
+export const UP = process.env.KVORUM_UP ?? `${root}operator/target/kvorum-operator/bin/kvorum-up`;
 const STORE = process.env.KVORUM_STORE ?? `${root}store/server/target/kvorum/bin/kvorum`;
 const VERSION = /<version>([^<]+)</.exec(await readFile(`${root}pom.xml`, 'utf8'))[1];
 const STARTUP = 120_000;

@@ -18,7 +18,7 @@ export CHROMIUM=$browser
 if [ ! -e node_modules/playwright-core ] || [ ! -e node_modules/axe-core ]; then
 	npm install --silent --no-fund --no-audit --no-package-lock
 fi
-run=(node --test --test-concurrency=1 "$@" pages.test.js up.test.js data.test.js)
+run=(node --test --test-concurrency=1 "$@" launchers.test.js pages.test.js up.test.js data.test.js)
 if [ "$(id -u)" = 0 ] && unshare -n true 2>/dev/null; then
 	exec unshare -n sh -c 'ip link set lo up; exec "$@"' sh "${run[@]}"
 fi

@@ -1,10 +1,10 @@
 package io.kvorum.discovery;
 
+import io.kvorum.client.LimitedInput;
 import io.kvorum.client.Tls;
 import io.kvorum.client.x509.PrivateKeyForms;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.spec.InvalidKeySpecException;
 import java.util.Base64;
@@ -21,7 +21,10 @@ record PrivateKeyFile(Path file) implements Tls.Pem {
 
   @Override
   public byte[] read() throws IOException {
-    Matcher key = KEY.matcher(Files.readString(file, StandardCharsets.ISO_8859_1));
+    Matcher key =
+        KEY.matcher(
+            new String(
+                LimitedInput.read(file, LimitedInput.PEM_BYTES_MAX), StandardCharsets.ISO_8859_1));
     if (!key.find()) {
       throw new IOException(file + " contains no unencrypted private key in PEM format");
     }

@@ -1,9 +1,9 @@
 package io.kvorum.discovery;
 
 import io.kvorum.client.Address;
+import io.kvorum.client.LimitedInput;
 import io.kvorum.client.Tls;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -63,7 +63,10 @@ public record StoreOptions(
         return password;
       }
       try {
-        return Files.readString(passwordFile).lines().findFirst().orElse("");
+        return LimitedInput.readString(passwordFile, LimitedInput.TEXT_BYTES_MAX)
+            .lines()
+            .findFirst()
+            .orElse("");
       } catch (IOException unreadable) {
         throw new IOException(
             "cannot read the password file " + passwordFile + ": " + unreadable, unreadable);

@@ -1,5 +1,6 @@
 package io.kvorum.operator.process;
 
+import io.kvorum.client.LimitedInput;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.URI;
@@ -21,7 +22,7 @@ final class Check {
       HttpRequest request = HttpRequest.newBuilder(URI.create(url)).timeout(LIMIT).build();
       for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
         try {
-          HttpResponse<String> answer = client.send(request, HttpResponse.BodyHandlers.ofString());
+          HttpResponse<String> answer = client.send(request, HttpResponse.BodyHandlers.limiting(HttpResponse.BodyHandlers.ofString(), LimitedInput.TEXT_BYTES_MAX));
           out.println(answer.statusCode() + " " + answer.body());
           if (answer.statusCode() == 200) {
             return true;

@@ -58,7 +58,8 @@ public record Address(String text, String authority, boolean secure) {
     Matcher form = FORM.matcher(text);
     if (!form.matches() || !isPort(form.group("port"), needsPort)) {
       throw new IllegalArgumentException(
-          "not an endpoint (http://HOST:PORT, https://HOST:PORT or unix:///PATH): " + text);
+          "not an endpoint (http://HOST:PORT, https://HOST:PORT or unix:///PATH): "
+              + Redaction.url(text));
     }
     String scheme = form.group("scheme");
     boolean secure = scheme == null ? secureByDefault : scheme.equals("https");

@@ -256,6 +256,10 @@ public final class ConnectionSettings {
   }
 
   private List<String> listed() {
+    if (Redaction.hasCredentials(text(ENDPOINTS))) {
+      throw new IllegalArgumentException(
+          Redaction.NO_CREDENTIALS + "; give them with --user and --password-file");
+    }
     return Arrays.stream(text(ENDPOINTS).split(",")).filter(url -> !url.isBlank()).toList();
   }
 
@@ -286,9 +290,7 @@ public final class ConnectionSettings {
       if (has(PASSWORD) || has(PASSWORD_FILE)) {
         throw new IllegalArgumentException("a password needs --user");
       }
-      return has(AUTH_JWT_TOKEN)
-          ? new Credentials.Bearer(text(AUTH_JWT_TOKEN))
-          : new Credentials.Nobody();
+      return has(AUTH_JWT_TOKEN) ? new Credentials.Bearer(token()) : new Credentials.Nobody();
     }
     if (has(AUTH_JWT_TOKEN)) {
       throw new IllegalArgumentException("--auth-jwt-token cannot be combined with --user");
@@ -302,6 +304,16 @@ public final class ConnectionSettings {
     String[] parts = text(USER).split(":", 2);
     String secret = parts.length == 2 ? parts[1] : askForPassword();
     return new Credentials.User(parts[0], () -> secret);
+  }
+
+  /** Returns the auth token, or the empty string. gRPC would log one that is no valid header. */
+  public String token() {
+    String token = text(AUTH_JWT_TOKEN).strip();
+    if (!token.matches("[ -~]*")) {
+      throw new IllegalArgumentException(
+          "--auth-jwt-token must be one line of printable ASCII characters");
+    }
+    return token;
   }
 
   /** Whether {@link #credentials} would ask on the terminal. */

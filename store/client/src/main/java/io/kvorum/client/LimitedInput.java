@@ -3,6 +3,8 @@ package io.kvorum.client;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Serial;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,14 +15,11 @@ import java.util.Objects;
  * a pipe or of a device such as {@code /dev/zero} is unknown.
  */
 public final class LimitedInput extends InputStream {
-  /** The limit of a file that holds a password, a token or credentials. */
-  public static final int SECRET_BYTES_MAX = 1 << 20;
+  /** The limit of a file with configuration, a password, tokens or credentials. */
+  public static final int TEXT_BYTES_MAX = 1 << 20;
 
   /** The limit of a file that holds certificates, keys or revocation lists. */
   public static final int PEM_BYTES_MAX = 4 << 20;
-
-  /** The limit of a configuration file. */
-  public static final int CONFIG_BYTES_MAX = 1 << 20;
 
   /** The input is larger than its limit. The message names both. */
   public static final class TooLargeException extends FileSystemException {
@@ -60,6 +59,14 @@ public final class LimitedInput extends InputStream {
     try (InputStream in = new LimitedInput(Files.newInputStream(file), file.toString(), bytesMax)) {
       return in.readAllBytes();
     }
+  }
+
+  /** As {@link #read(Path, int)}, for UTF-8 text. Other content is an error. */
+  public static String readString(Path file, int bytesMax) throws IOException {
+    return StandardCharsets.UTF_8
+        .newDecoder()
+        .decode(ByteBuffer.wrap(read(file, bytesMax)))
+        .toString();
   }
 
   @Override

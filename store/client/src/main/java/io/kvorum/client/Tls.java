@@ -6,7 +6,6 @@ import io.kvorum.client.x509.ServerTrust;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -40,7 +39,7 @@ public record Tls(Optional<Pem> authorities, Optional<Identity> identity, boolea
 
     /** Returns a source that reads a file. */
     static Pem in(Path file) {
-      return () -> Files.readAllBytes(file);
+      return () -> LimitedInput.read(file, LimitedInput.PEM_BYTES_MAX);
     }
 
     /** Returns a source with fixed content. */

@@ -1,7 +1,6 @@
 package io.kvorum.client;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Reads a token from a file. The token is the first line that is not blank. */
@@ -14,11 +13,17 @@ public final class TokenFile {
    * @throws IOException if the file cannot be read or contains no token
    */
   public static String read(Path file) throws IOException {
-    return BomDecoder.decode(Files.readAllBytes(file))
-        .lines()
-        .map(String::strip)
-        .filter(line -> !line.isEmpty())
-        .findFirst()
-        .orElseThrow(() -> new IOException(file + " is empty"));
+    String token =
+        BomDecoder.decode(LimitedInput.read(file, LimitedInput.TEXT_BYTES_MAX))
+            .lines()
+            .map(String::strip)
+            .filter(line -> !line.isEmpty())
+            .findFirst()
+            .orElseThrow(() -> new IOException(file + " is empty"));
+    // gRPC would log a token that is no valid header.
+    if (!token.matches("[ -~]*")) {
+      throw new IOException(file + " must contain a token of printable ASCII characters");
+    }
+    return token;
   }
 }

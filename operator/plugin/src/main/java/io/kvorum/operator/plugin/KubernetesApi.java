@@ -2,6 +2,7 @@ package io.kvorum.operator.plugin;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.kvorum.client.LimitedInput;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URLEncoder;
@@ -55,7 +56,9 @@ interface KubernetesApi {
 
   default JsonNode get(String path) throws IOException {
     try (InputStream body = open(path, false)) {
-      return JSON.readTree(body.readAllBytes());
+      // A tree of Kubernetes objects takes up to ten times their size.
+      long bytesMax = (Runtime.getRuntime().maxMemory() / 16) >> 20 << 20;
+      return JSON.readTree(new LimitedInput(body, "the response for " + path, bytesMax));
     }
   }
 

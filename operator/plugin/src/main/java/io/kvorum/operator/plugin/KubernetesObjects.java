@@ -3,13 +3,13 @@ package io.kvorum.operator.plugin;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import io.kvorum.client.LimitedInput;
 import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumCluster;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
@@ -75,7 +75,9 @@ final class KubernetesObjects implements Objects {
 
   private static String read(Path file) {
     try {
-      return Files.readString(file);
+      return LimitedInput.readString(file, LimitedInput.PEM_BYTES_MAX);
+    } catch (LimitedInput.TooLargeException e) {
+      throw new PluginException(e.getMessage());
     } catch (IOException e) {
       throw new PluginException("cannot read " + file);
     }

@@ -12,6 +12,8 @@ import io.kvorum.operator.crd.BootstrapSpec;
 import io.kvorum.operator.crd.KvorumBackupSpec;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.runtime.OperatorVersion;
+import io.kvorum.operator.runtime.local.StandardErrorLog;
+import io.kvorum.operator.runtime.local.UsageErrors;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.PrintWriter;
@@ -72,6 +74,7 @@ public final class Plugin {
 
   /** Exit code: 0 done, 1 failed or refused, 2 wrong arguments. */
   public static void main(String... arguments) {
+    StandardErrorLog.install();
     // System.out would hide that the reader of a pipe has gone, and logs --follow would never end.
     PrintWriter out = new PrintWriter(new FileOutputStream(FileDescriptor.out), true, System.out.charset());
     System.exit(commandLine(new Plugin()).setOut(out).execute(arguments));
@@ -83,6 +86,7 @@ public final class Plugin {
     root.getSubcommands().values().forEach(command -> command.getCommandSpec().version(root.getCommandSpec().version()));
     return root
         .setCaseInsensitiveEnumValuesAllowed(true)
+        .setParameterExceptionHandler(new UsageErrors())
         .setExecutionExceptionHandler(
             (failure, line, parsed) -> {
               if (failure instanceof PluginException || failure instanceof KubernetesClientException) {

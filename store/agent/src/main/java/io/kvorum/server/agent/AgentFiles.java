@@ -3,14 +3,15 @@ package io.kvorum.server.agent;
 import com.google.protobuf.ByteString;
 import io.kvorum.client.Address;
 import io.kvorum.client.Credentials;
+import io.kvorum.client.LimitedInput;
 import io.kvorum.server.agent.saved.SavedFile;
 import io.kvorum.server.agent.saved.SavedState;
 import io.kvorum.server.agent.upstream.UpstreamSettings;
 import io.kvorum.server.logging.Log;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
@@ -136,7 +137,8 @@ final class AgentFiles implements AutoCloseable {
     if (file.isEmpty()) {
       return "";
     }
-    try (InputStream in = Files.newInputStream(Path.of(file))) {
+    try (InputStream in =
+        new ByteArrayInputStream(LimitedInput.read(Path.of(file), LimitedInput.PEM_BYTES_MAX))) {
       X509Certificate own =
           (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in);
       return own.getSubjectX500Principal().getName();

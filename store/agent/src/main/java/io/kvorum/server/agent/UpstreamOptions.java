@@ -1,6 +1,5 @@
 package io.kvorum.server.agent;
 
-import static io.kvorum.client.ConnectionFlag.AUTH_JWT_TOKEN;
 import static io.kvorum.client.ConnectionFlag.CACERT;
 import static io.kvorum.client.ConnectionFlag.CERT;
 import static io.kvorum.client.ConnectionFlag.COMMAND_TIMEOUT;
@@ -18,6 +17,7 @@ import io.kvorum.client.ConnectionLimits;
 import io.kvorum.client.ConnectionSettings;
 import io.kvorum.client.Credentials;
 import io.kvorum.client.GoValues;
+import io.kvorum.client.Redaction;
 import io.kvorum.server.agent.upstream.UpstreamSettings;
 import io.kvorum.server.base.TextFile;
 import io.kvorum.server.config.TlsSettings;
@@ -162,7 +162,7 @@ final class UpstreamOptions {
     }
     throw new IOException(
         "--endpoints: \""
-            + endpoint
+            + Redaction.url(endpoint)
             + "\" is not HOST:PORT, http://HOST:PORT or https://HOST:PORT");
   }
 
@@ -170,7 +170,7 @@ final class UpstreamOptions {
   private static Credentials credentials(ConnectionSettings all) throws IOException {
     String user = all.text(USER);
     String password = all.text(PASSWORD);
-    String token = all.text(AUTH_JWT_TOKEN);
+    String token = all.token();
     Path passwordFile = all.file(PASSWORD_FILE).orElse(null);
     // As in etcdctl: beside a password of its own the name may have colons.
     int colon = password.isEmpty() && passwordFile == null ? user.indexOf(':') : -1;

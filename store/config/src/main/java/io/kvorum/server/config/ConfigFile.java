@@ -1,7 +1,9 @@
 package io.kvorum.server.config;
 
+import io.kvorum.client.Redaction;
 import io.kvorum.server.config.FileSection.Entry;
 import io.kvorum.server.config.Parsed.Notice;
+import java.io.StringReader;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -9,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.StreamSupport;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
@@ -18,6 +21,8 @@ import org.yaml.snakeyaml.error.YAMLException;
 /** etcd's YAML configuration file: keys are names of flags in any letter case, TLS settings stand in two sections, unknown keys are logged and ignored. */
 final class ConfigFile {
   static final String UNKNOWN_KEY = "ignoring an unknown key of the configuration file; check its spelling and its section";
+
+  static final int VALUES_MAX = 20_000;
 
   private static final Map<String, String> CLIENT_NAMES = Map.of("allowed-hostname", "client-cert-allowed-hostname");
   private static final Map<String, String> PEER_NAMES = Map.of("allowed-cn", "peer-cert-allowed-cn", "allowed-hostname", "peer-cert-allowed-hostname");
@@ -57,13 +62,13 @@ final class ConfigFile {
   }
 
   /** Reads the text of a file into {@code values}. */
-  void read(String yaml, FlagValues values) throws ConfigException {
+  void read(String file, String yaml, FlagValues values) throws ConfigException {
     Optional<String> space = UnusualSpaces.inYaml(yaml);
     space.ifPresent(found -> notices.add(Notice.warn("in the configuration file, " + found)));
     String hint = space.map(found -> " (" + found + ")").orElse("");
     Object root;
     try {
-      root = new Yaml(new SafeConstructor(new LoaderOptions())).load(TAB_BEFORE_VALUE.matcher(yaml).replaceAll("$1 "));
+      root = load(file, TAB_BEFORE_VALUE.matcher(yaml).replaceAll("$1 "));
     } catch (YAMLException e) {
       throw new ConfigException("error converting YAML to JSON: yaml: " + reason(e) + hint);
     }
@@ -95,12 +100,26 @@ final class ConfigFile {
     }
   }
 
+  /** Counts the values first, because each takes a hundred times the space of the shortest text. */
+  private static Object load(String file, String text) {
+    Yaml parser = new Yaml(new SafeConstructor(new LoaderOptions()));
+    if (StreamSupport.stream(parser.parse(new StringReader(text)).spliterator(), false).skip(VALUES_MAX).findAny().isPresent()) {
+      throw new YAMLException(file + " has more than the limit of " + VALUES_MAX + " keys and values");
+    }
+    try {
+      return parser.load(text);
+    } catch (IllegalArgumentException | ClassCastException wrongType) {
+      // The library's message repeats the value.
+      throw new YAMLException("a value does not have the type that is written before it");
+    }
+  }
+
   /** In etcd's form: the line, and what is wrong there. */
   private static String reason(YAMLException broken) {
     if (!(broken instanceof MarkedYAMLException marked) || marked.getProblemMark() == null) {
-      return broken.getMessage().lines().findFirst().orElse("");
+      return Redaction.yamlProblem(broken.getMessage().lines().findFirst().orElse(""));
     }
-    String problem = marked.getProblem().contains("\\t(TAB)") ? "found a tab character that violates indentation" : marked.getProblem();
+    String problem = marked.getProblem().contains("\\t(TAB)") ? "found a tab character that violates indentation" : Redaction.yamlProblem(marked.getProblem());
     return "line " + (marked.getProblemMark().getLine() + 1) + ": " + problem;
   }
 
@@ -142,9 +161,9 @@ final class ConfigFile {
     }
   }
 
-  /** Never with the value, which may be a secret. */
+  /** Never with the value, which may be a secret, and which becomes part of the key if the space after the colon is missing. */
   private void unknown(Entry entry) {
-    notices.add(Notice.warn(UNKNOWN_KEY, "key", entry.path()));
+    notices.add(Notice.warn(UNKNOWN_KEY, "key", entry.path().replaceFirst("(?s)[:= ].+", " " + Redaction.MASK)));
   }
 
   private static String text(Object content) {
@@ -183,7 +202,7 @@ final class ConfigFile {
     try {
       values.set(flag, text);
     } catch (IllegalArgumentException e) {
-      throw new ConfigException("invalid value " + GoSyntax.quote(text) + " for " + flag.name() + ": " + e.getMessage());
+      throw new ConfigException("invalid value " + GoSyntax.quote(Redaction.value(flag.name(), text)) + " for " + flag.name() + ": " + e.getMessage());
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.kvorum.server.config;
 
+import io.kvorum.client.Redaction;
 import io.kvorum.server.config.Parsed.Notice;
 import io.kvorum.server.logging.LogSettings;
 import java.io.IOException;
@@ -45,7 +46,7 @@ public final class ConfigParser {
     LogSettings log = LogSettings.DEFAULT;
     try {
       if (!rest.isEmpty()) {
-        throw new ConfigException(GoSyntax.quote(rest.getFirst()) + " is not a valid flag");
+        throw new ConfigException(GoSyntax.quote(Redaction.stray(rest.getFirst(), arguments)) + " is not a valid flag");
       }
       if (values.bool("version")) {
         return new Parsed.Print(0, VersionText.text(), "");
@@ -61,7 +62,7 @@ public final class ConfigParser {
       values.legacy().apply(table, values, notices);
       log = Checks.log(values);
       ServerConfig config = new Checks(table, values, notices).config(log);
-      notices.add(Notice.info("Running: ", "args", arguments));
+      notices.add(Notice.info("Running: ", "args", Redaction.arguments(arguments)));
       return new Parsed.Serve(config, notices);
     } catch (ConfigException e) {
       return new Parsed.Refused(log, notices, e.notice());
@@ -78,7 +79,7 @@ public final class ConfigParser {
   private FlagValues fromFile(String file, List<Notice> notices) throws ConfigException {
     FlagValues values = new FlagValues(table, true);
     try {
-      new ConfigFile(table, notices).read(files.read(Path.of(file)), values);
+      new ConfigFile(table, notices).read(file, files.read(Path.of(file)), values);
     } catch (IOException e) {
       throw new ConfigException("open " + file + ": " + reason(e));
     }

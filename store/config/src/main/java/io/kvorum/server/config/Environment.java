@@ -1,5 +1,6 @@
 package io.kvorum.server.config;
 
+import io.kvorum.client.Redaction;
 import io.kvorum.server.config.Parsed.Notice;
 import java.util.HashSet;
 import java.util.List;
@@ -50,9 +51,9 @@ final class Environment {
       try {
         values.set(flag, value);
       } catch (IllegalArgumentException e) {
-        throw new ConfigException("invalid value " + GoSyntax.quote(value) + " for " + key + ": " + e.getMessage());
+        throw new ConfigException("invalid value " + GoSyntax.quote(Redaction.value(key, value)) + " for " + key + ": " + e.getMessage());
       }
-      notices.add(Notice.info("recognized and used environment variable", "variable-name", key, "variable-value", value));
+      notices.add(Notice.info("recognized and used environment variable", "variable-name", key, "variable-value", Redaction.value(key, value)));
     }
     for (Map.Entry<String, String> variable : variables.entrySet()) {
       if (used.contains(variable.getKey())) {
@@ -72,7 +73,8 @@ final class Environment {
       if (LegacyFlags.has(name)) {
         values.legacy().setIfAbsent(name, variable.getValue());
       } else {
-        notices.add(Notice.warn("unrecognized environment variable", "environment-variable", variable.getKey() + "=" + variable.getValue()));
+        // Nothing tells whether the value is a secret, as in ETCD_ROOT_PASSWORD or a misspelt name.
+        notices.add(Notice.warn("unrecognized environment variable", "environment-variable", variable.getKey() + "=" + Redaction.MASK));
       }
     }
   }

@@ -1,5 +1,6 @@
 package io.kvorum.server.config;
 
+import io.kvorum.client.Redaction;
 import java.util.List;
 
 /** The syntax of Go's flag package: {@code -name v}, {@code --name=v}, bare booleans, {@code --} ends the flags. */
@@ -42,7 +43,7 @@ final class FlagParser {
       }
       String name = argument.substring(argument.startsWith("--") ? 2 : 1);
       if (name.isEmpty() || name.charAt(0) == '-' || name.charAt(0) == '=') {
-        throw new UsageException("bad flag syntax: " + argument);
+        throw new UsageException("bad flag syntax: " + Redaction.arguments(List.of(argument)).getFirst());
       }
       int equals = name.indexOf('=');
       String value = equals < 0 ? null : name.substring(equals + 1);
@@ -52,7 +53,7 @@ final class FlagParser {
         if (name.equals("help") || name.equals("h")) {
           throw new HelpException();
         }
-        throw new UsageException("flag provided but not defined: -" + name + UnusualSpaces.inFlagName(name).map(hint -> " (" + hint + ")").orElse(""));
+        throw new UsageException("flag provided but not defined: -" + Redaction.flagName(name) + UnusualSpaces.inFlagName(name).map(hint -> " (" + hint + ")").orElse(""));
       }
       if (value == null) {
         if (flag == null ? LegacyFlags.isBoolean(name) : flag.mayBeBare()) {
@@ -78,7 +79,7 @@ final class FlagParser {
     } catch (IllegalArgumentException e) {
       String what = flag.kind() == Flag.Kind.BOOL ? "invalid boolean value " : "invalid value ";
       String where = flag.kind() == Flag.Kind.BOOL ? " for -" : " for flag -";
-      throw new UsageException(what + GoSyntax.quote(value) + where + flag.name() + ": " + e.getMessage());
+      throw new UsageException(what + GoSyntax.quote(Redaction.value(flag.name(), value)) + where + flag.name() + ": " + e.getMessage());
     }
   }
 }

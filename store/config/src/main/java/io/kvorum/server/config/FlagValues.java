@@ -1,5 +1,6 @@
 package io.kvorum.server.config;
 
+import io.kvorum.client.Redaction;
 import java.math.BigInteger;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -9,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /** Values of the flags: those that were given, over the defaults of the table. A deprecated name counts for its replacement. */
 final class FlagValues {
@@ -17,6 +19,9 @@ final class FlagValues {
 
   /** Of etcd 3.5 to 3.7. */
   private static final List<String> PHASES = List.of("not-yet", "write-only", "write-only-skip-check", "write-only-drop-data", "gone");
+
+  /** The flags that take URLs, but are not parsed here. */
+  private static final Pattern ENDPOINT_FLAGS = Pattern.compile("initial-cluster|standby-of|.*-endpoints|.*tracing-address");
 
   private final FlagTable table;
   private final Map<String, String> given = new LinkedHashMap<>();
@@ -59,6 +64,9 @@ final class FlagValues {
    * @throws IllegalArgumentException with the words of Go when the value does not fit the flag's kind
    */
   void set(Flag flag, String value) {
+    if (ENDPOINT_FLAGS.matcher(flag.name()).matches() && Redaction.hasCredentials(value)) {
+      throw new IllegalArgumentException(Redaction.NO_CREDENTIALS);
+    }
     switch (flag.kind()) {
       case STRING, STRINGS, IGNORED -> {}
       case BOOL -> {

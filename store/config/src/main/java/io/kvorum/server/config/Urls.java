@@ -1,5 +1,6 @@
 package io.kvorum.server.config;
 
+import io.kvorum.client.Redaction;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.URI;
@@ -24,8 +25,13 @@ public final class Urls {
    */
   public static List<String> parse(String text) {
     TreeSet<String> urls = new TreeSet<>();
-    for (String part : text.split(",", -1)) {
-      urls.add(one(part.strip()));
+    try {
+      for (String part : text.split(",", -1)) {
+        urls.add(one(part.strip()));
+      }
+    } catch (IllegalArgumentException malformed) {
+      // etcd's text would repeat the password.
+      throw Redaction.hasCredentials(text) ? new IllegalArgumentException(Redaction.NO_CREDENTIALS) : malformed;
     }
     return List.copyOf(urls);
   }

@@ -3,6 +3,7 @@ package io.kvorum.server.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.server.base.Fuzz;
+import io.kvorum.server.base.SmallHeap;
 import io.kvorum.server.logging.Rotation;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
@@ -66,6 +67,7 @@ class ConfigParserTest {
   }
 
   @Test
+  @SmallHeap
   void any_file_is_read_or_refused() throws Exception {
     List<byte[]> samples =
         List.of(
@@ -96,6 +98,17 @@ class ConfigParserTest {
             .map(yaml -> yaml.getBytes(StandardCharsets.UTF_8))
             .toList();
     Fuzz.of(800, samples).run(input -> parseYaml(new String(input, StandardCharsets.UTF_8)));
+    assertThat(refusal(parseYaml("a: [" + "0,".repeat(500_000) + "]"))).contains("etcd.yml has more than the limit of 20000");
+  }
+
+  @Test
+  @SmallHeap
+  void any_command_line_is_read_or_refused() throws Exception {
+    String sample =
+        "--name a --initial-cluster=a=http://h:1,b=unix://x@y --advertise-client-urls https://u:p@[::1]:2 --discovery-user u:p --feature-gates=A=true"
+            + " --auth-token jwt,ttl=1m --auto-compaction-retention 1h30m --quota-backend-bytes 0x10 --user-rate-limits a=1 --log-rotation-config-json={\"maxsize\":1} --enable-log-rotation";
+    List<byte[]> samples = List.of(sample.getBytes(StandardCharsets.UTF_8), sample.replaceAll(" --feature-gates=\\S+", "").getBytes(StandardCharsets.UTF_8));
+    Fuzz.of(800, samples).run(input -> parse(Map.of(), new String(input, StandardCharsets.UTF_8).split(" ", -1)));
   }
 
   @Test

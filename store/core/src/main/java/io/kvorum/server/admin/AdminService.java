@@ -3,6 +3,7 @@ package io.kvorum.server.admin;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.client.EtcdError;
+import io.kvorum.client.Redaction;
 import io.kvorum.protocol.v1.AdminGrpc;
 import io.kvorum.protocol.v1.DescribeRequest;
 import io.kvorum.protocol.v1.DescribeResponse;
@@ -85,7 +86,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
   private static List<OptionChange> changes(List<Options.Change> changes) {
     return changes.stream()
-        .map(change -> OptionChange.newBuilder().setName(change.name()).setBefore(change.before()).setAfter(change.after()).build())
+        .map(change -> OptionChange.newBuilder().setName(change.name()).setBefore(Redaction.value(change.name(), change.before())).setAfter(Redaction.value(change.name(), change.after())).build())
         .toList();
   }
 

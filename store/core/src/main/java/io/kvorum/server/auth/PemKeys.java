@@ -25,7 +25,8 @@ import java.util.regex.Pattern;
 
 /** Keys from PEM text in all the forms that tools write: PKCS 8 and its elders for private keys; public keys and certificates. */
 final class PemKeys {
-  private static final Pattern BLOCK = Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----((?s:.*?))-----END \\1-----");
+  /** A block ends at the next dashes. Searching further would take quadratic time if many blocks have no end. */
+  private static final Pattern BLOCK = Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----(?>((?s:.*?))-----)END \\1-----");
 
   private static final byte[] PROBE = {1, 2, 3, 4};
 

@@ -1,7 +1,7 @@
 package io.kvorum.server.auth;
 
+import io.kvorum.client.LimitedInput;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.Key;
@@ -105,7 +105,7 @@ public final class TokenOptions {
       return null;
     }
     try {
-      return Files.readAllBytes(Path.of(file));
+      return LimitedInput.read(Path.of(file), LimitedInput.PEM_BYTES_MAX);
     } catch (IOException missing) {
       throw new IllegalArgumentException("auth: cannot read " + file + ": " + missing.getMessage(), missing);
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.server.base.Fuzz;
+import io.kvorum.server.base.SmallHeap;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -27,6 +28,7 @@ class PemKeysTest {
   }
 
   @Test
+  @SmallHeap
   void what_was_damaged_is_read_or_refused() throws Exception {
     for (String family : List.of("EC", "Ed25519")) {
       KeyPair keys = KeyPairGenerator.getInstance(family).generateKeyPair();

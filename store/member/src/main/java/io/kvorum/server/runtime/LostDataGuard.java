@@ -2,6 +2,7 @@ package io.kvorum.server.runtime;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.kvorum.client.LimitedInput;
 import io.kvorum.protocol.internal.RaftMessages;
 import io.kvorum.raft.LostEntriesException;
 import io.kvorum.server.base.PrivateFiles;
@@ -79,7 +80,8 @@ final class LostDataGuard implements MessageGuard {
     }
     Path file = directory.resolve(LOST_DATA);
     if (!forced && Files.exists(file)) {
-      throw new StartException(EVENT, new String(Files.readAllBytes(file), UTF_8));
+      throw new StartException(
+          EVENT, new String(LimitedInput.read(file, LimitedInput.TEXT_BYTES_MAX), UTF_8));
     }
   }
 

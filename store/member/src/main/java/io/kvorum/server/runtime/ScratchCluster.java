@@ -2,6 +2,7 @@ package io.kvorum.server.runtime;
 
 import io.grpc.ManagedChannel;
 import io.kvorum.client.Address;
+import io.kvorum.client.LimitedInput;
 import io.kvorum.client.Tls;
 import io.kvorum.server.base.FileTrees;
 import io.kvorum.server.base.TextFile;
@@ -59,7 +60,9 @@ final class ScratchCluster implements AutoCloseable {
   static void delete(Path data) throws IOException {
     Path pathFile = data.resolve(SOCKETS_PATH_FILE);
     if (Files.isRegularFile(pathFile)) {
-      String path = new String(Files.readAllBytes(pathFile), StandardCharsets.UTF_8);
+      String path =
+          new String(
+              LimitedInput.read(pathFile, LimitedInput.TEXT_BYTES_MAX), StandardCharsets.UTF_8);
       // A crash may have truncated the path, which would then name another directory.
       if (path.matches("/[^\\x00]*" + SOCKETS_PREFIX + "[0-9]+")
           && Files.isDirectory(Path.of(path), LinkOption.NOFOLLOW_LINKS)) {

@@ -6,6 +6,7 @@ import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.kvorum.client.LimitedInput;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -85,13 +86,20 @@ public final class EtcdV2Keys {
     if (newest.isEmpty()) {
       return;
     }
-    try (InputStream in = Files.newInputStream(newest.get())) {
+    long bytesMax = (Runtime.getRuntime().maxMemory() / 3) >> 20 << 20;
+    try (InputStream in =
+        new LimitedInput(Files.newInputStream(newest.get()), newest.get().toString(), bytesMax)) {
       // The file holds a checksum and a Raft snapshot, whose data is the v2 store as JSON.
       ByteString store =
           ProtoFields.parse(ProtoFields.parse(ByteString.readFrom(in)).bytes(2)).bytes(1);
       if (!store.isEmpty()) {
         readNode(new JsonReader(new InputStreamReader(store.newInput(), UTF_8)));
       }
+    } catch (LimitedInput.TooLargeException tooLarge) {
+      throw new RefusedFileException(
+          tooLarge.getMessage()
+              + ", a third of the heap; give the process more memory, or pass --drop-v2-keys if no"
+              + " application uses etcd's v2 API");
     } catch (IOException | IllegalStateException unreadable) {
       throw new RefusedFileException(
           newest.get()

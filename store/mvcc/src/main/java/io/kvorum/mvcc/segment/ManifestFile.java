@@ -134,15 +134,33 @@ record ManifestFile(RevisionLog.Manifest facts, List<SegmentInfo> segments) {
   static ManifestFile read(Path path) throws IOException {
     byte[] bytes;
     try {
-      bytes = Files.readAllBytes(path);
+      bytes = bytes(path);
     } catch (NoSuchFileException missing) {
       return null;
-    } catch (AccessDeniedException denied) {
-      throw denied;
+    } catch (AccessDeniedException | TooLargeException notDamage) {
+      throw notDamage;
     } catch (IOException unreadable) {
       throw new StoreCorruptException(path, "read error: " + unreadable.getMessage());
     }
     return decode(bytes, path);
+  }
+
+  /** This is no damage, because a process with more memory may have written the file. */
+  private static final class TooLargeException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    TooLargeException(Path path, long mebibytesMax) {
+      super(path + ": larger than the limit of " + mebibytesMax + " MiB, half of the heap; give the process more memory");
+    }
+  }
+
+  /** Returns the content of a manifest. Decoding copies it, so more than half of the heap could never be used. */
+  static byte[] bytes(Path path) throws IOException {
+    long mebibytesMax = Math.min(Runtime.getRuntime().maxMemory() / 2, Integer.MAX_VALUE) >> 20;
+    if (Files.size(path) > mebibytesMax << 20) {
+      throw new TooLargeException(path, mebibytesMax);
+    }
+    return Files.readAllBytes(path);
   }
 
   /** Replaces the directory's manifest: temporary file, fsync, rename, fsync of the directory. Durable when it returns. */

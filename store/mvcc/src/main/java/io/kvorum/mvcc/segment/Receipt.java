@@ -37,7 +37,7 @@ record Receipt(String content, long snapshotIndex, Optional<SegmentInfo> segment
     String name = file.getFileName().toString();
     String content = name.substring(0, name.length() - SUFFIX.length());
     try {
-      ManifestFile stored = ManifestFile.decode(Files.readAllBytes(file), file);
+      ManifestFile stored = ManifestFile.decode(ManifestFile.bytes(file), file);
       return Optional.of(
           new Receipt(content, stored.facts().index(), stored.segments().stream().findFirst()));
     } catch (IOException torn) {
@@ -70,6 +70,6 @@ record Receipt(String content, long snapshotIndex, Optional<SegmentInfo> segment
   StreamRows readRows(Path directory) throws IOException {
     Path file = directory.resolve(fileName());
     return new StreamRows(
-        ManifestFile.decode(Files.readAllBytes(file), file).facts().machineState());
+        ManifestFile.decode(ManifestFile.bytes(file), file).facts().machineState());
   }
 }

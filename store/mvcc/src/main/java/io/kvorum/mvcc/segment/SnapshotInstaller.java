@@ -67,7 +67,7 @@ final class SnapshotInstaller {
       if (manifests.size() != 1) {
         throw new StoreCorruptException(received, "holds " + manifests.size() + " manifests, not one");
       }
-      return ManifestFile.decode(Files.readAllBytes(manifests.getFirst()), manifests.getFirst());
+      return ManifestFile.decode(ManifestFile.bytes(manifests.getFirst()), manifests.getFirst());
     }
   }
 

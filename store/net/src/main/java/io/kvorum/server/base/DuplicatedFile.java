@@ -1,5 +1,6 @@
 package io.kvorum.server.base;
 
+import io.kvorum.client.LimitedInput;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -13,6 +14,9 @@ import java.util.function.Predicate;
  * always counts, because it is written first, and because versions before 0.5.0 write only that.
  */
 public final class DuplicatedFile {
+  /** A larger file counts as damaged. */
+  private static final int BYTES_MAX = 1 << 20;
+
   private final Path original;
   private final Path copy;
   private final Predicate<byte[]> intact;
@@ -37,7 +41,7 @@ public final class DuplicatedFile {
 
   private Optional<byte[]> read(Path file) throws IOException {
     try {
-      return Optional.of(Files.readAllBytes(file)).filter(intact);
+      return Optional.of(LimitedInput.read(file, BYTES_MAX)).filter(intact);
     } catch (AccessDeniedException denied) {
       throw denied;
     } catch (IOException missingOrUnreadable) {

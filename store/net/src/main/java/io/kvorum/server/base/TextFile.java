@@ -1,12 +1,13 @@
 package io.kvorum.server.base;
 
+import io.kvorum.client.LimitedInput;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringWriter;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import org.yaml.snakeyaml.reader.UnicodeReader;
@@ -25,10 +26,12 @@ public final class TextFile {
   /**
    * Returns the text without the byte-order mark.
    *
-   * @throws FileSystemException if the file has another encoding
+   * @throws FileSystemException if the file has another encoding, or is too large
    */
   public static String read(Path file) throws IOException {
-    try (Reader in = new UnicodeReader(Files.newInputStream(file))) {
+    try (Reader in =
+        new UnicodeReader(
+            new ByteArrayInputStream(LimitedInput.read(file, LimitedInput.TEXT_BYTES_MAX)))) {
       StringWriter text = new StringWriter();
       in.transferTo(text);
       return text.toString();

@@ -1,5 +1,6 @@
 package io.kvorum.server.logging;
 
+import io.kvorum.client.Redaction;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
@@ -122,7 +123,9 @@ record LogLine(Level level, Instant time, String logger, String message, Object[
     }
   }
 
-  private static void quote(String text, StringBuilder out) {
+  /** As in etcd, a member's URL may have a user and a password. */
+  private static void quote(String given, StringBuilder out) {
+    String text = Redaction.urlsIn(given);
     out.append('"');
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);

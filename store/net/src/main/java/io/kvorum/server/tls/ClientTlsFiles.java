@@ -1,10 +1,10 @@
 package io.kvorum.server.tls;
 
+import io.kvorum.client.LimitedInput;
 import io.kvorum.client.Tls;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -56,11 +56,13 @@ public final class ClientTlsFiles {
 
   private static byte[] read(Path file) throws IOException {
     try {
-      return Files.readAllBytes(file);
+      return LimitedInput.read(file, LimitedInput.PEM_BYTES_MAX);
     } catch (NoSuchFileException missing) {
       throw new IOException("cannot read " + file + ": no such file", missing);
     } catch (AccessDeniedException denied) {
       throw new IOException("cannot read " + file + ": permission denied", denied);
+    } catch (LimitedInput.TooLargeException tooLarge) {
+      throw tooLarge;
     } catch (IOException failed) {
       throw new IOException("cannot read " + file + ": " + failed.getMessage(), failed);
     }

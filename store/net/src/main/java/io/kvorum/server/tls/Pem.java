@@ -25,7 +25,8 @@ import java.util.regex.Pattern;
  * it.
  */
 final class Pem {
-  private static final Pattern BLOCK = Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----((?s:.*?))-----END \\1-----");
+  /** A block ends at the next dashes. Searching further would take quadratic time if many blocks have no end. */
+  private static final Pattern BLOCK = Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----(?>((?s:.*?))-----)END \\1-----");
   private static final List<String> KEY_KINDS = List.of("RSA", "EC", "EdDSA");
 
   private static final Base64.Encoder LINES = Base64.getMimeEncoder(64, new byte[] {'\n'});

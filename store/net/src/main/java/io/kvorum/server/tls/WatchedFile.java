@@ -1,5 +1,6 @@
 package io.kvorum.server.tls;
 
+import io.kvorum.client.LimitedInput;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -14,7 +15,6 @@ import java.util.Arrays;
  */
 final class WatchedFile {
   private static final long RECENT_MILLIS = 2_000;
-  private static final int MAX_BYTES = 4 << 20;
 
   private final Path path;
   private byte[] content;
@@ -41,13 +41,10 @@ final class WatchedFile {
   boolean look() throws TlsException {
     try {
       Stamp now = Stamp.of(path);
-      if (now.size() > MAX_BYTES) {
-        throw new TlsException(path + ": larger than " + MAX_BYTES + " bytes");
-      }
       if (now.equals(stamp) && !now.recent()) {
         return false;
       }
-      byte[] read = Files.readAllBytes(path);
+      byte[] read = LimitedInput.read(path, LimitedInput.PEM_BYTES_MAX);
       boolean changed = !Arrays.equals(read, content);
       content = read;
       stamp = now;
@@ -56,6 +53,8 @@ final class WatchedFile {
       throw new TlsException("open " + path + ": no such file or directory", e);
     } catch (AccessDeniedException e) {
       throw new TlsException("open " + path + ": permission denied", e);
+    } catch (LimitedInput.TooLargeException e) {
+      throw new TlsException(e.getMessage(), e);
     } catch (IOException e) {
       throw new TlsException("open " + path + ": " + e.getMessage(), e);
     }

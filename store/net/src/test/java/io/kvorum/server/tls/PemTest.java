@@ -1,13 +1,16 @@
 package io.kvorum.server.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.client.x509.Der;
 import io.kvorum.server.base.Fuzz;
+import io.kvorum.server.base.SmallHeap;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Fuzzes the parser of certificate and key files, both in the PEM text and inside its blocks. */
 class PemTest {
@@ -29,6 +32,7 @@ class PemTest {
   }
 
   @Test
+  @SmallHeap
   void certificates() throws Exception {
     String chain = Authority.pem(issued.certificate()) + Authority.pem(authority.certificate);
     assertThat(refused(ascii(chain), text -> Pem.certificates("f", text))).isPositive();
@@ -37,6 +41,7 @@ class PemTest {
   }
 
   @Test
+  @SmallHeap
   void private_keys() throws Exception {
     byte[] text = ascii(Authority.pem(issued.key()));
     assertThat(refused(text, bytes -> Pem.privateKey("f", bytes))).isPositive();
@@ -52,6 +57,13 @@ class PemTest {
     byte[] sec1 = Der.sequence(one, Der.element(Der.OCTET_STRING, key), named);
     Fuzz.Parser older = bytes -> Pem.privateKey("f", block("EC PRIVATE KEY", bytes));
     assertThat(refused(sec1, older)).isPositive();
+  }
+
+  @Test
+  @Timeout(30)
+  void manyBlocksWithoutAnEndAreRefusedQuickly() {
+    byte[] text = ascii("-----BEGIN CERTIFICATE-----\n".repeat(140_000));
+    assertThatThrownBy(() -> Pem.certificates("f", text)).isInstanceOf(TlsException.class);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.kvorum.server.process;
 
+import io.kvorum.client.Redaction;
 import io.kvorum.server.config.ArgumentBytes;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,7 +24,7 @@ final class BinaryArguments {
   static void checkMember(List<String> arguments, Map<String, String> environment) {
     String flag = "an argument";
     for (String argument : arguments) {
-      flag = argument.startsWith("-") ? argument.split("=", 2)[0] : flag;
+      flag = argument.startsWith("-") ? Redaction.flagName(argument) : flag;
       ArgumentBytes.requireText(flag, argument);
     }
     checkVariables(environment, "ETCD_");

@@ -1,5 +1,6 @@
 package io.kvorum.server.process;
 
+import io.kvorum.client.Redaction;
 import io.kvorum.server.agent.AgentCommand;
 import io.kvorum.server.agent.registration.Deregister;
 import io.kvorum.server.backup.BackupCommand;
@@ -271,7 +272,7 @@ final class CommandDispatcher {
    * Runs a command. An error is reported in one or two lines, without a stack trace or the full
    * help.
    */
-  private int execute(CommandLine line, String command, List<String> arguments) {
+  int execute(CommandLine line, String command, List<String> arguments) {
     String called = name + " " + command;
     line.getCommandSpec().name(called);
     BinaryArguments.checkCommand(line, shell.environment());
@@ -281,7 +282,14 @@ final class CommandDispatcher {
         (failure, ignored, parsed) -> fail(called + ": " + failure.getMessage()));
     line.setParameterExceptionHandler(
         (mistake, ignored) -> {
-          shell.err().println(called + ": " + mistake.getMessage());
+          List<String> unplaced =
+              mistake instanceof UnmatchedArgumentException unmatched
+                  ? unmatched.getUnmatched()
+                  : List.of();
+          shell
+              .err()
+              .println(
+                  called + ": " + Redaction.usageError(mistake.getMessage(), arguments, unplaced));
           if (!UnmatchedArgumentException.printSuggestions(mistake, shell.err())) {
             shell.err().println("See " + called + " --help.");
           }

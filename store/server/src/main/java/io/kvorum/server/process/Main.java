@@ -107,7 +107,7 @@ public final class Main {
     }
   }
 
-  private static void log(Parsed.Notice notice) {
+  static void log(Parsed.Notice notice) {
     Object[] pairs = notice.keysAndValues().toArray();
     switch (notice.severity()) {
       case INFO -> LOG.info(notice.event(), pairs);

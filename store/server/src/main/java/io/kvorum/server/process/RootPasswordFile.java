@@ -1,5 +1,6 @@
 package io.kvorum.server.process;
 
+import io.kvorum.client.LimitedInput;
 import io.kvorum.server.auth.RequiredAuth;
 import io.kvorum.server.base.TextFile;
 import io.kvorum.server.runtime.StartException;
@@ -38,6 +39,8 @@ final class RootPasswordFile {
       return Optional.of(password);
     } catch (NoSuchFileException missing) {
       throw refusal(file + " does not exist; create it, or unset the variable");
+    } catch (LimitedInput.TooLargeException tooLarge) {
+      throw refusal(tooLarge.getMessage());
     } catch (IOException unreadable) {
       throw refusal(file + " cannot be read: " + unreadable);
     }

@@ -15,7 +15,7 @@ public final class BucketOptions {
       names = {"--s3-endpoint", "--gcs-endpoint", "--azure-endpoint"},
       paramLabel = "URL",
       description = "URL of the object storage (default: the provider's own)")
-  private URI endpoint;
+  private String endpoint;
 
   @Option(
       names = "--s3-region",
@@ -65,6 +65,15 @@ public final class BucketOptions {
       description = "name of the Azure storage account (default: AZURE_STORAGE_ACCOUNT)")
   private String azureAccount;
 
+  /** The errors of URI and of the AWS SDK would repeat a password or a SAS token. */
+  private static URI endpoint(String text) {
+    if (text.contains("@") || text.contains("?")) {
+      throw new IllegalArgumentException(
+          "the endpoint of the object storage must be a URL without a user or a query");
+    }
+    return URI.create(text);
+  }
+
   /** Returns the options, with the environment that credentials come from. */
   public S3Options with(Map<String, String> environment) {
     Map<String, String> variables = new HashMap<>(environment);
@@ -74,7 +83,7 @@ public final class BucketOptions {
     Optional<String> key = Optional.ofNullable(kmsKeyId);
     Optional<String> algorithm = Optional.ofNullable(sse).or(() -> key.map(_ -> "aws:kms"));
     return new S3Options(
-        Optional.ofNullable(endpoint),
+        Optional.ofNullable(endpoint).map(BucketOptions::endpoint),
         Optional.ofNullable(region),
         pathStyle,
         Optional.ofNullable(caFile),

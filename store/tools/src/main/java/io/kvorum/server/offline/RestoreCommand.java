@@ -2,6 +2,7 @@ package io.kvorum.server.offline;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.kvorum.client.LimitedInput;
 import io.kvorum.mvcc.FailPoint;
 import io.kvorum.protocol.internal.MachineState;
 import io.kvorum.server.auth.RootPassword;
@@ -115,7 +116,7 @@ public final class RestoreCommand extends RepositoryCommand {
     if (!Files.exists(note)) {
       return null;
     }
-    String[] lines = Files.readString(note).split("\n", 2);
+    String[] lines = LimitedInput.readString(note, LimitedInput.TEXT_BYTES_MAX).split("\n", 2);
     if (lines.length < 2 || !lines[0].equals(asked(genesis))) {
       return null;
     }

@@ -7,6 +7,8 @@ import com.google.protobuf.ByteString;
 import io.kvorum.protocol.v1.BackupLogEntry;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryType;
+import io.kvorum.server.base.Fuzz;
+import io.kvorum.server.base.SmallHeap;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -44,6 +46,15 @@ class LogChunksTest {
             });
     assertThat(whole).isEqualTo(entries.size() < most);
     return entries;
+  }
+
+  @Test
+  @SmallHeap
+  void any_chunk_is_read_or_refused() throws Exception {
+    Fuzz fuzz = Fuzz.of(3_000, List.of(chunk(5, 20))).refusedWith(IOException.class);
+    assertThat(fuzz.run(input -> read(input, Integer.MAX_VALUE))).isPositive();
+    byte[] emptyEntries = Arrays.copyOf(chunk(0, 0), LogChunks.BYTES);
+    assertThatThrownBy(() -> read(emptyEntries, Integer.MAX_VALUE)).hasMessageContaining("limit of 65536 entries");
   }
 
   @Test

@@ -38,7 +38,7 @@ final class Claims {
     List<Claim> claims = new ArrayList<>();
     try (Stream<Path> entries = Files.list(folder)) {
       for (Path entry : entries.filter(path -> Files.exists(path.resolve(FILE))).sorted().toList()) {
-        Asked asked = JSON.readValue(entry.resolve(FILE).toFile(), Asked.class);
+        Asked asked = JSON.readValue(StateFile.read(entry.resolve(FILE)), Asked.class);
         claims.add(new Claim(entry.getFileName().toString(), asked.uid(), asked.bytes(), isLost(entry.getFileName().toString())));
       }
     }
@@ -57,7 +57,7 @@ final class Claims {
 
   void grow(String member, long bytes) throws IOException {
     Path claim = folder.resolve(member);
-    Asked asked = JSON.readValue(claim.resolve(FILE).toFile(), Asked.class);
+    Asked asked = JSON.readValue(StateFile.read(claim.resolve(FILE)), Asked.class);
     if (bytes > asked.bytes()) {
       write(claim, new Asked(asked.uid(), bytes));
     }

@@ -2,16 +2,17 @@ package io.kvorum.operator.runtime.local;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.client.LimitedInput;
 import io.kvorum.operator.api.StandbySpec;
 import io.kvorum.operator.api.TlsSpec;
 import io.kvorum.operator.crd.BootstrapSpec;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterSpec;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringWriter;
 import java.nio.charset.CharacterCodingException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -184,10 +185,12 @@ final class ClusterFile {
 
   /** UTF-8 with a byte-order mark or without, or UTF-16 with one. */
   private static String text(Path file) throws IOException, RefusedException {
-    try (Reader in = new UnicodeReader(Files.newInputStream(file))) {
+    try (Reader in = new UnicodeReader(new ByteArrayInputStream(LimitedInput.read(file, LimitedInput.TEXT_BYTES_MAX)))) {
       StringWriter text = new StringWriter();
       in.transferTo(text);
       return text.toString();
+    } catch (LimitedInput.TooLargeException e) {
+      throw new RefusedException(file.getFileName() + ": " + e.getReason());
     } catch (CharacterCodingException e) {
       throw new RefusedException(file.getFileName() + ": the file is not UTF-8 text; save it as UTF-8");
     }

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.client.Redaction;
 import io.kvorum.operator.api.Api;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.runtime.local.ClusterFile.RefusedException;
@@ -18,6 +19,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.StreamSupport;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
@@ -35,6 +37,7 @@ import org.yaml.snakeyaml.reader.ReaderException;
 final class ClusterYaml {
   private static final Pattern FIELD = Pattern.compile("\\b(spec|metadata)(\\.\\w+)*");
   private static final int DEPTH_MAX = 32;
+  private static final int VALUES_MAX = 20_000;
 
   private final String file;
   private final String text;
@@ -50,6 +53,12 @@ final class ClusterYaml {
   static ClusterYaml parse(String file, String text) throws RefusedException {
     List<Node> documents = new ArrayList<>();
     try {
+      if (StreamSupport.stream(new Yaml().parse(new StringReader(text)).spliterator(), false)
+          .skip(VALUES_MAX)
+          .findAny()
+          .isPresent()) {
+        throw tooManyValues(file);
+      }
       new Yaml().composeAll(new StringReader(text)).forEach(documents::add);
     } catch (MarkedYAMLException wrong) {
       int line = wrong.getProblemMark().getLine() + 1;
@@ -57,7 +66,8 @@ final class ClusterYaml {
       throw refusal(
           file,
           line,
-          "invalid YAML: " + (tab ? "indent with spaces, not tabs" : wrong.getProblem()));
+          "invalid YAML: "
+              + (tab ? "indent with spaces, not tabs" : Redaction.yamlProblem(wrong.getProblem())));
     } catch (ReaderException wrong) {
       int index = Math.max(0, text.indexOf(wrong.getCodePoint()));
       throw refusal(
@@ -65,7 +75,7 @@ final class ClusterYaml {
           (int) (text.substring(0, index) + "x").lines().count(),
           "invalid YAML: the character U+%04X is not allowed".formatted(wrong.getCodePoint()));
     } catch (YAMLException wrong) {
-      throw refusal(file, 1, "invalid YAML: " + wrong.getMessage());
+      throw refusal(file, 1, "invalid YAML: " + Redaction.yamlProblem(wrong.getMessage()));
     }
     documents.removeIf(document -> document.getTag().equals(Tag.NULL));
     if (documents.isEmpty()) {
@@ -79,7 +89,30 @@ final class ClusterYaml {
       throw refusal(
           file, line(documents.getFirst()), "expected the fields of a KvorumCluster, such as spec");
     }
+    requireFewValues(file, mapping);
     return new ClusterYaml(file, text, mapping);
+  }
+
+  /** Counts an alias as what it stands for, because a few of them can make billions of values. */
+  private static void requireFewValues(String file, Node root) throws RefusedException {
+    List<Node> found = new ArrayList<>(List.of(root));
+    for (int i = 0; i < found.size(); i++) {
+      if (found.get(i) instanceof MappingNode mapping) {
+        for (NodeTuple entry : mapping.getValue()) {
+          found.addAll(List.of(entry.getKeyNode(), entry.getValueNode()));
+        }
+      } else if (found.get(i) instanceof SequenceNode list) {
+        found.addAll(list.getValue());
+      }
+      if (found.size() > VALUES_MAX) {
+        throw tooManyValues(file);
+      }
+    }
+  }
+
+  private static RefusedException tooManyValues(String file) {
+    return refusal(
+        file, 1, "the file has more than the limit of " + VALUES_MAX + " keys and values");
   }
 
   KvorumCluster cluster() throws RefusedException {
@@ -100,7 +133,8 @@ final class ClusterYaml {
       if (wrong.getCause() instanceof JsonMappingException mapping) {
         throw explain(mapping);
       }
-      throw refusal(file, line(root), "cannot be read as a KvorumCluster: " + wrong.getMessage());
+      throw refusal(
+          file, line(root), "cannot be read as a KvorumCluster; check its tags and aliases");
     }
   }
 

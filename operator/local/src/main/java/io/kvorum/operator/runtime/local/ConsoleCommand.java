@@ -9,10 +9,12 @@ import io.kvorum.client.Address;
 import io.kvorum.client.ConnectionFlag;
 import io.kvorum.client.ConnectionSettings;
 import io.kvorum.client.Credentials;
+import io.kvorum.client.LimitedInput;
 import io.kvorum.client.SrvRecords;
 import io.kvorum.operator.store.StoreAccess;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -94,6 +96,7 @@ public final class ConsoleCommand implements Callable<Integer> {
 
   @SuppressWarnings("SystemOut")
   public static void main(String[] arguments) {
+    StandardErrorLog.install();
     System.exit(run(System.getenv(), System.out, System.err, arguments));
   }
 
@@ -101,6 +104,8 @@ public final class ConsoleCommand implements Callable<Integer> {
   static int run(
       Map<String, String> environment, PrintStream out, PrintStream err, String... arguments) {
     return new CommandLine(new ConsoleCommand(environment, out, err))
+        .setErr(new PrintWriter(err, true, err.charset()))
+        .setParameterExceptionHandler(new UsageErrors())
         .setExpandAtFiles(false)
         .setInterpolateVariables(false)
         .setUsageHelpWidth(100)
@@ -170,7 +175,8 @@ public final class ConsoleCommand implements Callable<Integer> {
 
   private static StoreAccess access(ConnectionSettings settings) throws IOException {
     Credentials credentials =
-        settings.credentials(file -> () -> read(file).replaceFirst("\\r?\\n\\z", ""));
+        settings.credentials(
+            file -> () -> read(file, LimitedInput.TEXT_BYTES_MAX).replaceFirst("\\r?\\n\\z", ""));
     return new StoreAccess(
         settings.secureByDefault() ? Optional.of(tls(settings)) : Optional.empty(),
         credentials instanceof Credentials.User user
@@ -187,16 +193,16 @@ public final class ConsoleCommand implements Callable<Integer> {
             ? StoreAccess.Trust.GIVEN_CAS
             : StoreAccess.Trust.RUNTIME_CAS;
     return new StoreAccess.Tls(
-        read(settings.file(CACERT).orElse(null)),
-        read(settings.file(CERT).orElse(null)),
-        read(settings.file(KEY).orElse(null)),
+        read(settings.file(CACERT).orElse(null), LimitedInput.PEM_BYTES_MAX),
+        read(settings.file(CERT).orElse(null), LimitedInput.PEM_BYTES_MAX),
+        read(settings.file(KEY).orElse(null), LimitedInput.PEM_BYTES_MAX),
         settings.skipsVerification() ? StoreAccess.Trust.ANY_SERVER : cas);
   }
 
-  private static String read(Path file) throws IOException {
+  private static String read(Path file, int bytesMax) throws IOException {
     if (file != null && (!Files.isReadable(file) || Files.isDirectory(file))) {
       throw new IOException("cannot read " + file);
     }
-    return file == null ? "" : Files.readString(file);
+    return file == null ? "" : LimitedInput.readString(file, bytesMax);
   }
 }

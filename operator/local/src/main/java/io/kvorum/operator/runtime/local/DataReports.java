@@ -23,7 +23,7 @@ final class DataReports {
 
   DataReports(Path file) throws IOException {
     this.file = file;
-    this.reports = Files.exists(file) ? new TreeMap<>(JSON.readValue(file.toFile(), new TypeReference<Map<String, Stored>>() {})) : new TreeMap<>();
+    this.reports = Files.exists(file) ? new TreeMap<>(JSON.readValue(StateFile.read(file), new TypeReference<Map<String, Stored>>() {})) : new TreeMap<>();
   }
 
   List<DataReport> all() {

@@ -191,7 +191,7 @@ public final class LocalRuntime implements ClusterRuntime {
   private void writeConfig(ProcessRecord record) throws IOException {
     String text = options(record).file();
     Path file = places.configFile(record.member());
-    if (!Files.exists(file) || !Files.readString(file).equals(text)) {
+    if (!Files.exists(file) || !StateFile.read(file).equals(text)) {
       Processes.replace(file, text);
     }
   }

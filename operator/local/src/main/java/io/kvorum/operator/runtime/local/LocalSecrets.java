@@ -74,7 +74,7 @@ final class LocalSecrets implements SecretStore {
 
   /** Editors end a file with a line break, which is no part of a password. */
   private String text(StandbySource.SecretFile file) throws IOException {
-    String text = Files.readString(given(file));
+    String text = StateFile.read(given(file));
     return file.key().equals(Secrets.PASSWORD) ? text.replaceFirst("\\r?\\n\\z", "") : text;
   }
 
@@ -104,7 +104,7 @@ final class LocalSecrets implements SecretStore {
   public String publishedCas(KvorumCluster cluster) {
     Path file = folder.resolve(Secrets.AUTHORITY);
     try {
-      return Files.exists(file) ? Files.readString(file) : "";
+      return Files.exists(file) ? StateFile.read(file) : "";
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -140,7 +140,7 @@ final class LocalSecrets implements SecretStore {
   }
 
   private static void replace(Path file, String text) throws IOException {
-    if (!Files.exists(file) || !Files.readString(file).equals(text)) {
+    if (!Files.exists(file) || !StateFile.read(file).equals(text)) {
       Processes.replace(file, text);
     }
   }

@@ -48,7 +48,7 @@ final class LocalState {
     Files.createDirectories(root.resolve("config"));
     Files.createDirectories(root.resolve("logs"));
     Path file = root.resolve("slots.json");
-    this.slots = Files.exists(file) ? new TreeMap<>(JSON.readValue(file.toFile(), new TypeReference<Map<String, Integer>>() {})) : new TreeMap<>();
+    this.slots = Files.exists(file) ? new TreeMap<>(JSON.readValue(StateFile.read(file), new TypeReference<Map<String, Integer>>() {})) : new TreeMap<>();
   }
 
   /**
@@ -176,7 +176,7 @@ final class LocalState {
       Files.writeString(temporary, HexFormat.of().formatHex(random));
       Files.move(temporary, file);
     }
-    return Files.readString(file);
+    return StateFile.read(file);
   }
 
   /** Everything of this cluster is deleted. */

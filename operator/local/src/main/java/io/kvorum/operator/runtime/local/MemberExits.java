@@ -60,7 +60,7 @@ final class MemberExits {
     return new Seen(process.restarts(), places.log(process.member()).toFile().length());
   }
 
-  private static String tail(Path log, long from) {
+  static String tail(Path log, long from) {
     try (InputStream in = Files.newInputStream(log)) {
       in.skipNBytes(Math.max(from, Files.size(log) - TAIL_BYTES));
       return new String(in.readNBytes(TAIL_BYTES), StandardCharsets.UTF_8);

@@ -28,7 +28,7 @@ final class ObjectFiles<T extends HasMetadata> {
 
   Optional<T> get(String name) throws IOException {
     Path file = folder.resolve(name + SUFFIX);
-    return Files.exists(file) ? Optional.of(Serialization.unmarshal(Files.readString(file), kind)) : Optional.empty();
+    return Files.exists(file) ? Optional.of(Serialization.unmarshal(StateFile.read(file), kind)) : Optional.empty();
   }
 
   List<T> all() throws IOException {
@@ -36,7 +36,7 @@ final class ObjectFiles<T extends HasMetadata> {
       List<Path> sorted = files.filter(file -> file.toString().endsWith(SUFFIX)).sorted().toList();
       List<T> objects = new ArrayList<>();
       for (Path file : sorted) {
-        objects.add(Serialization.unmarshal(Files.readString(file), kind));
+        objects.add(Serialization.unmarshal(StateFile.read(file), kind));
       }
       return objects;
     }

@@ -42,7 +42,7 @@ final class ProcessTable {
     this.processes = processes;
     this.launch = launch;
     this.clock = clock;
-    this.records = Files.exists(file) ? new TreeMap<>(JSON.readValue(file.toFile(), new TypeReference<Map<String, ProcessRecord>>() {})) : new TreeMap<>();
+    this.records = Files.exists(file) ? new TreeMap<>(JSON.readValue(StateFile.read(file), new TypeReference<Map<String, ProcessRecord>>() {})) : new TreeMap<>();
   }
 
   Collection<ProcessRecord> all() {

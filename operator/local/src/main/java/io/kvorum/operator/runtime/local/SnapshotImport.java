@@ -61,7 +61,9 @@ final class SnapshotImport {
     }
     if (process.exitValue() != 0) {
       throw new IOException(
-          Files.readString(log).lines().reduce("kvorum import failed", (earlier, later) -> later));
+          MemberExits.tail(log, 0)
+              .lines()
+              .reduce("kvorum import failed", (earlier, later) -> later));
     }
   }
 }

@@ -19,6 +19,7 @@ public final class UpMain {
   private UpMain() {}
 
   public static void main(String[] arguments) throws InterruptedException {
+    StandardErrorLog.install();
     try {
       System.exit(run(Arrays.asList(arguments)));
     } catch (AccessDeniedException denied) {

@@ -1,5 +1,6 @@
 package io.kvorum.operator.runtime.local;
 
+import io.kvorum.client.Redaction;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -75,7 +76,7 @@ record UpOptions(Optional<Path> file, int members, Path data, int basePort, Cons
       int equals = argument.indexOf('=');
       String name = equals < 0 ? argument : argument.substring(0, equals);
       if (!List.of("--members", "--data", "--base-port", "--console").contains(name)) {
-        throw new IllegalArgumentException("unknown option " + argument);
+        throw new IllegalArgumentException("unknown option " + Redaction.flagName(argument));
       }
       if (equals < 0 && i + 1 == arguments.size()) {
         throw new IllegalArgumentException(name + " needs a value");

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,9 +37,71 @@ class ClusterYamlTest {
     return ClusterFile.read(file, null, new Builds(Map.of("1.0.0", launcher)), true);
   }
 
+  private static String doublingAliases() {
+    StringBuilder text = new StringBuilder("a0: &a0 {x: 1}\n");
+    for (int i = 1; i < 25; i++) {
+      text.append("a%1$d: &a%1$d {x: *a%2$d, y: *a%2$d}\n".formatted(i, i - 1));
+    }
+    return text.toString();
+  }
+
+  @Test
+  void anyFileIsReadOrRefused() {
+    List<String> pieces =
+        List.of(
+            "\n",
+            "  ",
+            ": ",
+            "- ",
+            "[",
+            "]",
+            "{",
+            "}",
+            "&a ",
+            "*a",
+            "!!int ",
+            "!!binary ",
+            "!x ",
+            "? ",
+            "<<: ",
+            "|",
+            "\"",
+            "~",
+            "---\n",
+            "%",
+            "\\",
+            "\r",
+            "\u2028",
+            "\ud83d\ude00",
+            "99999999999",
+            "\n  tls: ",
+            "\n  config: ",
+            "\n  replicas: ");
+    long first = Long.getLong("kvorum.seed", 1);
+    for (long seed = first; seed < first + Integer.getInteger("kvorum.tries", 300); seed++) {
+      Random random = new Random(seed);
+      StringBuilder text = new StringBuilder(GOOD);
+      for (int edits = 1 + random.nextInt(4); edits > 0; edits--) {
+        int at =
+            text.offsetByCodePoints(0, random.nextInt(text.codePointCount(0, text.length()) + 1));
+        text.insert(at, pieces.get(random.nextInt(pieces.size())));
+      }
+      try {
+        read(text.toString());
+      } catch (ClusterFile.RefusedException refused) {
+        assertThat(refused).as("seed %d", seed).hasMessageStartingWith("c.yaml:");
+      } catch (Exception unexpected) {
+        throw new AssertionError("seed " + seed + ": " + text, unexpected);
+      }
+    }
+  }
+
   static Stream<Arguments> mistakes() {
     return Stream.of(
         Arguments.of("", "1: the file is empty"),
+        Arguments.of(GOOD + "#".repeat(1 << 20), " larger than the limit of 1 MiB"),
+        Arguments.of("a: [" + "0,".repeat(400_000) + "]", "1: the file has more than the limit"),
+        Arguments.of(doublingAliases(), "1: the file has more than the limit of 20000"),
         Arguments.of("# nothing\n", "1: the file is empty"),
         Arguments.of("- a\n", "1: expected the fields of a KvorumCluster"),
         Arguments.of("```yaml\n" + GOOD + "```\n", "1: invalid YAML"),

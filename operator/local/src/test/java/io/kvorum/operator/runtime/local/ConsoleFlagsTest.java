@@ -19,6 +19,8 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 class ConsoleFlagsTest {
   private final ByteArrayOutputStream printed = new ByteArrayOutputStream();
@@ -33,6 +35,41 @@ class ConsoleFlagsTest {
       assertThat(printed.toString(StandardCharsets.UTF_8))
           .as(flag.option())
           .contains("--port must be");
+    }
+  }
+
+  /** The store's commands have this test in SecretsTest, which cannot load the operator. */
+  @Test
+  void theConsolePrintsNoSecret() {
+    for (String line :
+        List.of(
+            "--pasword S3CRET",
+            "--pasword=S3CRET",
+            "--user root S3CRET",
+            "--port --password=S3CRET",
+            "--endpoints=http://root:S3CRET,S3CRET@127.0.0.1:1",
+            "--endpoints=127.0.0.1:1 --auth-jwt-token=S3CRET\nS3CRET")) {
+      printed.reset();
+      assertThat(ConsoleCommand.run(Map.of(), out, out, line.split(" ", -1))).isEqualTo(2);
+      assertThat(printed.toString(StandardCharsets.UTF_8)).isNotEmpty().doesNotContain("S3CRET");
+    }
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void anEndlessFileIsRefused() {
+    for (String flag : List.of("--password-file", "--cacert")) {
+      printed.reset();
+      ConsoleCommand.run(
+          Map.of(),
+          out,
+          out,
+          "--endpoints=127.0.0.1:1",
+          "--user=a",
+          flag + "=/dev/zero",
+          flag.equals("--cacert") ? "--password=b" : "--port=0");
+      assertThat(printed.toString(StandardCharsets.UTF_8))
+          .contains("/dev/zero: larger than the limit of");
     }
   }
 

@@ -1,5 +1,6 @@
 package io.kvorum.server.agent.probe;
 
+import io.kvorum.client.Redaction;
 import java.net.InetAddress;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
@@ -95,7 +96,7 @@ public record ProbeTarget(Protocol protocol, String host, int port, String resou
     return new IllegalArgumentException(
         flag
             + "="
-            + text
+            + Redaction.url(text)
             + " must be http://HOST:PORT/PATH (or https, h2c), tcp://HOST:PORT,"
             + " grpc://HOST:PORT[/SERVICE] (or grpcs), or none");
   }

@@ -143,9 +143,20 @@ final class SavedFormat {
       CRC32C checksum = new CRC32C();
       checksum.update(content);
       return Optional.of(ByteBuffer.wrap(content))
-          .filter(c -> (int) checksum.getValue() == expected);
+          .filter(record -> (int) checksum.getValue() == expected && hasItsFields(record));
     } catch (EOFException end) {
       return Optional.empty();
     }
+  }
+
+  private static boolean hasItsFields(ByteBuffer record) {
+    int afterKeyLength = record.limit() - 1 - Integer.BYTES;
+    return switch (record.get(0)) {
+      case HEADER -> true;
+      case PAIR ->
+          afterKeyLength >= 0 && record.getInt(1) >= 0 && record.getInt(1) <= afterKeyLength;
+      case COMMIT -> record.limit() >= 1 + 3 * Long.BYTES;
+      default -> false;
+    };
   }
 }

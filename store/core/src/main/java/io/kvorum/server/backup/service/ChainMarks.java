@@ -1,5 +1,6 @@
 package io.kvorum.server.backup.service;
 
+import io.kvorum.client.LimitedInput;
 import io.kvorum.raft.log.LogHolds;
 import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.logging.Log;
@@ -52,7 +53,7 @@ public final class ChainMarks {
     this.clockMillis = clockMillis;
     this.writer = writer;
     try {
-      for (String line : Files.exists(file) ? Files.readAllLines(file) : List.<String>of()) {
+      for (String line : Files.exists(file) ? LimitedInput.readString(file, LimitedInput.TEXT_BYTES_MAX).lines().toList() : List.<String>of()) {
         String[] parts = line.split(" ");
         // A damaged time must not keep the WAL for years.
         put(parts[0], Long.parseLong(parts[1]), Math.min(Long.parseLong(parts[2]), clockMillis.getAsLong()));

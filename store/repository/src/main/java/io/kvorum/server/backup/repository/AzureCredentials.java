@@ -2,9 +2,9 @@ package io.kvorum.server.backup.repository;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.kvorum.client.LimitedInput;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.InstantSource;
@@ -104,9 +104,13 @@ final class AzureCredentials {
               "scope", "https://storage.azure.com/.default",
               "client_id", options.variable("AZURE_CLIENT_ID"),
               "client_assertion_type", "urn:ietf:params:oauth:client-assertion-type:jwt-bearer",
-              "client_assertion", Files.readString(file).strip());
+              "client_assertion",
+                  LimitedInput.readString(file, LimitedInput.TEXT_BYTES_MAX).strip());
       return new RestRequest("POST", url)
           .body("application/x-www-form-urlencoded", RestRequest.form(form).getBytes(UTF_8));
+    } catch (LimitedInput.TooLargeException e) {
+      throw new BackupException(
+          Reason.DESTINATION_UNAVAILABLE, "AZURE_FEDERATED_TOKEN_FILE " + e.getMessage());
     } catch (IOException e) {
       throw new BackupException(
           Reason.DESTINATION_UNAVAILABLE,

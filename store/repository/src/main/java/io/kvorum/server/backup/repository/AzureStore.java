@@ -180,11 +180,14 @@ final class AzureStore implements Bucket {
             .parameter("include", include)
             .parameter("maxresults", "1000");
     List<ObjectVersion> found = new ArrayList<>();
+    ListingLimit limit = new ListingLimit(uri(name));
     for (int i = 0; i < PAGES_MAX; i++) {
       RestResponse response = require(send("list", name, request));
       AzureListPage page =
           response.parse(() -> AzureListPage.parse(response.http().body(), prefix));
-      found.addAll(page.blobs());
+      for (ObjectVersion blob : page.blobs()) {
+        found.add(limit.add(blob));
+      }
       if (page.nextMarker().isEmpty()) {
         return found;
       }

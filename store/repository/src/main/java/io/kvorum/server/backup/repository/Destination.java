@@ -1,5 +1,6 @@
 package io.kvorum.server.backup.repository;
 
+import io.kvorum.client.Redaction;
 import io.kvorum.mvcc.FailPoint;
 import java.io.IOException;
 import java.net.URI;
@@ -87,6 +88,6 @@ public final class Destination {
   }
 
   private static IllegalArgumentException wrong(String location, String why) {
-    return new IllegalArgumentException("destination " + location + ": " + why);
+    return new IllegalArgumentException("destination " + Redaction.url(location) + ": " + why);
   }
 }

@@ -225,17 +225,22 @@ final class GcsStore implements Bucket {
             .parameter("maxResults", "1000")
             .parameter("fields", "nextPageToken,items(name,size,timeCreated,generation)");
     List<ObjectVersion> found = new ArrayList<>();
+    ListingLimit limit = new ListingLimit(uri(name));
     for (int page = 0; page < PAGES_MAX; page++) {
+      List<ObjectVersion> items = new ArrayList<>();
       String next =
           require(send("list", name, request))
               .json(
                   json -> {
                     if (json.has("items")) {
                       json.getAsJsonArray("items")
-                          .forEach(item -> found.add(version(item.getAsJsonObject())));
+                          .forEach(item -> items.add(version(item.getAsJsonObject())));
                     }
                     return text(json, "nextPageToken").orElse("");
                   });
+      for (ObjectVersion item : items) {
+        found.add(limit.add(item));
+      }
       if (next.isEmpty()) {
         // A name with a final slash is a folder that the console has made.
         return found.stream().filter(version -> !version.object().name().endsWith("/")).toList();

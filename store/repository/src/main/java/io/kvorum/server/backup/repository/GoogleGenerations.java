@@ -25,9 +25,6 @@ import software.amazon.awssdk.services.s3.model.ListObjectVersionsRequest;
 final class GoogleGenerations implements ExecutionInterceptor {
   private static final String PREFIX = "google:";
 
-  /** A page has at most 1,000 versions, and a name has at most 1 KiB. */
-  private static final int PAGE_BYTES_MAX = 32 << 20;
-
   /** Google's elements, and those of S3. */
   private static final Map<String, String> ELEMENTS =
       Map.of(
@@ -74,7 +71,7 @@ final class GoogleGenerations implements ExecutionInterceptor {
 
   private static InputStream translate(InputStream body) {
     try (body) {
-      String page = new String(body.readNBytes(PAGE_BYTES_MAX), UTF_8);
+      String page = new String(body.readNBytes(S3ResponseLimit.LIST_BYTES_MAX + 1), UTF_8);
       if (!page.contains("<VersionId>") && !page.contains("<NextKeyMarker>")) {
         for (Map.Entry<String, String> names : ELEMENTS.entrySet()) {
           page =

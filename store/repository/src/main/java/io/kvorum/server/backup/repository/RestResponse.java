@@ -17,6 +17,9 @@ import java.util.regex.Pattern;
  * @param action what the request was for, as the beginning of a message
  */
 record RestResponse(String action, HttpResponse<byte[]> http) {
+  /** A page has at most 1,000 objects, whose names have at most 1 KiB. */
+  private static final int JSON_BYTES_MAX = 2 << 20;
+
   int status() {
     return http.statusCode();
   }
@@ -41,6 +44,12 @@ record RestResponse(String action, HttpResponse<byte[]> http) {
   }
 
   <T> T json(Function<JsonObject, T> reader) throws BackupException {
+    if (http.body().length > JSON_BYTES_MAX) {
+      throw failure(
+          "with a response larger than the limit of "
+              + (JSON_BYTES_MAX >> 20)
+              + " MiB; check the endpoint and any proxy");
+    }
     return parse(() -> reader.apply(JsonParser.parseString(text()).getAsJsonObject()));
   }
 

@@ -1,12 +1,13 @@
 package io.kvorum.server.backup.repository;
 
+import io.kvorum.client.LimitedInput;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.base.TextFile;
 import java.io.ByteArrayInputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
@@ -22,6 +23,8 @@ import software.amazon.awssdk.profiles.ProfileFile;
 final class S3Credentials {
   private static final String SECTION = "default";
   private static final String NONE = "no credentials for object storage: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give a credentials file";
+
+  private static final Pattern HEADER = Pattern.compile("[ -~]*");
 
   private S3Credentials() {}
 
@@ -43,7 +46,7 @@ final class S3Credentials {
     String id = environment.getOrDefault("AWS_ACCESS_KEY_ID", "");
     String secret = environment.getOrDefault("AWS_SECRET_ACCESS_KEY", "");
     if (!id.isEmpty() && !secret.isEmpty()) {
-      return StaticCredentialsProvider.create(credentials(id, secret, environment.getOrDefault("AWS_SESSION_TOKEN", "")));
+      return StaticCredentialsProvider.create(credentials(header(environment, "AWS_ACCESS_KEY_ID"), secret, header(environment, "AWS_SESSION_TOKEN")));
     }
     // One without the other is a mistake, which a role would hide.
     if (gcs || !id.isEmpty() || !secret.isEmpty()) {
@@ -65,7 +68,19 @@ final class S3Credentials {
     return role.get();
   }
 
+  /** Returns a variable that is sent as a header. The JDK would quote an invalid one in its error. */
+  static String header(Map<String, String> environment, String variable) throws BackupException {
+    String value = environment.getOrDefault(variable, "").strip();
+    if (!HEADER.matcher(value).matches()) {
+      throw new BackupException(Reason.DESTINATION_UNAVAILABLE, variable + " must be one line of printable ASCII characters");
+    }
+    return value;
+  }
+
   private static AwsCredentials credentials(String id, String secret, String token) {
+    if (!HEADER.matcher(id + token).matches()) {
+      throw new IllegalArgumentException("the access key or the session token is no valid header");
+    }
     return token.isEmpty() ? AwsBasicCredentials.create(id, secret) : AwsSessionCredentials.create(id, secret, token);
   }
 
@@ -73,9 +88,11 @@ final class S3Credentials {
     Map<String, String> properties;
     try {
       properties =
-          ProfileFile.builder().content(new ByteArrayInputStream(TextFile.unmarked(Files.readAllBytes(file)))).type(ProfileFile.Type.CREDENTIALS).build().profile(SECTION).orElseThrow().properties();
+          ProfileFile.builder().content(new ByteArrayInputStream(TextFile.unmarked(LimitedInput.read(file, LimitedInput.TEXT_BYTES_MAX)))).type(ProfileFile.Type.CREDENTIALS).build().profile(SECTION).orElseThrow().properties();
       return credentials(
           properties.get("aws_access_key_id"), properties.get("aws_secret_access_key"), properties.getOrDefault("aws_session_token", ""));
+    } catch (LimitedInput.TooLargeException e) {
+      throw SdkClientException.create("credentials file " + e.getMessage());
     } catch (Exception e) {
       // Its message may quote the file.
       throw SdkClientException.create(

@@ -58,7 +58,8 @@ final class S3Failures {
       root = root.getCause();
     }
     return (root instanceof SdkException ? "" : root.getClass().getSimpleName() + ": ")
-        + root.getMessage();
+        // The JDK quotes an invalid header, such as the token of a file with several lines.
+        + String.valueOf(root.getMessage()).replaceFirst("(?s)(header value):.*", "$1");
   }
 
   private static String code(AwsServiceException answer) {

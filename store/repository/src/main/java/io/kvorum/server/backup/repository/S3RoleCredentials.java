@@ -1,6 +1,8 @@
 package io.kvorum.server.backup.repository;
 
+import io.kvorum.client.LimitedInput;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
@@ -36,6 +38,7 @@ record S3RoleCredentials(String source, AwsCredentialsProvider provider)
     Map<String, String> environment = options.environment();
     if (!get(environment, "AWS_WEB_IDENTITY_TOKEN_FILE").isEmpty()
         && !get(environment, "AWS_ROLE_ARN").isEmpty()) {
+      checkTokenFile(environment, "AWS_WEB_IDENTITY_TOKEN_FILE");
       return Optional.of(
           new S3RoleCredentials(
               "the web identity for role " + environment.get("AWS_ROLE_ARN"),
@@ -43,6 +46,8 @@ record S3RoleCredentials(String source, AwsCredentialsProvider provider)
     }
     if (!get(environment, "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI").isEmpty()
         || !get(environment, "AWS_CONTAINER_CREDENTIALS_FULL_URI").isEmpty()) {
+      checkTokenFile(environment, "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE");
+      var _ = S3Credentials.header(environment, "AWS_CONTAINER_AUTHORIZATION_TOKEN");
       // This provider reads the process's environment itself.
       return Optional.of(
           new S3RoleCredentials(
@@ -63,6 +68,23 @@ record S3RoleCredentials(String source, AwsCredentialsProvider provider)
             (endpoint.isEmpty() ? instance : instance.endpoint(endpoint)).build()));
   }
 
+  /**
+   * The SDK reads the whole file for each renewal, so it cannot be a pipe. It reports a missing
+   * one.
+   */
+  private static void checkTokenFile(Map<String, String> environment, String variable)
+      throws BackupException {
+    Path file = Path.of(get(environment, variable));
+    if (!get(environment, variable).isEmpty()
+        && Files.exists(file)
+        && (!Files.isRegularFile(file) || file.toFile().length() > LimitedInput.TEXT_BYTES_MAX)) {
+      throw new BackupException(
+          BackupException.Reason.DESTINATION_UNAVAILABLE,
+          "%s %s must be a regular file within the limit of %d MiB"
+              .formatted(variable, file, LimitedInput.TEXT_BYTES_MAX >> 20));
+    }
+  }
+
   private static String get(Map<String, String> environment, String name) {
     return environment.getOrDefault(name, "").strip();
   }
@@ -81,7 +103,7 @@ record S3RoleCredentials(String source, AwsCredentialsProvider provider)
     Optional<URI> endpoint =
         Optional.of(get(environment, "AWS_ENDPOINT_URL_STS"))
             .filter(url -> !url.isEmpty())
-            .map(URI::create);
+            .map(url -> URI.create(RestRequest.withoutCredentials("AWS_ENDPOINT_URL_STS", url)));
     StsClientBuilder client =
         StsClient.builder()
             .httpClient(S3Clients.http(endpoint, StorageTrust.forTokens(options), environment))
@@ -92,7 +114,8 @@ record S3RoleCredentials(String source, AwsCredentialsProvider provider)
                 configuration ->
                     configuration
                         .defaultProfileFile(S3Clients.noProfiles())
-                        .defaultProfileName("default"));
+                        .defaultProfileName("default")
+                        .addExecutionInterceptor(new S3ResponseLimit()));
     endpoint.ifPresent(url -> S3Endpoint.override(client, url));
     String session = get(environment, "AWS_ROLE_SESSION_NAME");
     return StsWebIdentityTokenFileCredentialsProvider.builder()

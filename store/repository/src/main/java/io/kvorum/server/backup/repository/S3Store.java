@@ -100,12 +100,13 @@ final class S3Store implements Bucket {
   @Override
   public List<ObjectVersion> versions() throws IOException {
     List<ObjectVersion> found = new ArrayList<>();
+    ListingLimit limit = new ListingLimit(uri(""));
     try {
       for (var version : client.listObjectVersionsPaginator(request -> request.bucket(bucket).prefix(prefix)).versions()) {
         if (version.versionId() == null) {
           throw new BackupException(Reason.DESTINATION_UNAVAILABLE, uri("") + ": list versions: the server sends no version IDs, so it does not support --as-of");
         }
-        found.add(new ObjectVersion(new StoredObject(version.key().substring(prefix.length()), version.size(), version.lastModified()), version.versionId()));
+        found.add(limit.add(new ObjectVersion(new StoredObject(version.key().substring(prefix.length()), version.size(), version.lastModified()), version.versionId())));
       }
     } catch (SdkException e) {
       throw failed("list versions", "", e);
@@ -227,9 +228,10 @@ final class S3Store implements Bucket {
   @Override
   public List<StoredObject> list(String name) throws IOException {
     List<StoredObject> found = new ArrayList<>();
+    ListingLimit limit = new ListingLimit(uri(name));
     try {
       for (S3Object object : client.listObjectsV2Paginator(request -> request.bucket(bucket).prefix(prefix + name)).contents()) {
-        found.add(new StoredObject(object.key().substring(prefix.length()), object.size(), object.lastModified()));
+        found.add(limit.add(new StoredObject(object.key().substring(prefix.length()), object.size(), object.lastModified())));
       }
     } catch (SdkException e) {
       throw failed("list", name, e);

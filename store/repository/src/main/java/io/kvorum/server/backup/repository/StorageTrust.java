@@ -1,12 +1,12 @@
 package io.kvorum.server.backup.repository;
 
+import io.kvorum.client.LimitedInput;
 import io.kvorum.client.x509.ServerTrust;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.base.TextFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -64,7 +64,9 @@ final class StorageTrust {
   private static TrustManager[] trusted(Path file, List<? extends Certificate> others)
       throws BackupException {
     try {
-      InputStream in = new ByteArrayInputStream(TextFile.unmarked(Files.readAllBytes(file)));
+      InputStream in =
+          new ByteArrayInputStream(
+              TextFile.unmarked(LimitedInput.read(file, LimitedInput.PEM_BYTES_MAX)));
       Collection<? extends Certificate> certificates =
           CertificateFactory.getInstance("X.509").generateCertificates(in);
       if (certificates.isEmpty()) {

@@ -21,6 +21,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -124,6 +125,28 @@ class RepositoryLimitsTest {
     resize(folder.resolve("repository.json"), 3L << 30);
     assertThatThrownBy(() -> open(folder))
         .hasMessage("repository.json: larger than the limit of 16 KiB");
+  }
+
+  @Test
+  @SmallHeap(mebibytes = 32)
+  void anEndlessListingEndsAtHalfOfTheHeap() throws IOException {
+    String items =
+        ",{'name':'%s','size':1,'timeCreated':'2026-01-01T00:00:00Z','generation':'1'}"
+            .formatted("n".repeat(1_000))
+            .repeat(500);
+    try (ScriptedServer server = new ScriptedServer()) {
+      server
+          .then(200, ScriptedServer.token("t"))
+          .then(200, "{\"items\":[" + "0,".repeat(1 << 20) + "0]}")
+          .then(
+              200,
+              ("{'nextPageToken':'a','items':[" + items.substring(1) + "]}").replace('\'', '"'));
+      S3Options options = server.options(Map.of("GCE_METADATA_HOST", server.host()));
+      try (ObjectStore store = Destination.parse("gs://bucket", options)) {
+        assertThatThrownBy(() -> store.list("")).hasMessageContaining("limit of 2 MiB");
+        assertThatThrownBy(() -> store.list("")).hasMessageContaining("half of the heap");
+      }
+    }
   }
 
   private static String hex(long high, long low) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.time.Instant;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
@@ -36,6 +37,19 @@ class S3DialectsTest {
         + "</IsTruncated>"
         + content
         + "</ListBucketResult>";
+  }
+
+  @Test
+  void oversizedResponsesAreRefusedButObjectsAreNot() throws IOException {
+    String large = "<a/>".repeat(1 << 20);
+    server.then(200, large).then(200, page(false, large));
+    try (Bucket bucket = open("s3")) {
+      try (InputStream object = bucket.open("a")) {
+        assertThat(object.readAllBytes()).hasSize(large.length());
+      }
+      assertThatThrownBy(() -> bucket.list("")).hasMessageContaining("limit of 2 MiB");
+      assertThatThrownBy(bucket::versions).hasMessageContaining("limit of 2 MiB");
+    }
   }
 
   /** MinIO before 2025 refuses the request without this header. */
