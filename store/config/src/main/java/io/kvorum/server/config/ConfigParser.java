@@ -6,6 +6,7 @@ import io.kvorum.server.logging.LogSettings;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
+import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -66,6 +67,8 @@ public final class ConfigParser {
       return new Parsed.Serve(config, notices);
     } catch (ConfigException e) {
       return new Parsed.Refused(log, notices, e.notice());
+    } catch (InvalidPathException e) {
+      return new Parsed.Refused(log, notices, new ConfigException("invalid path " + GoSyntax.quote(e.getInput()) + ": " + e.getReason()).notice());
     }
   }
 

@@ -98,6 +98,7 @@ class ConfigParserTest {
             .map(yaml -> yaml.getBytes(StandardCharsets.UTF_8))
             .toList();
     Fuzz.of(800, samples).run(input -> parseYaml(new String(input, StandardCharsets.UTF_8)));
+    assertThat(refusal(parseYaml("data-dir: \"a\\0b\""))).contains("invalid path");
     assertThat(refusal(parseYaml("a: [" + "0,".repeat(500_000) + "]"))).contains("etcd.yml has more than the limit of 20000");
   }
 
