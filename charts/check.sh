@@ -47,10 +47,17 @@ refused --set 'injection.dns.nameservers={kube-dns}'
 refused --set 'injection.dns.searches={a b}'
 refused --set console.port=80
 refused --set unknown=1
+refused --set restores.allowedSources=own
 refused --set crds.update=perhaps
 refused --set crds.unknown=true
 refused --set commonLabels.number=1
 refused --set 'extraEnv[0].value=nameless'
+
+render --set restores.allowedSources=Own --show-only templates/deployment.yaml >"$t/out"
+grep -A1 'name: KVORUM_RESTORE_SOURCES' "$t/out" | grep -q 'value: Own' || {
+	echo "check.sh: restores.allowedSources does not reach the operator" >&2
+	failed=1
+}
 
 # The operator has no capabilities, and containerd before 2.0 reserves the ports below 1024.
 render --set injection.port=443 --show-only templates/deployment.yaml >"$t/out"

@@ -232,6 +232,30 @@ subjects:
   name: "own"
   namespace: "kvorum-system"
 ---
+# Source: kvorum/templates/console.yaml
+# The Secret with the key that proves who has requested an operation in the console.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: "kvorum-operator-console"
+  namespace: "kvorum-system"
+  labels:
+    cost-center: "4711"
+    team: common
+    app.kubernetes.io/name: kvorum-operator
+    app.kubernetes.io/instance: "kvorum"
+    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: "kvorum-0.5.0"
+rules:
+- apiGroups: [""]
+  resources: [secrets]
+  verbs: [create]
+- apiGroups: [""]
+  resources: [secrets]
+  resourceNames: [kvorum-operator-request-key]
+  verbs: [get]
+---
 # Source: kvorum/templates/public-lease.yaml
 # kubectl kvorum status reads the Lease to tell whether an operator runs. It holds only a pod's name and times.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -472,6 +496,29 @@ rules:
   resources: [secrets]
   resourceNames: ["kvorum-operator-webhook"]
   verbs: [get, patch]
+---
+# Source: kvorum/templates/console.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: "kvorum-operator-console"
+  namespace: "kvorum-system"
+  labels:
+    cost-center: "4711"
+    team: common
+    app.kubernetes.io/name: kvorum-operator
+    app.kubernetes.io/instance: "kvorum"
+    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: "kvorum-0.5.0"
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: "kvorum-operator-console"
+subjects:
+- kind: ServiceAccount
+  name: "own"
+  namespace: "kvorum-system"
 ---
 # Source: kvorum/templates/public-lease.yaml
 apiVersion: rbac.authorization.k8s.io/v1

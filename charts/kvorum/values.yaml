@@ -88,6 +88,11 @@ injection:
 deletionProtection:
   admissionPolicy: true
 
+restores:
+  # What clusters may be restored from, in place or at their creation. Own allows only the KvorumBackups
+  # of a cluster with the same name, and no location or etcd snapshot.
+  allowedSources: Any
+
 # The web console. It shows each user the clusters, members, backups and keys that RBAC allows them to read.
 console:
   enabled: false

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 )
@@ -181,6 +182,7 @@ func flip(repository string) (string, error) {
 }
 
 // scheduled lets a schedule run each minute: retention leaves what it shall, and what it deletes is gone from the volume too. A schedule that slept for a day runs once.
+// A stuck backup and two forged ones change nothing about that.
 func scheduled(w *world) error {
 	d := w.shop()
 	dir, err := d.volume(backupClaim)
@@ -188,6 +190,12 @@ func scheduled(w *world) error {
 		return err
 	}
 	spec := "clusterRef: shop, schedule: '* * * * *', retention: {keepLast: 1}, verify: {every: 2}, template: {destination: {pvc: {claimName: " + backupClaim + ", path: minutes}}}"
+	if err := d.stuckBackup(); err != nil {
+		return err
+	}
+	if err := d.forgedBackups("minutes", "minutes"); err != nil {
+		return err
+	}
 	if err := d.schedule("minutes", spec); err != nil {
 		return err
 	}
@@ -201,12 +209,17 @@ func scheduled(w *world) error {
 		if err != nil {
 			return err
 		}
+		left = slices.DeleteFunc(left, isForged)
 		manifests, err := os.ReadDir(filepath.Join(dir, "minutes", "backups"))
 		if err != nil {
 			return err
 		}
-		if s.number("status", "runs") < 3 || s.text("status", "lastVerifiedBackup") == "" || len(left) > 2 || len(manifests) > 2 {
-			return fmt.Errorf("%d runs, %d objects and %d artefacts left, verified %q", s.number("status", "runs"), len(left), len(manifests), s.text("status", "lastVerifiedBackup"))
+		verified := s.text("status", "lastVerifiedBackup")
+		if !slices.ContainsFunc(manifests, func(m os.DirEntry) bool { return strings.HasPrefix(m.Name(), verified+"-") }) {
+			return fmt.Errorf("the last verified backup %q is not among %v", verified, manifests)
+		}
+		if s.number("status", "runs") < 3 || len(left) > 2 || len(manifests) > 2 {
+			return fmt.Errorf("%d runs, %d objects and %d artefacts left, verified %q", s.number("status", "runs"), len(left), len(manifests), verified)
 		}
 		return nil
 	})
@@ -215,6 +228,9 @@ func scheduled(w *world) error {
 	}
 	note("three runs in %v; all but the newest and the newest verified one are gone, artefacts too", time.Since(begin).Round(time.Second))
 	if _, err := w.ctl("-n", d.namespace, "patch", "kvbs", "minutes", "--type=merge", "-p", `{"spec":{"suspend":true}}`); err != nil {
+		return err
+	}
+	if err := d.troubleIsReported(); err != nil {
 		return err
 	}
 	return d.missed()

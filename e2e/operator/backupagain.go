@@ -113,6 +113,16 @@ func (d deployed) restoredWithoutStatus(name, id string) error {
 	if _, err := d.backupPhase(name, time.Minute, "Completed"); err != nil {
 		return err
 	}
+	err = await("the restored backup is found in the repository", 3*time.Minute, func() error {
+		b, err := d.kube.get("-n", d.namespace, "kvb", name)
+		if status, reason := b.condition("Confirmed"); err == nil && status != "True" {
+			err = fmt.Errorf("Confirmed is %q (%s): %s", status, reason, b.text("status", "message"))
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
 	return d.onlyBackup(name, id)
 }
 

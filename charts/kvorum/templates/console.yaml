@@ -30,6 +30,41 @@ subjects:
 - kind: ServiceAccount
   name: {{ include "kvorum.serviceAccount" . | quote }}
   namespace: {{ .Release.Namespace | quote }}
+{{- if .Values.console.actions }}
+---
+# The Secret with the key that proves who has requested an operation in the console.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: "{{ include "kvorum.name" . }}-console"
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- include "kvorum.labels" . | nindent 4 }}
+rules:
+- apiGroups: [""]
+  resources: [secrets]
+  verbs: [create]
+- apiGroups: [""]
+  resources: [secrets]
+  resourceNames: [kvorum-operator-request-key]
+  verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: "{{ include "kvorum.name" . }}-console"
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- include "kvorum.labels" . | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: "{{ include "kvorum.name" . }}-console"
+subjects:
+- kind: ServiceAccount
+  name: {{ include "kvorum.serviceAccount" . | quote }}
+  namespace: {{ .Release.Namespace | quote }}
+{{- end }}
 ---
 # Lets a console user see clusters, backups and Events. Bind it in one namespace or in all.
 apiVersion: rbac.authorization.k8s.io/v1

@@ -83,6 +83,10 @@ spec:
           value: {{ .Values.publicLease | quote }}
         - name: KVORUM_CLUSTER_DOMAIN
           value: {{ .Values.clusterDomain | quote }}
+        {{- if eq ((.Values.restores).allowedSources | default "Any") "Own" }}
+        - name: KVORUM_RESTORE_SOURCES
+          value: Own
+        {{- end }}
         {{- if .Values.injection.enabled }}
         - name: KVORUM_WEBHOOK_SERVICE
           value: {{ include "kvorum.name" . | quote }}

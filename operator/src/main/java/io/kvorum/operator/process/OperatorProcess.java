@@ -111,7 +111,8 @@ public final class OperatorProcess {
     leadership = settings.leaseNamespace().isEmpty() ? Optional.empty() : Optional.of(leadership(settings, client, clock, identity));
     BooleanSupplier leads = () -> leadership.map(LeaseMonitor::holds).orElse(true);
     KubernetesRuntime.Installation installation =
-        new KubernetesRuntime.Installation(client, informers, settings.defaults(), clock, new SecureRandom(), settings.instance(), leads, settings.leaseNamespace());
+        new KubernetesRuntime.Installation(client, informers, settings.defaults(), clock, new SecureRandom(), settings.instance(), leads, settings.leaseNamespace())
+            .restoringFrom(Settings.restoreSources(System.getenv()));
     Operator made = operator(settings, client, identity);
     StatusAuthor author = new StatusAuthor(identity, settings.leaseNamespace(), settings.publicLease());
     made.register(new ClusterReconciler(informers, id -> unit(installation, author, id), new ClusterMetrics(metrics)), override -> watch(override, settings));

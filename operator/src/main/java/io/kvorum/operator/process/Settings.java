@@ -1,6 +1,7 @@
 package io.kvorum.operator.process;
 
 import io.kvorum.operator.api.ImageSpec;
+import io.kvorum.operator.backup.RestoreSources;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.dns.ClusterDns;
 import java.util.Arrays;
@@ -46,6 +47,16 @@ public record Settings(
         environment.getOrDefault("POD_NAMESPACE", ""), environment.getOrDefault("KVORUM_WEBHOOK_SERVICE", ""),
         Integer.parseInt(environment.getOrDefault("KVORUM_WEBHOOK_PORT", "8443")), Boolean.parseBoolean(environment.get("KVORUM_UPDATE_KINDS")),
         entries(environment, "KVORUM_DNS_NAMESERVERS"), entries(environment, "KVORUM_DNS_SEARCHES"), Boolean.parseBoolean(environment.get("KVORUM_PUBLIC_LEASE")));
+  }
+
+  /** Reads KVORUM_RESTORE_SOURCES. A mistyped value must not lift the restriction, so it stops the operator. */
+  static RestoreSources restoreSources(Map<String, String> environment) {
+    String value = environment.getOrDefault("KVORUM_RESTORE_SOURCES", "Any");
+    return switch (value) {
+      case "Any" -> RestoreSources.ANY;
+      case "Own" -> RestoreSources.OWN;
+      default -> throw new IllegalArgumentException("KVORUM_RESTORE_SOURCES is \"" + value + "\"; set it to Any or Own");
+    };
   }
 
   /** Returns the DNS settings of pods, given the resolv.conf of the operator's own pod. */

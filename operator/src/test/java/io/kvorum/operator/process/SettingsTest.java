@@ -1,8 +1,10 @@
 package io.kvorum.operator.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.fabric8.kubernetes.api.model.Pod;
+import io.kvorum.operator.backup.RestoreSources;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.dns.ClusterDns;
@@ -21,6 +23,15 @@ class SettingsTest {
   void autoLeavesUserIdsToThePlatformOnOpenShift(String value, boolean openShift, boolean left) {
     Settings settings = Settings.of(Map.of("KVORUM_ASSIGNED_USERS", value), () -> openShift);
     assertThat(settings.defaults().assignedUsers()).isEqualTo(left);
+  }
+
+  @Test
+  void aMistypedRuleForRestoresIsRefused() {
+    assertThat(Settings.restoreSources(Map.of())).isEqualTo(RestoreSources.ANY);
+    assertThat(Settings.restoreSources(Map.of("KVORUM_RESTORE_SOURCES", "Own")))
+        .isEqualTo(RestoreSources.OWN);
+    assertThatThrownBy(() -> Settings.restoreSources(Map.of("KVORUM_RESTORE_SOURCES", "own")))
+        .hasMessageContaining("Any or Own");
   }
 
   @Test

@@ -82,9 +82,13 @@ public final class SchedulePlanner {
 
     private boolean isRunOf(Instant moment, KvorumBackup backup) {
       boolean copy = Provenance.isAdopted(backup.known()) || (backup.known().phase() == Phase.PENDING && StoredStatus.isPresentOn(backup));
-      return !copy && backup.getSpec().clusterRef().equals(spec.clusterRef()) && Retention.schedule(backup).equals(name)
-          && backup.getSpec().type() == spec.template().type() && Objects.equals(backup.getSpec().destination(), spec.template().destination())
+      return !copy && backup.getSpec().clusterRef().equals(spec.clusterRef()) && Retention.schedule(backup).equals(name) && followsTemplate(backup)
           && !Instant.parse(backup.getMetadata().getCreationTimestamp()).plus(Provenance.CLOCK_SKEW).isBefore(moment);
+    }
+
+    private boolean followsTemplate(KvorumBackup backup) {
+      return backup.getSpec().type() == spec.template().type() && Objects.equals(backup.getSpec().destination(), spec.template().destination())
+          && backup.getSpec().encryptionKeySecretRef().equals(spec.template().encryptionKeySecretRef());
     }
 
     private boolean hibernated() {
@@ -174,7 +178,7 @@ public final class SchedulePlanner {
       return Optional.empty();
     }
     boolean busy = Turns.isBusy(pass.seen.backups().stream().filter(backup -> backup.getSpec().clusterRef().equals(pass.spec.clusterRef())).toList(), at)
-        || Turns.hasTooManyUnfinished(pass.runs, new ScheduledRuns(pass.seen.schedule(), pass.seen.cluster()).destination());
+        || Turns.hasTooManyUnfinished(pass.runs.stream().filter(pass::followsTemplate).toList(), new ScheduledRuns(pass.seen.schedule(), pass.seen.cluster()).destination());
     if (!made && (busy || pass.seen.cluster().isEmpty())) {
       pass.requeue = WATCHING;
       return Optional.empty();

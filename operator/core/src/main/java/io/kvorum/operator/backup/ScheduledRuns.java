@@ -69,6 +69,9 @@ final class ScheduledRuns {
    * one. A run is displaced only by runs in its own place, or in the schedule's present place.
    */
   List<KvorumBackup> last(List<KvorumBackup> runs) {
+    if (runs.size() <= keepLast()) {
+      return runs;
+    }
     Cron cron;
     try {
       cron = Cron.parse(spec.schedule(), spec.timeZone());
@@ -85,8 +88,12 @@ final class ScheduledRuns {
     return kept;
   }
 
+  private int keepLast() {
+    return spec.retention().keepLast() == null ? 0 : spec.retention().keepLast();
+  }
+
   private List<KvorumBackup> last(List<KvorumBackup> newestFirst, Place where, Cron cron) {
-    int left = spec.retention().keepLast() == null ? 0 : spec.retention().keepLast();
+    int left = keepLast();
     Instant periodStart = Instant.MAX;
     List<KvorumBackup> kept = new ArrayList<>();
     for (KvorumBackup run : newestFirst) {

@@ -60,10 +60,13 @@ public final class Turns {
     return backups.stream().anyMatch(backup -> isRunning(backup, at) || isQueued(backup, at));
   }
 
-  /** Returns whether a schedule, or the deltas, have too many unfinished runs for another one. */
+  /**
+   * Returns whether a schedule, or the deltas, have too many unfinished runs for another one. A
+   * backup with a stored status is no new run, and stays Pending if the API server rejects that.
+   */
   static boolean hasTooManyUnfinished(List<KvorumBackup> runs, Destination destination) {
     return runs.stream()
-            .filter(run -> !run.isMarkedForDeletion())
+            .filter(run -> !run.isMarkedForDeletion() && !StoredStatus.isPresentOn(run))
             .map(KvorumBackup::known)
             .filter(run -> run.phase() == Phase.PENDING || run.phase() == Phase.RUNNING)
             .filter(run -> run.destination() == null || run.destination().equals(destination))

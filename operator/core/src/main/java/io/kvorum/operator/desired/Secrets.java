@@ -14,8 +14,10 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Names.Plane;
 import io.kvorum.operator.observe.Observation.Certificates.Phase;
 import java.nio.charset.StandardCharsets;
+import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -61,10 +63,19 @@ public final class Secrets {
     Map<String, String> annotations = secret.getMetadata().getAnnotations() == null ? Map.of() : secret.getMetadata().getAnnotations();
     String other = value(secret, OTHER_CERTIFICATE);
     return new Authority(
-        Phase.valueOf(annotations.getOrDefault(Names.ROTATION_PHASE, Phase.STABLE.name())),
+        Arrays.stream(Phase.values()).filter(phase -> phase.name().equals(annotations.get(Names.ROTATION_PHASE))).findFirst().orElse(Phase.STABLE),
         pair(secret),
         other.isEmpty() ? Optional.empty() : Optional.of(new KeyPairPem(other, value(secret, OTHER_KEY))),
-        Instant.parse(annotations.getOrDefault(Names.LEAVES_AFTER, Instant.EPOCH.toString())));
+        timeOrEpoch(annotations.getOrDefault(Names.LEAVES_AFTER, "")));
+  }
+
+  /** An annotation that somebody has garbled counts as absent. */
+  private static Instant timeOrEpoch(String text) {
+    try {
+      return Instant.parse(text);
+    } catch (DateTimeException garbled) {
+      return Instant.EPOCH;
+    }
   }
 
   /** A leaf beside what its holder trusts. */

@@ -2,6 +2,7 @@ package io.kvorum.operator.observe;
 
 import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.api.KvorumOperation;
+import io.kvorum.operator.backup.RestoreSources;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumCluster;
@@ -193,13 +194,18 @@ public record Observation(
   public record DataReport(String member, Instant at, boolean readable, long lastTerm, long lastIndex, long revision) {}
 
   /** The backups and schedules of the namespace, those of other clusters too: a cluster may be restored from any. */
-  public record Backups(List<KvorumBackup> all, List<KvorumBackupSchedule> schedules) {
+  public record Backups(List<KvorumBackup> all, List<KvorumBackupSchedule> schedules, RestoreSources restoreSources) {
     /** There are none. */
     public static final Backups NONE = new Backups(List.of(), List.of());
 
     public Backups {
       all = List.copyOf(all);
       schedules = List.copyOf(schedules);
+    }
+
+    /** A cluster may be restored from any source. */
+    public Backups(List<KvorumBackup> all, List<KvorumBackupSchedule> schedules) {
+      this(all, schedules, RestoreSources.ANY);
     }
   }
 

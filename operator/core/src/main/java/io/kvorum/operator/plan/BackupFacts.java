@@ -13,6 +13,7 @@ import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
+import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.schedule.Cron;
 import java.time.Duration;
 import java.time.Instant;
@@ -44,6 +45,12 @@ public final class BackupFacts {
   /** The newest backup that was proven; of the same name's cluster before too, since it is what there is. */
   public static Optional<KvorumBackup> verified(Situation situation) {
     return newest(situation, situation.backups().stream().filter(backup -> backup.known().phase() == Phase.VERIFIED && Provenance.counts(backup, situation.at())).toList());
+  }
+
+  /** Returns why the installation forbids a restore of this cluster from the named backup, or from a location if the name is empty. */
+  public static Optional<String> restoreRefusal(Situation situation, String backupRef) {
+    Observation.Backups backups = situation.observation().backups();
+    return backups.restoreSources().refusal(situation.cluster().getMetadata().getName(), backupRef, backups.all());
   }
 
   /** What a restore could begin with, in words. */

@@ -293,6 +293,31 @@ class ForgedBackupsTest {
   }
 
   @Test
+  void stuckBackupsWithTheSchedulesLabelDoNotStopIt() {
+    Map<String, Object> missingKey =
+        Map.of(
+            "destination",
+            world.cluster.getSpec().backup().destination(),
+            "encryptionKeySecretRef",
+            "missing");
+    for (int i = 0; i < 2; i++) {
+      forge("never-reconciled-" + i, world.now, Map.of());
+      create("stalled-" + i, missingKey, NIGHTLY);
+      world.later(Duration.ofMinutes(10)).pass("stalled-" + i);
+    }
+    assertThat(nextNight()).isEqualTo("nightly-2606050000");
+  }
+
+  @Test
+  void theClustersLabelDoesNotOpenAForeignRepository() {
+    repository.clear();
+    store("other-aaaaaaaa", world.now, "f1");
+    create("mine", Map.of("destination", Map.of("s3", Map.of("bucket", "other"))), NIGHTLY);
+    world.later(Duration.ofSeconds(3));
+    assertThat(world.pass("mine").status().reason()).isEqualTo("ForeignRepository");
+  }
+
+  @Test
   void anAnnotationCannotChooseTheImageOfAJob() {
     Map<String, Object> artefact = Map.of("id", "forged-aaaaaaaa", "version", "5000/other:1");
     forge("forged", world.now, Map.of("artefact", artefact));

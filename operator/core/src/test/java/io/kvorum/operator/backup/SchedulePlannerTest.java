@@ -6,6 +6,7 @@ import io.kvorum.operator.api.KvorumBackupScheduleStatus;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec.DeletionPolicy;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
+import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.schedule.Cron;
 import java.time.Duration;
@@ -173,6 +174,9 @@ class SchedulePlannerTest {
       while (life.now.isBefore(begin.plus(Duration.ofDays(270)))) {
         boolean away = random.nextInt(20) == 0;
         life.later(away ? Duration.ofHours(1 + random.nextInt(120)) : Duration.ofMinutes(1 + random.nextInt(400)));
+        // A run that is left unfinished is slow, but not stuck.
+        life.backups.values().stream().filter(backup -> backup.known().phase() == Phase.PENDING)
+            .forEach(backup -> backup.setStatus(KvorumBackupStatusBuilder.builder(backup.known()).heartbeatAt(life.now.toString()).build()));
         life.passSchedule("s", random.nextInt(10) == 0);
         life.backups.values().removeIf(backup -> backup.getMetadata().getDeletionTimestamp() != null);
         for (KvorumBackup backup : List.copyOf(life.backups.values())) {

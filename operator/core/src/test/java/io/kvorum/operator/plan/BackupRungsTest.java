@@ -12,9 +12,11 @@ import io.kvorum.operator.api.KvorumMemberSpec.JoinMode;
 import io.kvorum.operator.api.KvorumOperationStatus.Phase;
 import io.kvorum.operator.api.MemoryBuilder;
 import io.kvorum.operator.api.StartMode;
+import io.kvorum.operator.backup.RestoreSources;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumBackupScheduleSpec;
+import io.kvorum.operator.crd.KvorumBackupSpec;
 import io.kvorum.operator.crd.KvorumBackupSpec.DeletionPolicy;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.model.Specs;
@@ -26,6 +28,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What the cluster does about its backups, and what it says of them. */
 class BackupRungsTest {
@@ -180,6 +184,41 @@ class BackupRungsTest {
 
   private static Plan operate(Scene scene, Map<String, Object> what) {
     return scene.operation("o", what).plan();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "c, '', '', ''", "c, True, c-12, ''", "prod, '', '', belongs to the cluster prod", "c, Unknown, c-1, has not been found",
+    "c, True, prod-1, was read from prod-1", "c, True, c-1-0, was read from c-1-0"})
+  void anInstallationCanKeepRestoresToAClustersOwnBackups(String cluster, String confirmed, String source, String refusal) {
+    for (RestoreSources allowed : RestoreSources.values()) {
+      Scene inPlace = scene(3).operation("o", Map.of("clusterRef", "c", "restoreInPlace", Map.of("backupRef", "x", "acknowledgeDataLoss", true)));
+      Scene bootstrap = empty(Map.of("backupRef", "x"));
+      for (Scene scene : List.of(inPlace, bootstrap)) {
+        Map<String, Object> status = with(ended("Completed", Duration.ofHours(1), 7), "source", source);
+        if (!confirmed.isEmpty()) {
+          status.put("conditions", List.of(Map.of("type", "Confirmed", "status", confirmed, "reason", "X")));
+        }
+        scene.backup("x", status).setSpec(Specs.of(Map.of("clusterRef", cluster), KvorumBackupSpec.class));
+        scene.restoreSources = allowed;
+        assertThat(scene.plan().action().isPresent()).isEqualTo(allowed == RestoreSources.ANY || refusal.isEmpty());
+      }
+      if (allowed == RestoreSources.OWN && !refusal.isEmpty()) {
+        assertThat(inPlace.plan().operations().get("o").phase()).isEqualTo(Phase.REJECTED);
+        assertThat(List.of(inPlace.plan().operations().get("o").message(), bootstrap.plan().progress().message()))
+            .allSatisfy(message -> assertThat(message).contains(refusal, "restores.allowedSources"));
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"recovery, s3://b/prod", "etcdSnapshot, s3://b/prod.db"})
+  void aLocationIsNobodysOwnBackup(String kind, String location) {
+    Scene scene = empty(Map.of("backupRef", "b")).spec("bootstrap", Map.of(kind, Map.of("location", location)));
+    assertThat(scene.plan().action()).isPresent();
+    scene.restoreSources = RestoreSources.OWN;
+    assertThat(scene.plan().action()).isEmpty();
+    assertThat(scene.plan().progress().message()).contains("restores.allowedSources");
   }
 
   @Test

@@ -18,6 +18,7 @@ import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.api.KvorumOperationSpec;
 import io.kvorum.operator.api.MemoryBuilder;
 import io.kvorum.operator.api.StandbyStatus;
+import io.kvorum.operator.backup.RestoreSources;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumBackupSpec;
@@ -205,6 +206,8 @@ final class Scene {
     return this;
   }
 
+  RestoreSources restoreSources = RestoreSources.ANY;
+
   /** A backup of this cluster that asks for a verified full one. */
   KvorumBackup backup(String name, Map<String, Object> status) {
     KvorumBackup backup = new KvorumBackup();
@@ -228,7 +231,7 @@ final class Scene {
     List<ListedMember> list = members.values().stream().filter(one -> one.listed != null).map(one -> one.listed).toList();
     return new Observation(
         NOW, cluster, objects, present(one -> one.pod), Stream.concat(present(one -> one.claim).stream(), kept.stream()).toList(), List.copyOf(nodes.values()), operations, data,
-        new Observation.Backups(backups, schedules),
+        new Observation.Backups(backups, schedules, restoreSources),
         new StoreState(
             present(one -> one.answer), listKnown && !list.isEmpty() ? Optional.of(new MemberList(CLUSTER, list)) : Optional.empty(), alarms, auth,
             comparison, failures, standby, quotas, MemberIdentity.disagreement(identities)),

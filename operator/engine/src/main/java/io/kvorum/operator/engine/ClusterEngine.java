@@ -129,12 +129,11 @@ public final class ClusterEngine {
   }
 
   /** Returns who requested the operation that the plan works on, or an empty name. */
-  private static String requester(Plan plan, Observation seen) {
+  private String requester(Plan plan, Observation seen) {
     String name = plan.currentAction().map(CurrentAction::operation).orElse("");
     return seen.operations().stream()
-        .map(KvorumOperation::getMetadata)
-        .filter(operation -> operation.getName().equals(name) && operation.getAnnotations() != null)
-        .map(operation -> operation.getAnnotations().getOrDefault(KvorumOperation.REQUESTED_BY, ""))
+        .filter(operation -> operation.getMetadata().getName().equals(name))
+        .map(runtime::requester)
         .findFirst()
         .orElse("");
   }

@@ -74,6 +74,11 @@ public interface ClusterRuntime {
   /** Writes a member object's status when it differs from the stored one. */
   void writeMember(KvorumMember member);
 
+  /** Returns who has requested the operation, or an empty name if this runtime cannot vouch for one. */
+  default String requester(KvorumOperation operation) {
+    return "";
+  }
+
   /** Writes an operation's status when it differs from the stored one. */
   void writeOperation(KvorumOperation operation);
 

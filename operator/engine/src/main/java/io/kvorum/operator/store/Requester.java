@@ -30,7 +30,8 @@ public final class Requester {
         });
   }
 
-  static String name() {
+  /** Returns the person of the current call, or an empty name. */
+  public static String name() {
     return NAME.orElse("");
   }
 

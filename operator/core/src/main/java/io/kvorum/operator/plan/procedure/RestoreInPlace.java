@@ -20,6 +20,7 @@ import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.ActionParameters;
 import io.kvorum.operator.plan.ActionParameters.Restore;
+import io.kvorum.operator.plan.BackupFacts;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.MemberProgress;
 import io.kvorum.operator.plan.MemberView;
@@ -55,7 +56,7 @@ public final class RestoreInPlace implements Procedure {
   /** Why it cannot be done; empty when it can. */
   public static Optional<String> refusal(Situation situation, KvorumOperationSpec.RestoreInPlace wish) {
     Places.Found found = find(situation, wish, 0);
-    return found.restore().isPresent() ? Optional.empty() : Optional.of(found.problem());
+    return found.restore().isPresent() ? BackupFacts.restoreRefusal(situation, wish.backupRef()) : Optional.of(found.problem());
   }
 
   /** Begins; the caller has asked {@link #refusal}. */

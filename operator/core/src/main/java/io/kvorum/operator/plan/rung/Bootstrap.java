@@ -11,6 +11,7 @@ import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.plan.Action;
+import io.kvorum.operator.plan.BackupFacts;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan.Reason;
@@ -87,6 +88,11 @@ public final class Bootstrap implements Rung {
 
   /** What the first member is made from; empty for an empty cluster. */
   private static Optional<Places.Found> source(Situation situation) {
+    return requestedSource(situation).map(found -> BackupFacts.restoreRefusal(situation, fromEtcd(situation) ? "" : situation.spec().bootstrap().recovery().backupRef())
+        .map(refusal -> new Places.Found(Optional.empty(), refusal)).orElse(found));
+  }
+
+  private static Optional<Places.Found> requestedSource(Situation situation) {
     if (fromEtcd(situation)) {
       return Optional.of(Places.resolve(situation.spec().bootstrap().etcdSnapshot(), Optional.ofNullable(situation.spec().backup())));
     }

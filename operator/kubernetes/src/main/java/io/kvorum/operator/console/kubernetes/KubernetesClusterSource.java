@@ -18,6 +18,7 @@ import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.PodConfig;
 import io.kvorum.operator.runtime.kubernetes.Caches;
 import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime;
+import io.kvorum.operator.runtime.kubernetes.SignedRequests;
 import io.kvorum.operator.runtime.kubernetes.StoreAccessReader;
 import io.kvorum.operator.store.StoreAccess;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
@@ -117,6 +118,9 @@ public final class KubernetesClusterSource implements ClusterSource {
             .addToAnnotations(KvorumOperation.REQUESTED_BY, caller.name())
             .build());
     try {
+      if (object instanceof KvorumOperation operation) {
+        new SignedRequests(installation).sign(operation);
+      }
       installation.client().resource(object).create();
     } catch (KubernetesClientException e) {
       String why = e.getStatus() == null ? "no response" : e.getStatus().getMessage();

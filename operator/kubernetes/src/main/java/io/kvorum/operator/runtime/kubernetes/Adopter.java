@@ -51,9 +51,11 @@ final class Adopter {
 
   /** Whether the pod is this member's, also if a restore has dropped its owner reference. */
   static boolean isPodOf(KvorumMember member, Pod pod) {
+    if (!pod.getMetadata().getName().equals(member.getSpec().memberName())) {
+      return false;
+    }
     return Owners.isOwner(member, pod)
         || (hasNoController(pod)
-            && pod.getMetadata().getName().equals(member.getSpec().memberName())
             && pod.getSpec().getVolumes().stream()
                 .anyMatch(
                     volume ->

@@ -81,7 +81,7 @@ public final class BackupRuntime {
     String namespace = backup.getMetadata().getNamespace();
     boolean deleting = backup.getMetadata().getDeletionTimestamp() != null;
     List<Job> found = jobs(backup, deleting);
-    List<JobState> jobs = found.stream().filter(job -> Owners.isOwner(backup, job)).map(this::state).toList();
+    List<JobState> jobs = found.stream().filter(job -> Owners.isOwner(backup, job) && JobStates.isAttempt(backup.getMetadata().getName(), job)).map(this::state).toList();
     Optional<KvorumCluster> cluster = cluster(namespace, backup.getSpec().clusterRef());
     List<String> stray =
         found.stream().filter(job -> isStray(backup, job) || waitsWithOldSpec(job, jobs, cluster)).map(job -> job.getMetadata().getName()).toList();

@@ -135,7 +135,8 @@ final class BaseObjects {
     String mode = Surroundings.annotation(pod, Names.START_MODE);
     String peers = Surroundings.annotation(pod, Names.START_PEERS);
     return new MemberConfig.Beginning(
-        mode.isEmpty() ? StartMode.EXISTING : StartMode.valueOf(mode), Surroundings.annotation(pod, Names.START_TOKEN),
+        Arrays.stream(StartMode.values()).filter(one -> one.name().equals(mode)).findFirst().orElse(StartMode.EXISTING),
+        Surroundings.annotation(pod, Names.START_TOKEN),
         peers.isEmpty() ? List.of() : Arrays.asList(peers.split(",")));
   }
 

@@ -8,6 +8,7 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.api.KvorumMemberSpec;
 import io.kvorum.operator.api.KvorumOperation;
+import io.kvorum.operator.backup.RestoreSources;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.observe.Observation;
@@ -185,8 +186,8 @@ final class ClusterReader {
         .toList();
   }
 
-  Observation.Backups backups() {
+  Observation.Backups backups(RestoreSources restoreSources) {
     return new Observation.Backups(
-        caches.backups(target.namespace()), caches.schedules(target.namespace()));
+        caches.backups(target.namespace()), caches.schedules(target.namespace()), restoreSources);
   }
 }

@@ -216,7 +216,10 @@ final class Inspections {
         .inNamespace(cluster.getMetadata().getNamespace())
         .withLabel(Names.INSPECTION, cluster.getMetadata().getName())
         .list()
-        .getItems();
+        .getItems()
+        .stream()
+        .filter(pod -> pod.getMetadata().getName().equals(Names.inspection(member(pod))))
+        .toList();
   }
 
   private static String member(HasMetadata object) {

@@ -26,6 +26,14 @@ final class JobStates {
 
   private JobStates() {}
 
+  /** Returns whether the Job has the name and the label of one of this backup's attempts. A copy of such a Job has its owner too. */
+  static boolean isAttempt(String backup, Job job) {
+    String name = job.getMetadata().getName();
+    String number = name.substring(name.lastIndexOf('-') + 1);
+    return number.matches("[0-9]{1,6}") && Stream.of(BackupJob.Kind.values())
+        .anyMatch(kind -> kind.text().equals(job.getMetadata().getLabels().get(Names.BACKUP_JOB)) && name.equals(Names.backupJob(backup, kind, Integer.parseInt(number))));
+  }
+
   /** A running Job with the last line of progress in its log. Nothing else of a log is shown: more people may read a status. */
   static JobState withProgress(JobState running, String log) {
     String last = log.lines().filter(JobState::isProgress).reduce("", (before, line) -> line);

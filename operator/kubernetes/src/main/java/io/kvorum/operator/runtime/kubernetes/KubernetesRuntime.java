@@ -10,6 +10,7 @@ import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.api.KvorumMemberStatus;
 import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.backup.BackupAction;
+import io.kvorum.operator.backup.RestoreSources;
 import io.kvorum.operator.certificates.Issuer;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.AuthAtStart;
@@ -98,10 +99,15 @@ public final class KubernetesRuntime implements ClusterRuntime {
    */
   public record Installation(
       KubernetesClient client, Caches caches, Defaults defaults, Clock clock, SecureRandom random, String instance, BooleanSupplier leads, RolloutLimiter rollouts,
-      String namespace) {
+      String namespace, RestoreSources restoreSources) {
     public Installation(
         KubernetesClient client, Caches caches, Defaults defaults, Clock clock, SecureRandom random, String instance, BooleanSupplier leads, String namespace) {
-      this(client, caches, defaults, clock, random, instance, leads, new RolloutLimiter(), namespace);
+      this(client, caches, defaults, clock, random, instance, leads, new RolloutLimiter(), namespace, RestoreSources.ANY);
+    }
+
+    /** Returns this installation with another rule for restores. */
+    public Installation restoringFrom(RestoreSources sources) {
+      return new Installation(client, caches, defaults, clock, random, instance, leads, rollouts, namespace, sources);
     }
 
     /** The only one: it needs no lease. */
@@ -175,7 +181,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     List<NodeState> nodes = Surroundings.nodes(installation.caches().nodes(), podStates, cluster.getSpec().podTemplate().tolerations());
     return new Observation(
         installation.clock().instant(), cluster, members, podStates, reader.claimStates(cluster, members, seenClaims, podStates, nodes), nodes, reader.operations(),
-        reports(), reader.backups(), StoreState.UNKNOWN, facts(pods, seenClaims), AdoptionAnnotations.inventory(cluster, members, seenClaims, adopter.isOrphaned(cluster, members)))
+        reports(), reader.backups(installation.restoreSources()), StoreState.UNKNOWN, facts(pods, seenClaims), AdoptionAnnotations.inventory(cluster, members, seenClaims, adopter.isOrphaned(cluster, members)))
         .withPlacement(placement(pods));
   }
 
@@ -318,6 +324,11 @@ public final class KubernetesRuntime implements ClusterRuntime {
     if (Writes.changes(changed.getStatus(), before)) {
       client.resource(changed).updateStatus();
     }
+  }
+
+  @Override
+  public String requester(KvorumOperation operation) {
+    return new SignedRequests(installation).requester(operation);
   }
 
   @Override

@@ -1,16 +1,17 @@
 package io.kvorum.operator.runtime.kubernetes;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.apps.ControllerRevision;
 import io.fabric8.kubernetes.api.model.apps.ControllerRevisionBuilder;
 import io.fabric8.kubernetes.api.model.runtime.RawExtension;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.api.Api;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec.DeletionPolicy;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.desired.KubernetesJson;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.runtime.Owners;
 import java.net.HttpURLConnection;
@@ -63,12 +64,19 @@ final class OrphanMarkers {
 
   /** Returns the {@link StandIn#jobSettings} at the time of the backup, or an empty object. */
   ObjectNode jobSettings(KvorumBackup backup) {
-    return Serialization.unmarshal(
+    String text =
         find(backup)
             .filter(marker -> isFor(backup, marker))
             .map(marker -> marker.getMetadata().getAnnotations().get(JOB_SETTINGS))
-            .orElse("{}"),
-        ObjectNode.class);
+            .orElse("{}");
+    try {
+      if (KubernetesJson.mapper().readTree(text) instanceof ObjectNode settings) {
+        return settings;
+      }
+    } catch (JsonProcessingException garbled) {
+      // The Jobs then get the operator's defaults, like those of a backup without a marker.
+    }
+    return KubernetesJson.mapper().createObjectNode();
   }
 
   boolean isOrphaned(KvorumBackup backup) {

@@ -2,10 +2,12 @@ package io.kvorum.operator.runtime.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.fabric8.kubernetes.api.model.DeletionPropagation;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodStatus;
 import io.fabric8.kubernetes.api.model.apps.ControllerRevision;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.client.KubernetesClientException;
@@ -29,6 +31,7 @@ import io.kvorum.operator.desired.BackupJob;
 import io.kvorum.operator.desired.BackupStorage;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.Names;
+import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.security.SecureRandom;
 import java.time.Clock;
@@ -231,6 +234,55 @@ class BackupRuntimeIT extends ApiServerFixture {
       assertThat(e.getCode()).isEqualTo(HttpURLConnection.HTTP_CONFLICT);
     }
     return backups.observe(read()).strayJobs().isEmpty();
+  }
+
+  @Test
+  void lookAlikeJobsAndPodsAndAGarbledMarkerChangeNothing() throws IOException {
+    BackupAction.CreateJob create = job(BackupJob.Kind.BACKUP);
+    backups.execute(create, backups.observe(read()));
+    await(() -> podOf(create.name()) != null);
+    Job made = client.batch().v1().jobs().inNamespace(namespace).withName(create.name()).get();
+    Job template = made.edit().editSpec().withSelector(null).withSuspend(true).editTemplate().withMetadata(null).endTemplate().endSpec().build();
+    UntrustedInputsIT.lookAlike(template, Map.of());
+    UntrustedInputsIT.lookAlike(template, Map.of(Names.BACKUP_JOB, "garbled"));
+    Pod pod = UntrustedInputsIT.lookAlike(podOf(create.name()).edit().editMetadata().withOwnerReferences().withLabels(Map.of()).endMetadata().build(),
+        Map.of("batch.kubernetes.io/job-name", create.name()));
+    report(pod, Serialization.unmarshal(
+        "containerStatuses: [{name: kvorum, image: i, imageID: i, ready: false, restartCount: 0, state: {terminated: {exitCode: 0, message: '{\"ok\":true}'}}}]", PodStatus.class));
+    assertThat(backups.observe(read()).jobs()).extracting(JobState::name, JobState::phase).containsExactly(tuple(create.name(), JobState.Phase.WAITING));
+
+    backups.write(read(), Serialization.unmarshal("phase: Completed\nartefact: {id: i, version: 0.7.0}\n", KvorumBackupStatus.class));
+    client.resource(runtime.surroundings().cluster()).delete();
+    ControllerRevision marker = client.apps().controllerRevisions().inNamespace(namespace).list().getItems().getFirst();
+    UntrustedInputsIT.annotate(marker, Map.of("kvorum.io/job-settings", "garbled"));
+    backups.execute(job(BackupJob.Kind.DELETE), backups.observe(read()));
+    UntrustedInputsIT.annotate(marker, Map.of("kvorum.io/backup-uid", "other", "kvorum.io/job-settings", "{\"image\": {\"repository\": \"other\"}}"));
+    backups.execute(job(BackupJob.Kind.VERIFY), backups.observe(read()));
+    for (BackupJob.Kind kind : List.of(BackupJob.Kind.DELETE, BackupJob.Kind.VERIFY)) {
+      Job found = client.batch().v1().jobs().inNamespace(namespace).withName(job(kind).name()).get();
+      assertThat(found.getSpec().getTemplate().getSpec().getContainers().getFirst().getImage()).isEqualTo("kvorum/kvorum:0.7.0");
+    }
+  }
+
+  @Test
+  void aJobWhosePodWasEvictedSaysSo() {
+    BackupAction.CreateJob create = job(BackupJob.Kind.BACKUP);
+    backups.execute(create, backups.observe(read()));
+    await(() -> podOf(create.name()) != null);
+    assertThat(client.pods().resource(podOf(create.name())).evict()).isTrue();
+    await(() -> state().phase() == JobState.Phase.FAILED);
+    assertThat(state().result().map(JobResult::reason)).contains("Evicted");
+  }
+
+  @Test
+  void aStatusForAnotherBackupIsSkippedIfThatHasChanged() {
+    KvorumBackup stale = read();
+    backups.write(stale, Serialization.unmarshal("phase: Running\n", KvorumBackupStatus.class));
+    KvorumBackupStatus failed = Serialization.unmarshal("phase: Failed\n", KvorumBackupStatus.class);
+    backups.execute(new BackupAction.WriteStatuses(List.of(new BackupAction.WriteStatuses.Update(stale, failed))), backups.observe(read()));
+    assertThat(read().known().phase()).isEqualTo(KvorumBackupStatus.Phase.RUNNING);
+    backups.execute(new BackupAction.WriteStatuses(List.of(new BackupAction.WriteStatuses.Update(read(), failed))), backups.observe(read()));
+    assertThat(read().known().phase()).isEqualTo(KvorumBackupStatus.Phase.FAILED);
   }
 
   @Test

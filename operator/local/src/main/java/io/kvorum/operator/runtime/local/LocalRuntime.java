@@ -260,6 +260,12 @@ public final class LocalRuntime implements ClusterRuntime {
         });
   }
 
+  /** Only the user who runs the cluster can write its operations. */
+  @Override
+  public String requester(KvorumOperation operation) {
+    return Optional.ofNullable(operation.getMetadata().getAnnotations()).map(all -> all.get(KvorumOperation.REQUESTED_BY)).orElse("");
+  }
+
   @Override
   public void writeOperation(KvorumOperation operation) {
     attempt(() -> state.operations().put(operation));

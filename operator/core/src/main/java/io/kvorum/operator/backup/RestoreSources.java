@@ -1,0 +1,55 @@
+package io.kvorum.operator.backup;
+
+import io.kvorum.operator.crd.KvorumBackup;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** Which data the clusters of this installation may be restored from. */
+public enum RestoreSources {
+  ANY,
+
+  /** Only a KvorumBackup of a cluster with the same name. */
+  OWN;
+
+  private static final String RULE =
+      "; the operator's setting restores.allowedSources allows only a cluster's own KvorumBackups";
+
+  /**
+   * Returns why the cluster may not be restored from this source, if it may not.
+   *
+   * @param backupRef empty for a location or an etcd snapshot, whose origin nothing proves
+   * @param backups all of the namespace
+   */
+  public Optional<String> refusal(String cluster, String backupRef, List<KvorumBackup> backups) {
+    if (this == ANY) {
+      return Optional.empty();
+    }
+    if (backupRef.isEmpty()) {
+      return Optional.of("name a KvorumBackup in recovery.backupRef instead of a location" + RULE);
+    }
+    return backups.stream()
+        .filter(backup -> backup.getMetadata().getName().equals(backupRef))
+        .findFirst()
+        .flatMap(backup -> doubt(cluster, backup))
+        .map(doubt -> "KvorumBackup " + backupRef + doubt + RULE);
+  }
+
+  /**
+   * The author of an adopted backup has chosen its clusterRef. The name of the source member, which
+   * begins with the cluster's, comes from the repository.
+   */
+  private static Optional<String> doubt(String cluster, KvorumBackup backup) {
+    if (!backup.getSpec().clusterRef().equals(cluster)) {
+      return Optional.of(" belongs to the cluster " + backup.getSpec().clusterRef());
+    }
+    if (!Provenance.isConfirmed(backup)) {
+      return Optional.of(" has not been found in its repository yet");
+    }
+    String source = backup.known().source();
+    return Provenance.isAdopted(backup.known())
+            && !source.matches(Pattern.quote(cluster) + "-[0-9]+")
+        ? Optional.of(" was read from " + source + ", a member of another cluster")
+        : Optional.empty();
+  }
+}
