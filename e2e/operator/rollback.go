@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -139,8 +140,7 @@ func (d deployed) use(name, backup string) error {
 	if err := d.take(name, backup); err != nil {
 		return err
 	}
-	about := ", labels: {kvorum.io/inject: demo}, annotations: {kvorum.io/prefixes: pods/}"
-	if err := d.apply(waiter(d.namespace, name, about, "")); err != nil {
+	if err := d.injected(name); err != nil {
 		return err
 	}
 	if err := (appUser{d, name}).create(""); err != nil {
@@ -178,6 +178,22 @@ func (d deployed) use(name, backup string) error {
 		}
 	}
 	return nil
+}
+
+// injected creates a pod with a sidecar. On a busy machine, the first call of a new operator's webhook times out, and the pod gets none.
+func (d deployed) injected(name string) error {
+	pod := waiter(d.namespace, name, ", labels: {kvorum.io/inject: demo}, annotations: {kvorum.io/prefixes: pods/}", "")
+	return await("the pod "+name+" gets a sidecar", 2*time.Minute, func() error {
+		if err := d.apply(pod); err != nil {
+			return err
+		}
+		p, err := d.kube.get("-n", d.namespace, "pod", name)
+		if err != nil || hasAgent(p) {
+			return err
+		}
+		_, err = d.ctl("-n", d.namespace, "delete", "pod", name)
+		return errors.Join(errors.New("it has none"), err)
+	})
 }
 
 // changeOperator fails if the change restarts a member, moves the leadership, or loses a write.
