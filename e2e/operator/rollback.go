@@ -76,7 +76,7 @@ func rollback(w *world) error {
 				return w.runFromManual(operatorManual, "helm rollback", w.root)
 			})
 		}),
-		// The new CRDs are still installed, so the API server hides nothing that the new operator has written.
+		// The old operator keeps CRDs that have new fields, so the API server hides no field that the new operator has written.
 		timed("the release reads what the new version has left", func() error {
 			return inTurn(
 				func() error { return d.use("returned", "type: Delta, verify: true") },
@@ -241,7 +241,9 @@ func (w *world) operatorHasReadEverything() error {
 			return err
 		}
 		for line := range strings.Lines(log) {
-			if strings.Contains(line, "com.fasterxml.jackson") || strings.Contains(line, "Unrecognized field") || strings.Contains(line, "Cannot deserialize") {
+			// On a busy machine, the warning about a blocked thread has Jackson in its stack frames.
+			inFrame := strings.HasPrefix(strings.TrimSpace(line), "at ")
+			if !inFrame && strings.Contains(line, "com.fasterxml.jackson") || strings.Contains(line, "Unrecognized field") || strings.Contains(line, "Cannot deserialize") {
 				return fmt.Errorf("the operator %s has logged: %s", p.name(), line)
 			}
 		}
