@@ -60,6 +60,7 @@ var scenarios = []scenario{
 	{name: "start-empty-on-request", nodes: 1, run: startEmptyOnRequest, needs: "install-operator"},
 	{name: "restore-a-namespace", nodes: 1, run: restoreANamespace, needs: "install-operator"},
 	{name: "damage-a-volume", nodes: 1, run: damageAVolume, needs: "install"},
+	{name: "deleted-objects", nodes: 1, run: deletedObjects, needs: "install"},
 	{name: "deleted-by-mistake", nodes: 1, run: deletedByMistake, needs: "install-operator"},
 	{name: "behind-a-load-balancer", nodes: 1, run: behindALoadBalancer, needs: "install-operator"},
 	{name: "storage-class", nodes: 1, run: storageClass, needs: "install-operator"},

@@ -138,7 +138,7 @@ seccompProfile:
   verbs: [list]
 - apiGroups: [""]
   resources: [services]
-  verbs: [get, create, patch, delete]
+  verbs: [get, list, watch, create, patch, delete]
 {{- /* On OpenShift, changing the owners of an object requires the permission to delete it. */}}
 - apiGroups: [""]
   resources: [configmaps]
@@ -154,7 +154,7 @@ seccompProfile:
   verbs: [get, create, delete]
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
-  verbs: [get, create, patch, delete]
+  verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
   verbs: [get, create, patch, delete]

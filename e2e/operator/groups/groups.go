@@ -30,6 +30,9 @@ func All() []Group {
 		{"abandoned-node", 3, 390 * time.Second, [][][]string{
 			{{"install", "hibernate", "abandon-a-node"}},
 		}},
+		{"deleted-objects", 1, 330 * time.Second, [][][]string{
+			{{"install", "deleted-objects"}},
+		}},
 		{"updates", 3, 360 * time.Second, [][][]string{
 			{{"install", "configuration", "operator-killed", "operator-upgraded", "namespaces", "gone"}},
 		}},

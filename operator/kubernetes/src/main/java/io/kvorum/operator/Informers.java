@@ -5,6 +5,8 @@ import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.NodeCondition;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.Service;
+import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.javaoperatorsdk.operator.api.config.informer.InformerEventSourceConfiguration;
 import io.javaoperatorsdk.operator.api.reconciler.EventSourceContext;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
@@ -36,6 +38,8 @@ public final class Informers implements Caches {
   private volatile InformerEventSource<KvorumOperation, KvorumCluster> operations;
   private volatile InformerEventSource<KvorumBackup, KvorumCluster> backups;
   private volatile InformerEventSource<KvorumBackupSchedule, KvorumCluster> schedules;
+  private volatile InformerEventSource<Service, KvorumCluster> services;
+  private volatile InformerEventSource<PodDisruptionBudget, KvorumCluster> budgets;
   private volatile InformerEventSource<Node, KvorumCluster> nodes;
   private final Map<ResourceID, List<String>> workloadProblems = new ConcurrentHashMap<>();
   private final Map<ResourceID, CredentialsReport> credentials = new ConcurrentHashMap<>();
@@ -44,6 +48,8 @@ public final class Informers implements Caches {
     clusters = context.getPrimaryCache();
     pods = source(Pod.class, context);
     claims = source(PersistentVolumeClaim.class, context);
+    services = deletions(Service.class, context);
+    budgets = deletions(PodDisruptionBudget.class, context);
     InformerEventSource<KvorumMember, KvorumCluster> members = source(KvorumMember.class, context);
     operations = about(KvorumOperation.class, operation -> operation.getSpec().clusterRef(), context);
     backups = about(KvorumBackup.class, backup -> backup.getSpec().clusterRef(), context);
@@ -56,7 +62,7 @@ public final class Informers implements Caches {
                 .withWatchAllNamespaces()
                 .build(),
             context);
-    return List.of(pods, claims, members, operations, backups, schedules, nodes);
+    return List.of(pods, claims, services, budgets, members, operations, backups, schedules, nodes);
   }
 
   /** Objects that name their cluster in their specification. */
@@ -71,14 +77,29 @@ public final class Informers implements Caches {
   }
 
   private static <T extends HasMetadata> InformerEventSource<T, KvorumCluster> source(Class<T> kind, EventSourceContext<KvorumCluster> context) {
-    return new InformerEventSource<>(
-        InformerEventSourceConfiguration.from(kind, KvorumCluster.class)
-            .withLabelSelector(Names.CLUSTER)
-            .withSecondaryToPrimaryMapper(
-                object -> Set.of(new ResourceID(object.getMetadata().getLabels().get(Names.CLUSTER), object.getMetadata().getNamespace())))
-            .withNamespacesInheritedFromController()
-            .build(),
-        context);
+    return new InformerEventSource<>(labelled(kind).build(), context);
+  }
+
+  /** Without a Service, clients cannot connect, and without its PodDisruptionBudget, a drain can break the quorum. Their repair must not wait for a timer. */
+  private static <T extends HasMetadata> InformerEventSource<T, KvorumCluster> deletions(Class<T> kind, EventSourceContext<KvorumCluster> context) {
+    return new InformerEventSource<>(labelled(kind).withOnAddFilter(_ -> false).withOnUpdateFilter((_, _) -> false).build(), context);
+  }
+
+  private static <T extends HasMetadata> InformerEventSourceConfiguration.Builder<T> labelled(Class<T> kind) {
+    return InformerEventSourceConfiguration.from(kind, KvorumCluster.class)
+        .withLabelSelector(Names.CLUSTER)
+        .withSecondaryToPrimaryMapper(
+            object -> Set.of(new ResourceID(object.getMetadata().getLabels().get(Names.CLUSTER), object.getMetadata().getNamespace())))
+        .withNamespacesInheritedFromController();
+  }
+
+  @Override
+  public boolean misses(HasMetadata object) {
+    return switch (object) {
+      case Service _ -> services.get(ResourceID.fromResource(object)).isEmpty();
+      case PodDisruptionBudget _ -> budgets.get(ResourceID.fromResource(object)).isEmpty();
+      default -> false;
+    };
   }
 
   /** Kubelets report every few seconds; only what may move a leader or a member wakes anybody. */

@@ -36,6 +36,7 @@ public enum EventReason {
   SPEC_ACCEPTED(false),
   NAME_TAKEN(true),
   OBJECT_REFUSED(true),
+  OBJECT_RECREATED(true),
   CREDENTIALS_REFUSED(true),
   CREDENTIALS_DIFFER(true),
   ROOT_PASSWORD_SET(false),

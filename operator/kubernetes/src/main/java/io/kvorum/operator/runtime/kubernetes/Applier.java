@@ -20,11 +20,15 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Server-side apply of what is wanted, to objects that are not there or are ours. Something that was applied is applied again when what is wanted has changed.
- * Otherwise it is read once a minute, and applied again only if somebody has changed or deleted it. One instance for each cluster; not safe for several threads.
+ * Otherwise it is read once a minute, or at once if an informer misses it, and applied again only if somebody has changed or deleted it. One instance for each
+ * cluster; not safe for several threads.
  */
 final class Applier {
   private static final Duration REPAIR = Duration.ofMinutes(1);
@@ -32,6 +36,8 @@ final class Applier {
   private final KubernetesClient client;
   private final RefusalTracker refusals;
   private final Clock clock;
+  private final Predicate<HasMetadata> missing;
+  private final Consumer<String> recreated;
   private final Map<String, Applied> applied = new HashMap<>();
 
   /**
@@ -42,6 +48,16 @@ final class Applier {
   private record Applied(String text, Instant at, ObjectMeta metadata, JsonNode content, Instant checked) {}
 
   Applier(KubernetesClient client, RefusalTracker refusals, Clock clock) {
+    this(client, refusals, clock, _ -> false, _ -> {});
+  }
+
+  /**
+   * @param missing whether an informer watches the object's kind and does not have the object
+   * @param recreated gets the kind and name of each object that was deleted and has been created again
+   */
+  Applier(KubernetesClient client, RefusalTracker refusals, Clock clock, Predicate<HasMetadata> missing, Consumer<String> recreated) {
+    this.missing = missing;
+    this.recreated = recreated;
     this.client = client;
     this.refusals = refusals;
     this.clock = clock;
@@ -57,7 +73,7 @@ final class Applier {
     Applied before = applied.get(RefusalTracker.name(wanted));
     Instant now = clock.instant();
     if (before != null && before.text.equals(text)) {
-      if (now.isBefore(before.checked.plus(REPAIR))) {
+      if (now.isBefore(before.checked.plus(REPAIR)) && !missing.test(wanted)) {
         return;
       }
       HasMetadata found = found(wanted);
@@ -81,6 +97,9 @@ final class Applier {
       written = write(wanted, Optional.empty());
     }
     applied.put(RefusalTracker.name(wanted), new Applied(text, now, written.getMetadata().edit().withManagedFields().build(), content(written), now));
+    if (before != null && !Objects.equals(before.metadata.getUid(), written.getMetadata().getUid())) {
+      recreated.accept(RefusalTracker.name(wanted));
+    }
   }
 
   /** The object without what Kubernetes changes by itself. */

@@ -1,5 +1,6 @@
 package io.kvorum.operator.runtime.kubernetes;
 
+import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
@@ -26,6 +27,11 @@ public interface Caches {
   List<PersistentVolumeClaim> claims(String namespace, String cluster);
 
   List<Node> nodes();
+
+  /** Whether an informer watches this kind and has no object of this name. */
+  default boolean misses(HasMetadata object) {
+    return false;
+  }
 
   /** All operations about the cluster. */
   List<KvorumOperation> operations(String namespace, String cluster);

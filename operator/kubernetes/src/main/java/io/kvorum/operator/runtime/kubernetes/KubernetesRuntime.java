@@ -21,6 +21,7 @@ import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.PodConfig;
 import io.kvorum.operator.desired.Revision.Effective;
 import io.kvorum.operator.desired.TemplateHash;
+import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.Observation.Certificates;
@@ -135,7 +136,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     this.target = target;
     this.client = installation.client();
     this.refusals = new RefusalTracker(installation.clock());
-    Applier applier = new Applier(client, refusals, installation.clock());
+    Applier applier = new Applier(client, refusals, installation.clock(), installation.caches()::misses, this::recreated);
     this.writes = new Writes(client, refusals);
     this.base = new BaseObjects(client, refusals, applier, writes, installation.clock(), installation.namespace());
     this.certificates = new CertificateKeeper(new KubernetesSecrets(client, applier), new Issuer(installation.random()), installation.defaults(), installation.clock());
@@ -482,6 +483,10 @@ public final class KubernetesRuntime implements ClusterRuntime {
   @Override
   public void publishOnce(PlannedEvent event) {
     events.publishOnce(event, cluster, RefusalTracker.pattern(event.message()));
+  }
+
+  private void recreated(String object) {
+    publish(new PlannedEvent(EventReason.OBJECT_RECREATED, "", "the " + object + " was deleted, and the operator has created it again; find out what deleted it"));
   }
 
   @Override
