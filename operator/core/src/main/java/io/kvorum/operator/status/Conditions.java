@@ -230,6 +230,10 @@ final class Conditions {
     if (reason == Reason.SCALING_UP) {
       message = joined(message, MemberDiagnosis.of(situation, situation.learners()));
     }
+    if (reason == Reason.HIBERNATING || reason == Reason.PAUSED) {
+      message = joined(message, situation.members().stream().filter(MemberView::deletedByUser)
+          .map(member -> "the KvorumMember " + member.name() + " was deleted, and is replaced when the cluster resumes").collect(Collectors.joining("; ")));
+    }
     Optional<String> classChange = StorageClassChange.describe(situation).filter(text -> reason == Reason.SCALING_UP || reason == Reason.SCALING_DOWN);
     if (classChange.isPresent()) {
       set("Progressing", status, "ChangingStorageClass", joined(message, classChange.get()));

@@ -121,7 +121,11 @@ final class ModelTrust {
                 direct.putAll(
                     Map.of(Plane.CLIENT, member.client.secret, Plane.PEER, member.peer.secret)));
     keeper.read(world.cluster, direct);
-    checkOperator();
+    // If its own Secret was deleted, the operator has no certificate until it has written a new
+    // one.
+    if (api.secrets.containsKey(Names.operatorCertificate("c")) || !direct.isEmpty()) {
+      checkOperator();
+    }
     keeper.apply(world.cluster, seen.members(), seen.pods(), seen.store());
     checkOperator();
     // Users have their own reconciler, which can fall behind.

@@ -124,7 +124,11 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
   /** Present in the tests that model where pods and volumes are. */
   Optional<ModelScheduler> scheduler = Optional.empty();
 
+  final ModelDisruptions disruptions = new ModelDisruptions(this);
+
   String template = "t0";
+  /** Whether the template stands for spec.tls, which is not part of a revision. */
+  boolean templateIsTls;
   String config = "c0";
   /** As in the annotations of the KvorumCluster and its KvorumMembers. */
   Optional<RevisionRecord> revisionRecord = Optional.empty();
@@ -287,15 +291,14 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
     return Optional.of(this);
   }
 
-  /** In the tests that model certificates, the template stands for spec.tls, which is not part of a revision. */
   @Override
   public Revision wanted() {
-    return new Revision(Map.of("version", cluster.acceptedVersion(), "template", trust.isPresent() ? "" : template, "config", config), "");
+    return new Revision(Map.of("version", cluster.acceptedVersion(), "template", templateIsTls ? "" : template, "config", config), "");
   }
 
   @Override
   public String templateHash(Revision revision) {
-    return trust.isPresent() ? template : (String) revision.spec().get("template");
+    return templateIsTls ? template : (String) revision.spec().get("template");
   }
 
   private static String configHash(Revision revision) {
@@ -364,6 +367,7 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
 
   @Override
   public void applyBase(Observation observation) {
+    disruptions.applyBase(observation);
     trust.ifPresent(model -> model.apply(observation));
     pods.forEach((name, pod) -> {
       Revision own = revisionOf(name);

@@ -39,6 +39,7 @@ final class TlsCluster {
     trust = new ModelTrust(world);
     api = trust.api;
     world.trust = Optional.of(trust);
+    world.templateIsTls = true;
     history.spec("healing", Map.of());
     history.spec("update", Map.of());
     List.of("a", "b", "client-a", "client-b", "peer-a", "peer-b")
