@@ -74,8 +74,8 @@ public final class Moves {
             Comparator.comparing((Move move) -> situation.leads(move.member()))
                 .thenComparing(move -> !move.restart())
                 .thenComparing(move -> situation.backupSource(move.member()))
-                .thenComparing(move -> -crowding(move.member()))
-                .thenComparing(move -> -move.member().spec().ordinal()));
+                .thenComparingLong(move -> -crowding(move.member()))
+                .thenComparingInt(move -> -move.member().spec().ordinal()));
   }
 
   private Optional<Move> moveOf(MemberView voter, Instant usableSince) {

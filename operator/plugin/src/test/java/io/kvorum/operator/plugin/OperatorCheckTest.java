@@ -2,16 +2,24 @@ package io.kvorum.operator.plugin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.net.httpserver.Headers;
+import com.sun.net.httpserver.HttpHandlers;
+import com.sun.net.httpserver.HttpServer;
+import io.fabric8.kubernetes.client.Config;
+import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Examples;
 import io.kvorum.operator.status.StatusAuthor;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Instant;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -97,6 +105,21 @@ class OperatorCheckTest {
     assertThat(doubt()).startsWith("Note");
     cluster.getMetadata().setCreationTimestamp(FakeApi.NOW.minusSeconds(61).toString());
     assertThat(doubt()).startsWith("Warning").contains("watchNamespaces");
+  }
+
+  @Test
+  void theApiServersTimeComesFromItsDateHeader() throws IOException {
+    var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    server.createContext("/version", HttpHandlers.of(200, new Headers(), "{}"));
+    server.start();
+    Config config = Config.empty();
+    config.setMasterUrl("http://127.0.0.1:" + server.getAddress().getPort());
+    try (var client = new KubernetesClientBuilder().withConfig(config).build()) {
+      Instant before = Instant.now().minusSeconds(1);
+      assertThat(new HttpKubernetesApi(client, "db").now()).isBetween(before, Instant.now());
+    } finally {
+      server.stop(0);
+    }
   }
 
   @Test
