@@ -48,6 +48,7 @@ public final class Login {
   private long pauseNanos = PAUSE_NANOS_MIN;
   private long refusedUntil;
   private String refusedPassword = "";
+  private volatile boolean accepted;
 
   /** Receives the outcome of logins, on any thread. */
   public interface Listener {
@@ -144,6 +145,11 @@ public final class Login {
     }
   }
 
+  /** Whether a member has ever accepted the password. */
+  public boolean accepted() {
+    return accepted;
+  }
+
   /** Reports that a member rejected this token, so that the next call gets a new one. */
   public synchronized void refused(String former) {
     if (credentials instanceof Credentials.User
@@ -170,6 +176,7 @@ public final class Login {
     }
     synchronized (this) {
       pauseNanos = PAUSE_NANOS_MIN;
+      accepted = accepted || !granted.equals(NONE);
     }
     listener.loggedIn();
     running.complete(granted);

@@ -171,7 +171,9 @@ final class Agent implements AutoCloseable {
     if (dns != null) {
       dns.watch(own.channel());
     }
-    ports = AgentPorts.open(local, loops, name, new AgentPorts.Content(services, access, check, outbound, inbound, health, metrics));
+    PendingLogin pending = new PendingLogin(upstream::loginAccepted, System::nanoTime);
+    List<ServerServiceDefinition> forClients = services.stream().map(service -> ServerInterceptors.intercept(service, pending)).toList();
+    ports = AgentPorts.open(local, loops, name, new AgentPorts.Content(forClients, access, check, outbound, inbound, health, metrics));
     discovery.start();
   }
 

@@ -7,13 +7,20 @@ import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.StreamObserver;
+import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.etcdserverpb.AuthGrpc;
 import io.kvorum.protocol.etcdserverpb.AuthUserChangePasswordRequest;
 import io.kvorum.protocol.etcdserverpb.AuthUserDeleteRequest;
 import io.kvorum.protocol.etcdserverpb.AuthenticateRequest;
 import io.kvorum.protocol.etcdserverpb.AuthenticateResponse;
+import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
+import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
+import io.kvorum.protocol.etcdserverpb.WatchGrpc;
+import io.kvorum.protocol.etcdserverpb.WatchRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.runtime.LoneMember;
@@ -29,7 +36,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -38,6 +47,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Who may call an agent, and what an agent's user may do. */
 @Timeout(120)
@@ -115,6 +126,60 @@ class AgentAccessTest {
       assertThatThrownBy(() -> AgentTest.kv(agent.channel).range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).setSerializable(true).build()))
           .hasMessage(gone);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"--mirror=a", "--listen-metrics-urls=http://127.0.0.1:0"})
+  void clients_are_told_to_retry_until_the_first_login_has_succeeded(String option) throws Exception {
+    new PermissionWorld(member.channel, "secret").build();
+    Path password = Files.writeString(temp.resolve("password"), "not yet");
+    try (TestAgent agent = new TestAgent("--endpoints=" + member.url, "--user=keeper", "--password-file=" + password, option)) {
+      String retry = "UNAVAILABLE: kvorum agent: the cluster has not accepted the agent's user and password yet";
+      assertThatThrownBy(() -> get(agent.channel, "a")).hasMessageStartingWith(retry);
+      assertThatThrownBy(() -> AgentTest.kv(agent.channel).range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).setSerializable(true).build()))
+          .hasMessageStartingWith(retry);
+      assertThatThrownBy(() -> AgentTest.kv(agent.channel).put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build())).hasMessageStartingWith(retry);
+      CompletableFuture<Object> watched = new CompletableFuture<>();
+      WatchGrpc.newStub(agent.channel)
+          .watch(
+              new StreamObserver<>() {
+                @Override
+                public void onNext(WatchResponse response) {
+                  watched.complete(response);
+                }
+
+                @Override
+                public void onError(Throwable failure) {
+                  watched.complete(failure.getMessage());
+                }
+
+                @Override
+                public void onCompleted() {
+                  watched.complete("completed");
+                }
+              })
+          .onNext(WatchRequest.newBuilder().setCreateRequest(WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8("a"))).build());
+      assertThat(watched.get(30, TimeUnit.SECONDS).toString()).startsWith(retry);
+
+      Files.writeString(password, "keeper");
+      get(agent.channel, "a");
+    }
+  }
+
+  @Test
+  void a_password_that_stays_wrong_gets_the_error_of_the_cluster() {
+    AtomicLong nanos = new AtomicLong(-5);
+    PendingLogin pending = new PendingLogin(() -> false, nanos::get);
+    Status refusal = EtcdError.AUTHENTICATION_FAILED.status();
+    Status denial = EtcdError.PERMISSION_DENIED.status();
+
+    assertThat(pending.forClient(denial)).isSameAs(denial);
+    assertThat(pending.forClient(refusal).getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+    assertThat(pending.forClient(denial).getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+    nanos.addAndGet(PendingLogin.ROLE_PATIENCE.toNanos());
+    assertThat(pending.forClient(denial)).isSameAs(denial);
+    nanos.addAndGet(PendingLogin.PATIENCE.toNanos());
+    assertThat(pending.forClient(refusal)).isSameAs(refusal);
   }
 
   @Test

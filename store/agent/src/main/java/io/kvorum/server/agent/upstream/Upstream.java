@@ -102,6 +102,11 @@ public final class Upstream implements AutoCloseable, MetricSource {
     return seen.get();
   }
 
+  /** Whether the cluster has ever accepted the agent's password. */
+  public boolean loginAccepted() {
+    return login.accepted();
+  }
+
   /** Whether a connection to a member stands. */
   public boolean connected() {
     return members.connected();
