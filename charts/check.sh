@@ -43,6 +43,7 @@ refused --set image.pullPolicy=Sometimes
 refused --set image.repository=
 refused --set 'watchNamespaces={Not_A_Name}'
 refused --set injection.enabled=perhaps
+refused --set injection.failurePolicy=fail
 refused --set 'injection.dns.nameservers={kube-dns}'
 refused --set 'injection.dns.searches={a b}'
 refused --set console.port=80
@@ -83,7 +84,7 @@ fi
 cp -r kvorum "$t/reused"
 tar -xzOf ../e2e/operator/testdata/kvorum-0.1.0.tgz kvorum/values.yaml >"$t/reused/values.yaml"
 for settings in replicas=1 console.enabled=true,dashboards.enabled=true,serviceMonitor.enabled=true,prometheusRule.enabled=true updateKinds=false crds.update=false; do
-	render --api-versions security.openshift.io/v1 --set "$settings" --set architecture= \
+	render --api-versions security.openshift.io/v1 --set "$settings" --set architecture=,replicas=1 \
 		--set resources.requests.cpu=50m,resources.requests.memory=256Mi >"$t/out"
 	template "$t/reused" --api-versions security.openshift.io/v1 --set "$settings" | diff -u "$t/out" - || {
 		echo "check.sh: --reuse-values --set $settings does not work with the values of the first release" >&2

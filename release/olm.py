@@ -20,7 +20,7 @@ import tarfile
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-SETTINGS = ("injection.enabled=false", "crds.update=false", "aggregatedRoles=false", "publicLease=false", "deletionProtection.admissionPolicy=false")
+SETTINGS = ("injection.enabled=false", "replicas=1", "crds.update=false", "aggregatedRoles=false", "publicLease=false", "deletionProtection.admissionPolicy=false")
 
 
 def render(chart: Path) -> list[str]:

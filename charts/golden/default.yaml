@@ -1,4 +1,26 @@
 ---
+# Source: kvorum/templates/pdb.yaml
+# Keeps the webhook available during a drain. If no node takes the evicted replica, as on a cluster
+# of one node, the other reports after a minute that it is not ready, and the drain can finish.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: "kvorum-operator"
+  namespace: "kvorum-system"
+  labels:
+    app.kubernetes.io/name: kvorum-operator
+    app.kubernetes.io/instance: "kvorum"
+    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: "kvorum-0.5.0"
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: kvorum-operator
+      app.kubernetes.io/instance: "kvorum"
+---
 # Source: kvorum/templates/serviceaccount.yaml
 apiVersion: v1
 kind: ServiceAccount
@@ -126,6 +148,9 @@ rules:
 - apiGroups: [""]
   resources: [pods, persistentvolumeclaims]
   verbs: [get, list, watch, create, patch, delete]
+- apiGroups: [""]
+  resources: [pods/eviction]
+  verbs: [create]
 - apiGroups: [""]
   resources: [pods/log, namespaces]
   verbs: [get]
@@ -282,7 +307,7 @@ rules:
   verbs: [get, create, update, patch]
 ---
 # Source: kvorum/templates/webhook.yaml
-# The Secret with the webhook's certificate.
+# The Secret with the webhook's certificate. The operator's pods show whether a drain waits for a replica that no node takes.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -302,6 +327,9 @@ rules:
   resources: [secrets]
   resourceNames: ["kvorum-operator-webhook"]
   verbs: [get, patch]
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [list]
 ---
 # Source: kvorum/templates/public-lease.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -403,7 +431,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: "kvorum-0.5.0"
 spec:
-  replicas: 1
+  replicas: 2
   selector:
     matchLabels:
       app.kubernetes.io/name: kvorum-operator
@@ -416,9 +444,6 @@ spec:
         app.kubernetes.io/version: "0.5.0"
         app.kubernetes.io/managed-by: Helm
         helm.sh/chart: "kvorum-0.5.0"
-      annotations:
-        # The volume holds only temporary files, so the autoscaler may remove the node.
-        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
     spec:
       serviceAccountName: "kvorum-operator"
       enableServiceLinks: false
@@ -457,6 +482,13 @@ spec:
           value: "kvorum-operator"
         - name: KVORUM_WEBHOOK_PORT
           value: "8443"
+        - name: KVORUM_WEBHOOK_FAILURE_POLICY
+          value: "Ignore"
+        - name: KVORUM_REPAIR_AGENTS
+          value: "true"
+        # The few temporary files need no emptyDir, for which kubectl drain would demand a flag.
+        - name: _JAVA_OPTIONS
+          value: "-Djava.io.tmpdir=/dev/shm"
         ports:
         - name: http
           containerPort: 8080
@@ -481,6 +513,11 @@ spec:
             port: http
           periodSeconds: 5
           timeoutSeconds: 5
+        # The webhook keeps responding until the API servers know that this pod has left the Service.
+        lifecycle:
+          preStop:
+            sleep:
+              seconds: 5
         resources:
           limits:
             memory: 512Mi
@@ -492,22 +529,27 @@ spec:
           readOnlyRootFilesystem: true
           capabilities:
             drop: [ALL]
-        volumeMounts:
-        - name: tmp
-          mountPath: /tmp
-      volumes:
-      - name: tmp
-        emptyDir:
-          sizeLimit: 64Mi
       nodeSelector:
         kubernetes.io/arch: amd64
       tolerations:
         - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
         - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
+      topologySpreadConstraints:
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/instance: kvorum
+              app.kubernetes.io/name: kvorum-operator
+          matchLabelKeys:
+          - pod-template-hash
+          maxSkew: 1
+          nodeTaintsPolicy: Honor
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: DoNotSchedule
 ---
 # Source: kvorum/templates/webhook.yaml
 # Injects an agent into pods with the label kvorum.io/inject. The operator writes its CA into caBundle.
-# Until then, and whenever the operator does not respond, pods are created without an agent.
+# Until then, and whenever the operator does not respond, the failurePolicy applies.
+# The selectors never match the operator's own pods, members or backup Jobs.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
 metadata:

@@ -3,7 +3,7 @@ store: {repository: mirror/kvorum, digests: {0.1.0: "sha256:bbbbbbbbbbbbbbbbbbbb
 agent: {repository: mirror/kvorum-native, digests: {0.1.0: "sha256:cccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccc"}}
 assignedUsers: true
 crds: {update: false}
-injection: {port: 10250, dns: {nameservers: [169.254.20.10, "fd00::a"], searches: [corp.example]}}
+injection: {port: 10250, failurePolicy: Fail, repair: false, dns: {nameservers: [169.254.20.10, "fd00::a"], searches: [corp.example]}}
 watchNamespaces: [shop, bank]
 clusterDomain: example.local
 replicas: 2

@@ -1,4 +1,28 @@
 ---
+# Source: kvorum/templates/pdb.yaml
+# Keeps the webhook available during a drain. If no node takes the evicted replica, as on a cluster
+# of one node, the other reports after a minute that it is not ready, and the drain can finish.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: "kvorum-operator"
+  namespace: "kvorum-system"
+  labels:
+    cost-center: "4711"
+    team: common
+    app.kubernetes.io/name: kvorum-operator
+    app.kubernetes.io/instance: "kvorum"
+    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: "kvorum-0.5.0"
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: kvorum-operator
+      app.kubernetes.io/instance: "kvorum"
+---
 # Source: kvorum/templates/serviceaccount.yaml
 apiVersion: v1
 kind: ServiceAccount
@@ -474,7 +498,7 @@ rules:
   verbs: [get, create, update, patch]
 ---
 # Source: kvorum/templates/webhook.yaml
-# The Secret with the webhook's certificate.
+# The Secret with the webhook's certificate. The operator's pods show whether a drain waits for a replica that no node takes.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -496,6 +520,9 @@ rules:
   resources: [secrets]
   resourceNames: ["kvorum-operator-webhook"]
   verbs: [get, patch]
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [list]
 ---
 # Source: kvorum/templates/console.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -695,8 +722,6 @@ spec:
         app.kubernetes.io/managed-by: Helm
         helm.sh/chart: "kvorum-0.5.0"
       annotations:
-        # The volume holds only temporary files, so the autoscaler may remove the node.
-        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
         note: hello
     spec:
       serviceAccountName: "own"
@@ -747,6 +772,10 @@ spec:
           value: "kvorum-operator"
         - name: KVORUM_WEBHOOK_PORT
           value: "10250"
+        - name: KVORUM_WEBHOOK_FAILURE_POLICY
+          value: "Fail"
+        - name: KVORUM_REPAIR_AGENTS
+          value: "false"
         - name: KVORUM_DNS_NAMESERVERS
           value: "169.254.20.10,fd00::a"
         - name: KVORUM_DNS_SEARCHES
@@ -757,8 +786,9 @@ spec:
           value: "true"
         - name: KVORUM_CONSOLE_CERTIFICATE
           value: /etc/kvorum/console
+        # The few temporary files need no emptyDir, for which kubectl drain would demand a flag.
         - name: _JAVA_OPTIONS
-          value: "-Xmx512m"
+          value: "-Djava.io.tmpdir=/dev/shm -Xmx512m"
         - name: TZ
           value: UTC
         - name: NODE
@@ -791,6 +821,11 @@ spec:
             port: http
           periodSeconds: 5
           timeoutSeconds: 5
+        # The webhook keeps responding until the API servers know that this pod has left the Service.
+        lifecycle:
+          preStop:
+            sleep:
+              seconds: 5
         resources:
           limits:
             memory: 1Gi
@@ -803,15 +838,10 @@ spec:
           capabilities:
             drop: [ALL]
         volumeMounts:
-        - name: tmp
-          mountPath: /tmp
         - name: console
           mountPath: /etc/kvorum/console
           readOnly: true
       volumes:
-      - name: tmp
-        emptyDir:
-          sizeLimit: 64Mi
       - name: console
         secret:
           secretName: "console-tls"
@@ -842,7 +872,8 @@ spec:
 ---
 # Source: kvorum/templates/webhook.yaml
 # Injects an agent into pods with the label kvorum.io/inject. The operator writes its CA into caBundle.
-# Until then, and whenever the operator does not respond, pods are created without an agent.
+# Until then, and whenever the operator does not respond, the failurePolicy applies.
+# The selectors never match the operator's own pods, members or backup Jobs.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
 metadata:
@@ -867,7 +898,7 @@ webhooks:
       namespace: "kvorum-system"
       path: /inject
       port: 443
-  failurePolicy: Ignore
+  failurePolicy: Fail
   matchPolicy: Equivalent
   reinvocationPolicy: IfNeeded
   sideEffects: None
@@ -966,6 +997,13 @@ spec:
         severity: warning
       annotations:
         summary: "Standby {{ $labels.namespace }}/{{ $labels.cluster }} has no current copy of its source. See its StandbyInSync condition."
+    - alert: KvorumWorkloadsNotServed
+      expr: kvorum_operator_cluster_condition{condition="WorkloadsServed"} == 0
+      for: 10m
+      labels:
+        severity: warning
+      annotations:
+        summary: "An application of cluster {{ $labels.namespace }}/{{ $labels.cluster }} has no working agent or no user. See the WorkloadsServed condition."
     - alert: KvorumOperatorPassesFail
       expr: sum by (namespace, cluster) (increase(kvorum_operator_passes_total{result="error"}[15m])) > 10
       for: 5m

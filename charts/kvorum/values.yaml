@@ -39,8 +39,8 @@ crds:
 clusterDomain: cluster.local
 
 # The number of operator pods. One is the leader, and the others are standbys.
-# More than one makes the failover faster and keeps the webhook available.
-replicas: 1
+# More than one keeps the webhook available during a drain, and comes with a PodDisruptionBudget.
+replicas: 2
 
 # The operator's ServiceAccount. Default name: the operator's name.
 serviceAccount:
@@ -70,6 +70,7 @@ podAnnotations: {}
 nodeSelector: {}
 tolerations: []
 affinity: {}
+# The pods run on different nodes if there are several. A constraint for kubernetes.io/hostname replaces that rule.
 topologySpreadConstraints: []  # A constraint without a labelSelector selects the operator's pods.
 priorityClassName: ""
 
@@ -77,6 +78,11 @@ priorityClassName: ""
 injection:
   enabled: true
   port: 8443         # Use 10250 or 443 if the API server cannot reach other ports, as on private GKE clusters.
+  # What happens to a pod that cannot get its agent, also while no operator pod responds.
+  # Ignore creates it without an agent, and Fail refuses it.
+  failurePolicy: Ignore
+  # Whether the operator evicts pods that have no working agent, so that their controllers create them again.
+  repair: true
   # The DNS settings that the kubelet gives to pods. Pods with the annotation kvorum.io/dns keep them.
   # Default: those in the resolv.conf of the operator's pod.
   dns:

@@ -10,7 +10,7 @@ each template that reads one of these includes it first. Such an installation wa
 {{- include "kvorum.fill" (list .Values (dict "architecture" "" "assignedUsers" "auto" "crds" (dict) "injection" (dict) "console" (dict) "dashboards" (dict))) -}}
 {{- include "kvorum.fill" (list .Values (dict "deletionProtection" (dict) "publicLease" true)) -}}
 {{- include "kvorum.fill" (list .Values.deletionProtection (dict "admissionPolicy" true)) -}}
-{{- include "kvorum.fill" (list .Values.injection (dict "port" 8443)) -}}
+{{- include "kvorum.fill" (list .Values.injection (dict "port" 8443 "failurePolicy" "Ignore" "repair" true)) -}}
 {{- include "kvorum.fill" (list .Values.console (dict "port" 8082 "actions" false)) -}}
 {{- include "kvorum.fill" (list .Values.dashboards (dict "labels" (dict "grafana_dashboard" "1"))) -}}
 {{- end }}
@@ -130,6 +130,11 @@ seccompProfile:
 - apiGroups: [""]
   resources: [pods, persistentvolumeclaims]
   verbs: [get, list, watch, create, patch, delete]
+{{- if and .Values.injection.enabled .Values.injection.repair }}
+- apiGroups: [""]
+  resources: [pods/eviction]
+  verbs: [create]
+{{- end }}
 - apiGroups: [""]
   resources: [pods/log, namespaces]
   verbs: [get]

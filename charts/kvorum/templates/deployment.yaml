@@ -15,9 +15,10 @@ spec:
     metadata:
       labels:
         {{- include "kvorum.labelsWith" (list . .Values.podLabels) | nindent 8 }}
+      {{- with .Values.podAnnotations }}
       annotations:
-        # The volume holds only temporary files, so the autoscaler may remove the node.
-        {{- toYaml (merge (deepCopy .Values.podAnnotations) (dict "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" "tmp")) | nindent 8 }}
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
     spec:
       serviceAccountName: {{ include "kvorum.serviceAccount" . | quote }}
       enableServiceLinks: false
@@ -92,6 +93,10 @@ spec:
           value: {{ include "kvorum.name" . | quote }}
         - name: KVORUM_WEBHOOK_PORT
           value: {{ .Values.injection.port | quote }}
+        - name: KVORUM_WEBHOOK_FAILURE_POLICY
+          value: {{ .Values.injection.failurePolicy | quote }}
+        - name: KVORUM_REPAIR_AGENTS
+          value: {{ .Values.injection.repair | quote }}
         {{- with (.Values.injection.dns).nameservers }}
         - name: KVORUM_DNS_NAMESERVERS
           value: {{ join "," . | quote }}
@@ -111,10 +116,9 @@ spec:
           value: /etc/kvorum/console
         {{- end }}
         {{- end }}
-        {{- with .Values.jvmOptions }}
+        # The few temporary files need no emptyDir, for which kubectl drain would demand a flag.
         - name: _JAVA_OPTIONS
-          value: {{ . | quote }}
-        {{- end }}
+          value: {{ printf "-Djava.io.tmpdir=/dev/shm %s" (.Values.jvmOptions | default "") | trim | quote }}
         {{- with .Values.extraEnv }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -148,23 +152,23 @@ spec:
             port: http
           periodSeconds: 5
           timeoutSeconds: 5
+        {{- if .Values.injection.enabled }}
+        # The webhook keeps responding until the API servers know that this pod has left the Service.
+        lifecycle:
+          preStop:
+            sleep:
+              seconds: 5
+        {{- end }}
         resources:
           {{- toYaml .Values.resources | nindent 10 }}
         securityContext:
           {{- include "kvorum.containerSecurity" . | nindent 10 }}
+      {{- if and .Values.console.enabled .Values.console.tlsSecret }}
         volumeMounts:
-        - name: tmp
-          mountPath: /tmp
-        {{- if and .Values.console.enabled .Values.console.tlsSecret }}
         - name: console
           mountPath: /etc/kvorum/console
           readOnly: true
-        {{- end }}
       volumes:
-      - name: tmp
-        emptyDir:
-          sizeLimit: 64Mi
-      {{- if and .Values.console.enabled .Values.console.tlsSecret }}
       - name: console
         secret:
           secretName: {{ .Values.console.tlsSecret | quote }}
@@ -185,7 +189,14 @@ spec:
         - {key: {{ $taint }}, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
         {{- end }}
         {{- end }}
-      {{- with .Values.topologySpreadConstraints }}
+      {{- $spread := .Values.topologySpreadConstraints | default list }}
+      {{- $byHost := false }}
+      {{- range $spread }}{{ $byHost = or $byHost (eq .topologyKey "kubernetes.io/hostname") }}{{ end }}
+      {{- if and (gt (int .Values.replicas) 1) (not $byHost) }}
+      {{- /* Cordoned and tainted nodes do not count, so a single node takes all replicas. Nor do the pods that an update replaces. */}}
+      {{- $spread = append $spread (dict "topologyKey" "kubernetes.io/hostname" "maxSkew" 1 "whenUnsatisfiable" "DoNotSchedule" "nodeTaintsPolicy" "Honor" "matchLabelKeys" (list "pod-template-hash")) }}
+      {{- end }}
+      {{- with $spread }}
       topologySpreadConstraints:
         {{- $operators := dict "labelSelector" (dict "matchLabels" (include "kvorum.selector" $ | fromYaml)) }}
         {{- range . }}

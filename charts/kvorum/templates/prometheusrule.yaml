@@ -64,6 +64,13 @@ spec:
         severity: warning
       annotations:
         summary: {{ `Standby {{ $labels.namespace }}/{{ $labels.cluster }} has no current copy of its source. See its StandbyInSync condition.` | quote }}
+    - alert: KvorumWorkloadsNotServed
+      expr: kvorum_operator_cluster_condition{condition="WorkloadsServed"} == 0
+      for: 10m
+      labels:
+        severity: warning
+      annotations:
+        summary: {{ `An application of cluster {{ $labels.namespace }}/{{ $labels.cluster }} has no working agent or no user. See the WorkloadsServed condition.` | quote }}
     - alert: KvorumOperatorPassesFail
       expr: sum by (namespace, cluster) (increase(kvorum_operator_passes_total{result="error"}[15m])) > 10
       for: 5m

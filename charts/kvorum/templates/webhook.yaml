@@ -1,6 +1,8 @@
+{{- include "kvorum.defaults" . -}}
 {{- if .Values.injection.enabled }}
 # Injects an agent into pods with the label kvorum.io/inject. The operator writes its CA into caBundle.
-# Until then, and whenever the operator does not respond, pods are created without an agent.
+# Until then, and whenever the operator does not respond, the failurePolicy applies.
+# The selectors never match the operator's own pods, members or backup Jobs.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
 metadata:
@@ -19,7 +21,7 @@ webhooks:
       namespace: {{ .Release.Namespace | quote }}
       path: /inject
       port: 443
-  failurePolicy: Ignore
+  failurePolicy: {{ .Values.injection.failurePolicy }}
   matchPolicy: Equivalent
   reinvocationPolicy: IfNeeded
   sideEffects: None
@@ -74,7 +76,7 @@ subjects:
   name: {{ include "kvorum.serviceAccount" . | quote }}
   namespace: {{ .Release.Namespace | quote }}
 ---
-# The Secret with the webhook's certificate.
+# The Secret with the webhook's certificate. The operator's pods show whether a drain waits for a replica that no node takes.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -90,6 +92,9 @@ rules:
   resources: [secrets]
   resourceNames: ["{{ include "kvorum.name" . }}-webhook"]
   verbs: [get, patch]
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -24,7 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
 
-/** Tells, once each, of pods that ask for an agent and have none, or got it with warnings: the webhook lets every pod pass, also when it cannot help. */
+/** Tells, once each, of pods that ask for an agent and have none, or got it with warnings: by default, the webhook admits every pod. */
 @ControllerConfiguration(name = "injection", informer = @Informer(labelSelector = Declaration.INJECT))
 public final class InjectionWatch implements Reconciler<Pod> {
   /** The cluster may be applied in the same breath as the pods that ask it; then its absence is not the reason any more. */

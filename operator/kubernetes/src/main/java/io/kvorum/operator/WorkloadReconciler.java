@@ -9,8 +9,10 @@ import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.inject.AgentRepair;
 import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.runtime.kubernetes.WorkloadRuntime;
+import io.kvorum.operator.workload.WorkloadPlan;
 import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,8 +23,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import java.util.stream.Stream;
 
 /** One pass over the workloads and KvorumUsers of a cluster for each event of it, of their pods and Secrets, or of time. One cluster is never in two passes. */
 @ControllerConfiguration(name = "kvorumworkload")
@@ -36,6 +40,7 @@ public final class WorkloadReconciler implements Reconciler<KvorumCluster> {
   private final WorkloadInformers informers;
   private final Optional<UserInformers> users;
   private final Function<ResourceID, WorkloadRuntime> runtimes;
+  private final Supplier<AgentRepair> repairs;
   private final BiConsumer<ResourceID, List<String>> problems;
   private final BiConsumer<ResourceID, Optional<CredentialsReport>> credentials;
   private final Map<ResourceID, Unit> known = new ConcurrentHashMap<>();
@@ -43,10 +48,12 @@ public final class WorkloadReconciler implements Reconciler<KvorumCluster> {
   /** What one cluster needs from pass to pass. */
   private static final class Unit {
     private final WorkloadRuntime runtime;
+    private final AgentRepair repair;
     private int failures;
 
-    Unit(WorkloadRuntime runtime) {
+    Unit(WorkloadRuntime runtime, AgentRepair repair) {
       this.runtime = runtime;
+      this.repair = repair;
     }
 
     /** Doubled with each failure in a row, up to {@link #LOOK}. */
@@ -60,15 +67,17 @@ public final class WorkloadReconciler implements Reconciler<KvorumCluster> {
   /**
    * @param users empty where the API server does not serve KvorumUsers
    * @param runtimes makes what acts for a cluster
+   * @param repairs creates what replaces a cluster's pods that have no working agent
    * @param problems is told after each pass what its status should say
    * @param credentials is told the same about the condition CredentialsKept
    */
   public WorkloadReconciler(
-      WorkloadInformers informers, Optional<UserInformers> users, Function<ResourceID, WorkloadRuntime> runtimes, BiConsumer<ResourceID, List<String>> problems,
-      BiConsumer<ResourceID, Optional<CredentialsReport>> credentials) {
+      WorkloadInformers informers, Optional<UserInformers> users, Function<ResourceID, WorkloadRuntime> runtimes, Supplier<AgentRepair> repairs,
+      BiConsumer<ResourceID, List<String>> problems, BiConsumer<ResourceID, Optional<CredentialsReport>> credentials) {
     this.informers = informers;
     this.users = users;
     this.runtimes = runtimes;
+    this.repairs = repairs;
     this.problems = problems;
     this.credentials = credentials;
   }
@@ -87,7 +96,7 @@ public final class WorkloadReconciler implements Reconciler<KvorumCluster> {
     if (cluster.getMetadata().getDeletionTimestamp() != null) {
       return UpdateControl.noUpdate();
     }
-    Unit unit = known.computeIfAbsent(id, one -> new Unit(runtimes.apply(one)));
+    Unit unit = known.computeIfAbsent(id, one -> new Unit(runtimes.apply(one), repairs.get()));
     WorkloadRuntime.Outcome outcome;
     try {
       outcome = unit.runtime.pass(cluster);
@@ -99,11 +108,14 @@ public final class WorkloadReconciler implements Reconciler<KvorumCluster> {
       return UpdateControl.<KvorumCluster>noUpdate().rescheduleAfter(FIRST_PAUSE);
     }
     credentials.accept(id, unit.runtime.credentials());
-    problems.accept(id, outcome.problems());
+    List<String> withoutAgent = unit.repair.pass(unit.runtime.observeAgents());
+    problems.accept(id, Stream.concat(outcome.problems().stream(), withoutAgent.stream()).limit(WorkloadPlan.PROBLEMS_MAX).toList());
     if (outcome.again() && !outcome.problems().isEmpty()) {
       LOG.log(Level.WARNING, "{0}: cannot set up the users of all workloads, trying again: {1}", new Object[] {id, outcome.problems()});
     }
-    return UpdateControl.<KvorumCluster>noUpdate().rescheduleAfter(outcome.more() && !outcome.again() ? AT_ONCE : unit.pause(outcome.again()));
+    Duration pause = outcome.more() && !outcome.again() ? AT_ONCE : unit.pause(outcome.again());
+    boolean repairIsSooner = !withoutAgent.isEmpty() && AgentRepair.INTERVAL.compareTo(pause) < 0;
+    return UpdateControl.<KvorumCluster>noUpdate().rescheduleAfter(repairIsSooner ? AgentRepair.INTERVAL : pause);
   }
 
   /** Clusters end without a word to those who hold no finalizer. */

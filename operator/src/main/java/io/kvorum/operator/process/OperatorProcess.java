@@ -25,14 +25,17 @@ import io.kvorum.operator.WorkloadReconciler;
 import io.kvorum.operator.console.kubernetes.KubernetesConsole;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.engine.ClusterEngine;
+import io.kvorum.operator.inject.AgentRepair;
 import io.kvorum.operator.metrics.ClusterMetrics;
 import io.kvorum.operator.metrics.CoreGroup;
 import io.kvorum.operator.plan.rung.Planner;
 import io.kvorum.operator.runtime.OperatorVersion;
 import io.kvorum.operator.runtime.kubernetes.BackupRuntime;
 import io.kvorum.operator.runtime.kubernetes.CrdInstaller;
+import io.kvorum.operator.runtime.kubernetes.EventPublisher;
 import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime;
 import io.kvorum.operator.runtime.kubernetes.OrphanedSecrets;
+import io.kvorum.operator.runtime.kubernetes.PodEvictions;
 import io.kvorum.operator.runtime.kubernetes.UserObjects;
 import io.kvorum.operator.runtime.kubernetes.WorkloadRuntime;
 import io.kvorum.operator.status.StatusAuthor;
@@ -127,10 +130,11 @@ public final class OperatorProcess {
     if (users.isPresent()) {
       made.register(new UserAdmission(installation, settings.namespaces()), override -> watch(override, settings));
     }
+    PodEvictions evictions = new PodEvictions(client, new EventPublisher(client, clock, settings.instance()));
     made.register(
         new WorkloadReconciler(
             workloads, users, id -> new WorkloadRuntime(installation, workloads, users, settings.namespaces(), new ClusterRef(id.getNamespace().orElseThrow(), id.getName())),
-            informers::workloadProblems, informers::credentials),
+            () -> new AgentRepair(evictions, settings.repairsAgents()), informers::workloadProblems, informers::credentials),
         override -> watch(override, settings));
     made.register(
         new AgentSecretReconciler(new OrphanedSecrets(client, clock)), override -> watch(override, settings).withReconciliationMaxInterval(LOOK_AT_ORPHANS));
@@ -233,8 +237,8 @@ public final class OperatorProcess {
     return operator != null;
   }
 
-  /** The webhook shows its certificate, or there is none to be had. */
-  boolean webhookListens() {
-    return webhook.map(WebhookProcess::listening).orElse(true);
+  /** The webhook is ready for requests, or there is none. */
+  boolean webhookReady() {
+    return webhook.map(WebhookProcess::ready).orElse(true);
   }
 }

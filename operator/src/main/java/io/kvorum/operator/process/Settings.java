@@ -4,6 +4,7 @@ import io.kvorum.operator.api.ImageSpec;
 import io.kvorum.operator.backup.RestoreSources;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.dns.ClusterDns;
+import io.kvorum.operator.webhook.Admission.FailurePolicy;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -23,15 +24,18 @@ import java.util.stream.Collectors;
  * @param dnsNameservers the cluster's DNS servers, or none to take those of the operator's pod
  * @param dnsSearches the nodes' search domains, or none to take those of the operator's pod
  * @param publicLease every user may read the lease
+ * @param failurePolicy what the webhook does with a pod that cannot get its agent
+ * @param repairsAgents whether the operator evicts pods that have no working agent
  */
 public record Settings(
     Set<String> namespaces, Defaults defaults, String instance, String leaseNamespace, String webhookService, int webhookPort, boolean updatesKinds,
-    List<String> dnsNameservers, List<String> dnsSearches, boolean publicLease) {
+    List<String> dnsNameservers, List<String> dnsSearches, boolean publicLease, FailurePolicy failurePolicy, boolean repairsAgents) {
 
   /**
    * From the environment: KVORUM_NAMESPACES (by commas), KVORUM_IMAGE_REPOSITORY, KVORUM_IMAGE_DIGESTS (VERSION@DIGEST by commas), KVORUM_IMAGE_PULL_SECRETS (by
    * commas), KVORUM_IMAGE_ARCHITECTURE, KVORUM_ASSIGNED_USERS (true where the platform gives pods their users, auto for "on OpenShift"), KVORUM_CLUSTER_DOMAIN, KVORUM_WEBHOOK_SERVICE, KVORUM_WEBHOOK_PORT, KVORUM_UPDATE_KINDS,
-   * KVORUM_AGENT_REPOSITORY, KVORUM_AGENT_DIGESTS, KVORUM_DNS_NAMESERVERS and KVORUM_DNS_SEARCHES (by commas), KVORUM_PUBLIC_LEASE, POD_NAME, POD_NAMESPACE.
+   * KVORUM_AGENT_REPOSITORY, KVORUM_AGENT_DIGESTS, KVORUM_DNS_NAMESERVERS and KVORUM_DNS_SEARCHES (by commas), KVORUM_WEBHOOK_FAILURE_POLICY (Ignore or Fail),
+   * KVORUM_REPAIR_AGENTS, KVORUM_PUBLIC_LEASE, POD_NAME, POD_NAMESPACE.
    */
   public static Settings of(Map<String, String> environment, BooleanSupplier onOpenShift) {
     String users = environment.get("KVORUM_ASSIGNED_USERS");
@@ -46,7 +50,8 @@ public record Settings(
         Set.copyOf(entries(environment, "KVORUM_NAMESPACES")), defaults, environment.getOrDefault("POD_NAME", "kvorum-operator"),
         environment.getOrDefault("POD_NAMESPACE", ""), environment.getOrDefault("KVORUM_WEBHOOK_SERVICE", ""),
         Integer.parseInt(environment.getOrDefault("KVORUM_WEBHOOK_PORT", "8443")), Boolean.parseBoolean(environment.get("KVORUM_UPDATE_KINDS")),
-        entries(environment, "KVORUM_DNS_NAMESERVERS"), entries(environment, "KVORUM_DNS_SEARCHES"), Boolean.parseBoolean(environment.get("KVORUM_PUBLIC_LEASE")));
+        entries(environment, "KVORUM_DNS_NAMESERVERS"), entries(environment, "KVORUM_DNS_SEARCHES"), Boolean.parseBoolean(environment.get("KVORUM_PUBLIC_LEASE")),
+        "Fail".equals(environment.get("KVORUM_WEBHOOK_FAILURE_POLICY")) ? FailurePolicy.FAIL : FailurePolicy.IGNORE, Boolean.parseBoolean(environment.get("KVORUM_REPAIR_AGENTS")));
   }
 
   /** Reads KVORUM_RESTORE_SOURCES. A mistyped value must not lift the restriction, so it stops the operator. */

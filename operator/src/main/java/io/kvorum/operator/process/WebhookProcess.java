@@ -1,5 +1,7 @@
 package io.kvorum.operator.process;
 
+import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.operator.InjectionWatch;
 import io.kvorum.operator.certificates.Issuer;
@@ -8,6 +10,7 @@ import io.kvorum.operator.dns.ClusterDns;
 import io.kvorum.operator.runtime.kubernetes.EventPublisher;
 import io.kvorum.operator.runtime.kubernetes.KubernetesWebhook;
 import io.kvorum.operator.webhook.Admission;
+import io.kvorum.operator.webhook.DrainDeadlock;
 import io.kvorum.operator.webhook.ServingKeeper;
 import io.kvorum.operator.webhook.WebhookServer;
 import io.vertx.core.Vertx;
@@ -33,10 +36,14 @@ final class WebhookProcess implements AutoCloseable {
   /** How soon another replica's certificate is shown here, and how soon what went wrong is tried again. */
   private static final int PASS_SECONDS = 5;
 
+  private static final int DRAIN_CHECK_SECONDS = 10;
+
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().daemon().name("webhook-certificates").factory());
   private final WebhookServer server;
   private final ServingKeeper keeper;
   private final InjectionWatch watch;
+  private final BooleanSupplier drainDeadlocked;
+  private volatile boolean givesWay;
   private String told = "";
 
   WebhookProcess(Settings settings, KubernetesClient client, Vertx vertx, Clock clock, BooleanSupplier leads) {
@@ -45,11 +52,21 @@ final class WebhookProcess implements AutoCloseable {
     KubernetesWebhook objects =
         new KubernetesWebhook(client, new KubernetesWebhook.Place(namespace, service + "-webhook", service + "-" + namespace), settings.namespaces(), clusterDns(settings));
     Leaf leaf = new Leaf(COMMON_NAME, names(service, namespace, settings.defaults().clusterDomain()), List.of());
-    server = new WebhookServer(vertx, settings.webhookPort(), new Admission(objects, settings.defaults())::answer);
+    server = new WebhookServer(vertx, settings.webhookPort(), new Admission(objects, settings.defaults(), settings.failurePolicy())::answer);
     keeper =
         new ServingKeeper(
             objects, new ServingKeeper.Place(namespace, service + "-webhook", leaf), new Issuer(new SecureRandom()), clock, leads, server::show);
     watch = new InjectionWatch(clock, objects, settings.defaults(), new EventPublisher(client, clock, settings.instance())::publishOnce);
+    DrainDeadlock deadlock = new DrainDeadlock(settings.instance(), node -> cordoned(client.nodes().withName(node).get()));
+    drainDeadlocked = () -> deadlock.observe(replicas(client, namespace), clock.instant());
+  }
+
+  private static List<Pod> replicas(KubernetesClient client, String namespace) {
+    return client.pods().inNamespace(namespace).withLabel("app.kubernetes.io/name", "kvorum-operator").list().getItems();
+  }
+
+  private static boolean cordoned(Node node) {
+    return node != null && Boolean.TRUE.equals(node.getSpec().getUnschedulable());
   }
 
   private static ClusterDns clusterDns(Settings settings) {
@@ -78,6 +95,22 @@ final class WebhookProcess implements AutoCloseable {
 
   void start() {
     timer.scheduleWithFixedDelay(this::pass, 0, PASS_SECONDS, TimeUnit.SECONDS);
+    var _ = timer.scheduleWithFixedDelay(this::checkDrain, DRAIN_CHECK_SECONDS, DRAIN_CHECK_SECONDS, TimeUnit.SECONDS);
+  }
+
+  private void checkDrain() {
+    boolean deadlocked = false;
+    try {
+      deadlocked = drainDeadlocked.getAsBoolean();
+    } catch (RuntimeException e) {
+      LOG.log(Level.WARNING, "cannot check whether the PodDisruptionBudget of the operator blocks a drain: {0}", e.getMessage());
+    }
+    if (deadlocked && !givesWay) {
+      LOG.warning(
+          "this pod's node is cordoned and no node takes another replica, so the pod reports that it is not ready, which lets a drain evict it;"
+              + " the webhook may be unavailable until you uncordon or add a node");
+    }
+    givesWay = deadlocked;
   }
 
   private void pass() {
@@ -92,8 +125,8 @@ final class WebhookProcess implements AutoCloseable {
     }
   }
 
-  boolean listening() {
-    return server.listening();
+  boolean ready() {
+    return server.listening() && !givesWay;
   }
 
   @Override

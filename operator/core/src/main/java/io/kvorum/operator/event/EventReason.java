@@ -107,6 +107,7 @@ public enum EventReason {
   USER_REMOVED(false),
   INJECTION_MISSING(true),
   INJECTION_INCOMPLETE(true),
+  EVICTED_FOR_INJECTION(false),
   OPERATION_STARTED(false),
   OPERATION_FINISHED(false),
   OPERATION_FAILED(true),

@@ -2,7 +2,7 @@ package io.kvorum.operator.inject;
 
 import java.util.List;
 
-/** What becomes of a pod that asks for an agent. Whatever it is, the pod is admitted. */
+/** What becomes of a pod that asks for an agent. */
 public sealed interface Outcome {
 
   /**

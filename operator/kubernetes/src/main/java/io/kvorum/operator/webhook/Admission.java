@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.StatusBuilder;
 import io.fabric8.kubernetes.api.model.admission.v1.AdmissionResponse;
 import io.fabric8.kubernetes.api.model.admission.v1.AdmissionResponseBuilder;
 import io.fabric8.kubernetes.api.model.admission.v1.AdmissionReviewBuilder;
@@ -15,12 +16,13 @@ import io.kvorum.operator.inject.Injection;
 import io.kvorum.operator.inject.InjectionContext;
 import io.kvorum.operator.inject.Outcome;
 import java.io.IOException;
+import java.net.HttpURLConnection;
 import java.util.Base64;
 import java.util.List;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/** Answers an AdmissionReview (admission.k8s.io/v1) about a pod. A pod is always admitted: as it is, with a warning, when it cannot get its agent. */
+/** Answers an AdmissionReview (admission.k8s.io/v1) about a pod. A pod that cannot get its agent is admitted with a warning, or refused. */
 public final class Admission {
   private static final Logger LOG = Logger.getLogger(Admission.class.getName());
 
@@ -32,9 +34,19 @@ public final class Admission {
 
   private final InjectionContext facts;
   private final Defaults defaults;
+  private final FailurePolicy policy;
+
+  /** What happens to a pod that cannot get its agent. */
+  public enum FailurePolicy {
+    /** It is created without one. */
+    IGNORE,
+    /** It is refused. */
+    FAIL
+  }
 
   /** @param facts may fail */
-  public Admission(InjectionContext facts, Defaults defaults) {
+  public Admission(InjectionContext facts, Defaults defaults, FailurePolicy policy) {
+    this.policy = policy;
     this.facts = facts;
     this.defaults = defaults;
   }
@@ -72,7 +84,7 @@ public final class Admission {
     }
   }
 
-  private static AdmissionResponse response(String uid, Outcome outcome, ObjectMapper json) throws JsonProcessingException {
+  private AdmissionResponse response(String uid, Outcome outcome, ObjectMapper json) throws JsonProcessingException {
     AdmissionResponseBuilder response = new AdmissionResponseBuilder().withUid(uid).withAllowed(true);
     switch (outcome) {
       case Outcome.Present() -> {
@@ -80,6 +92,9 @@ public final class Admission {
       }
       case Outcome.Patched(List<Outcome.Operation> patch, List<String> warnings) ->
           response.withPatchType("JSONPatch").withPatch(Base64.getEncoder().encodeToString(json.writeValueAsBytes(patch))).withWarnings(warnings(warnings));
+      case Outcome.Refused(List<String> reasons) when policy == FailurePolicy.FAIL ->
+          response.withAllowed(false).withStatus(
+              new StatusBuilder().withCode(HttpURLConnection.HTTP_FORBIDDEN).withMessage("the pod cannot get its kvorum-agent: " + String.join("; ", warnings(reasons))).build());
       case Outcome.Refused(List<String> reasons) -> response.withWarnings(warnings(reasons.stream().map(reason -> "no kvorum-agent: " + reason).toList()));
     }
     return response.build();

@@ -33,7 +33,7 @@ public final class WebhookServer implements AutoCloseable {
   /** As much as an API server takes for an object. */
   private static final int BODY_MAX = 3 << 20;
 
-  /** Reviews under way at once, and their bytes; more are turned away, and their pods admitted as they are. */
+  /** Reviews under way at once, and their bytes; more are turned away, and the failure policy applies to their pods. */
   private static final int REVIEWS_MAX = 128;
 
   private static final int BYTES_MAX = 16 << 20;

@@ -52,6 +52,10 @@ class WebhookServerTest {
   }
 
   private static WebhookServer server() {
+    return server(Admission.FailurePolicy.IGNORE);
+  }
+
+  private static WebhookServer server(Admission.FailurePolicy policy) {
     return new WebhookServer(
         vertx, 0,
         new Admission(
@@ -61,7 +65,7 @@ class WebhookServerTest {
                   }
                   return Optional.of(Examples.cluster("")).filter(one -> asked.name().equals("kv") && asked.namespace().equals("shop"));
                 },
-                Examples.DEFAULTS)
+                Examples.DEFAULTS, policy)
             ::answer);
   }
 
@@ -73,6 +77,20 @@ class WebhookServerTest {
             "spec": {"containers": [{"name": "web", "image": "web:1", "novelty": {"kept": true}}]}}}}
         """
         .formatted(cluster, annotations);
+  }
+
+  @Test
+  void theFailurePolicyFailRefusesOnlyPodsThatCannotGetAnAgent() throws Exception {
+    Authority authority = Authority.create(ISSUER, "a", Instant.now());
+    try (WebhookServer server = server(Admission.FailurePolicy.FAIL)) {
+      server.show(ISSUER.leaf(authority.signer(), LEAF, Instant.now(), Authority.LEAF_VALIDITY));
+
+      assertThat(ask(server, authority.bundle(), review("kv", "")).at("/response/allowed").toString()).isEqualTo("true");
+      assertThat(ask(server, authority.bundle(), review("broken", "")).at("/response/allowed").toString()).isEqualTo("false");
+      JsonNode refusal = ask(server, authority.bundle(), review("other", "")).at("/response");
+      assertThat(refusal.at("/allowed").toString()).isEqualTo("false");
+      assertThat(refusal.at("/status/message").asText()).startsWith("the pod cannot get its kvorum-agent: there is no KvorumCluster shop/other");
+    }
   }
 
   @Test

@@ -17,6 +17,7 @@ import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.PodConfig;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
+import io.kvorum.operator.inject.AgentRepair;
 import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.runtime.CertificateKeeper;
 import io.kvorum.operator.runtime.StoreUsers;
@@ -139,6 +140,16 @@ public final class WorkloadRuntime implements AutoCloseable {
         .map(runtime -> runtime.pass(early ? facts.withoutStore("the cluster has not enabled authentication yet") : facts, endpoints))
         .map(others -> new Outcome(agents.problems(), agents.again() || others.again(), agents.more() || others.more()))
         .orElse(agents);
+  }
+
+  /** Returns what the repair of agents needs to know about the cluster of the last pass. */
+  public AgentRepair.Observed observeAgents() {
+    Set<Workload> withSecret =
+        caches.agentSecrets().stream()
+            .filter(secret -> AgentSecret.cluster(secret).equals(Optional.of(ref)))
+            .flatMap(secret -> AgentSecret.workload(secret).stream())
+            .collect(Collectors.toSet());
+    return new AgentRepair.Observed(cluster, caches.agentPods(), installation.caches().pods(), withSecret, installation.clock().instant());
   }
 
   /** What the condition CredentialsKept should say; empty while that is not known. */

@@ -89,7 +89,7 @@ class InjectionIT extends ApiServerFixture {
     Config config = new ConfigBuilder(client.getConfiguration()).withImpersonateUsername("system:serviceaccount:" + HOME + ":kvorum-operator").build();
     operator = new KubernetesClientBuilder().withConfig(config).build();
     objects = new KubernetesWebhook(operator, new KubernetesWebhook.Place(HOME, "kvorum-operator-webhook", NAME), Set.of(), ClusterDns.UNKNOWN);
-    Admission admission = new Admission(objects, DEFAULTS);
+    Admission admission = new Admission(objects, DEFAULTS, Admission.FailurePolicy.IGNORE);
     server =
         new WebhookServer(vertx, 0, review -> {
           REVIEWS.incrementAndGet();
