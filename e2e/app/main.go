@@ -6,6 +6,7 @@
 //	app stale KEY                  a serializable read
 //	app probed PORT PROBE-PORT     answers HTTPS probes as slowly as it is told to, and records them
 //	app ask HOST:PORT              calls it once, and prints the name of the pod that answers
+//	app write PREFIX               writes numbered keys through the agent, and exits at an error that it must not retry
 //	app wait                       does nothing
 package main
 
@@ -51,7 +52,7 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	if len(args) == 0 {
-		return errors.New("serve, call, ask, get, put, stale, probed or wait")
+		return errors.New("serve, call, ask, get, put, stale, probed, write or wait")
 	}
 	switch {
 	case args[0] == "serve" && len(args) == 2:
@@ -64,6 +65,8 @@ func run(ctx context.Context, args []string) error {
 		return probed(ctx, args[1], args[2])
 	case args[0] == "get" || args[0] == "put" || args[0] == "stale":
 		return request(ctx, args)
+	case args[0] == "write" && len(args) == 2:
+		return write(ctx, args[1])
 	case args[0] == "wait":
 		<-ctx.Done()
 		return nil

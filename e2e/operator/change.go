@@ -14,9 +14,10 @@ const operatorNamespace = "kvorum-system"
 var nextOperator = "image.repository=localhost/kvorum-operator,image.tag=" + newVersion
 
 // helm installs the chart with its default values, or upgrades it as the manual says. The settings replace values.
+// One replica saves CPU time. The scenarios readme and inject-repair have the default of two.
 func (w *world) helm(settings ...string) error {
 	args := []string{"upgrade", "--install", "kvorum", filepath.Join(w.root, "charts", "kvorum"), "-n", operatorNamespace, "--create-namespace", "--wait", "--timeout", "3m",
-		"--reset-then-reuse-values"}
+		"--reset-then-reuse-values", "--set", "replicas=1"}
 	for _, s := range settings {
 		args = append(args, "--set", s)
 	}

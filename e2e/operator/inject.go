@@ -329,40 +329,28 @@ func neighbours(w *world, _ object) error {
 	return refused("another user of the node", err, "etcdserver: permission denied")
 }
 
-// failOpen makes a pod while there is no operator: it runs, and afterwards somebody says that it has no agent.
+// failOpen creates a pod without a controller while there is no operator. It runs, and the operator reports it but does not evict it.
 func failOpen(w *world) error {
-	deployment := []string{"-n", operatorNamespace, "scale", "deployment", "kvorum-operator", "--replicas"}
-	if _, err := w.ctl(append(deployment, "0")...); err != nil {
-		return err
-	}
-	back := func() error {
-		_, err := w.ctl(append(deployment, "1")...)
-		return err
-	}
-	err := await("the operator is gone", time.Minute, func() error {
-		pods, err := w.list("-n", operatorNamespace, "pods", "-l", "app.kubernetes.io/name=kvorum-operator")
-		if err == nil && len(pods) > 0 {
-			err = errors.New("it is there")
-		}
-		return err
-	})
 	asks := `, labels: {kvorum.io/inject: demo}, annotations: {kvorum.io/inject-namespace: demo}`
-	if err == nil {
-		err = w.apply(waiter(market, "alone", asks, ""))
-	}
-	if err == nil {
-		_, err = w.readyPod(market, "alone")
-	}
-	if err := errors.Join(err, back()); err != nil {
-		return err
-	}
 	defer w.ctl("-n", market, "delete", "pod", "alone", "--wait=false")
-	if p, err := w.get("-n", market, "pod", "alone"); err != nil || hasAgent(p) {
-		return fmt.Errorf("a pod that was made without an operator has an agent, or is gone: %v", err)
+	err := inTurn(
+		func() error { return w.scaleOperator(0) },
+		func() error { return w.apply(waiter(market, "alone", asks, "")) },
+		func() error {
+			_, err := w.readyPod(market, "alone")
+			return err
+		})
+	if err := errors.Join(err, w.scaleOperator(1)); err != nil {
+		return err
 	}
 	if err := w.told(market, "alone", "InjectionMissing"); err != nil {
 		return err
 	}
-	_, err = w.ctl("-n", operatorNamespace, "rollout", "status", "deployment", "kvorum-operator", "--timeout=50s")
-	return err
+	if err := w.the().workloadsServed("False", "the pod alone has no agent: no ReplicaSet"); err != nil {
+		return err
+	}
+	if p, err := w.get("-n", market, "pod", "alone"); err != nil || hasAgent(p) || p.at("metadata", "deletionTimestamp") != nil {
+		return fmt.Errorf("a pod that was created without an operator has an agent, or was evicted: %v", err)
+	}
+	return nil
 }

@@ -14,6 +14,7 @@ type scenario struct {
 var scenarios = []scenario{
 	{name: "definitions", nodes: 0, run: definitions, alone: true},
 	{name: "readme", nodes: 1, run: readme, alone: true},
+	{name: "inject-repair", nodes: 3, run: injectRepair, alone: true},
 	{name: "pod", nodes: 1, run: pod},
 	{name: "members", nodes: 3, run: members, alone: true},
 	{name: "store-chart", nodes: 1, run: storeChart},

@@ -83,7 +83,7 @@ func rotation() []turn {
 	for _, g := range groups.All() {
 		if takesTurns(g) {
 			paths := operatorFiles + `|^(e2e/operator|images|charts/kvorum-store)/`
-			if g.Name == "sidecar" {
+			if g.Name == "sidecar" || g.Name == "sidecar-repair" {
 				paths += `|^store/agent/src/main/|^e2e/app/`
 			}
 			turns = append(turns, turn{step: "operator-" + g.Name, cost: g.Time, paths: paths})

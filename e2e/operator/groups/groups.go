@@ -61,6 +61,9 @@ func All() []Group {
 		{"sidecar", 1, 300 * time.Second, [][][]string{
 			{{"install-operator", "inject-probes", "inject-dns", "inject-drain", "inject-outage"}},
 		}},
+		{"sidecar-repair", 3, 420 * time.Second, [][][]string{
+			{{"inject-repair"}},
+		}},
 		{"backups", 1, 360 * time.Second, [][][]string{
 			{{"install-operator", "backup"}},
 			{{"schedule"}, {"backup-damaged", "backup-s3", "connect-during-bootstrap"}},
