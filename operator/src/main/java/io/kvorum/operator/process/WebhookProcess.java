@@ -3,6 +3,7 @@ package io.kvorum.operator.process;
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.operator.InjectionWatch;
 import io.kvorum.operator.certificates.Issuer;
 import io.kvorum.operator.certificates.Leaf;
@@ -15,6 +16,7 @@ import io.kvorum.operator.webhook.ServingKeeper;
 import io.kvorum.operator.webhook.WebhookServer;
 import io.vertx.core.Vertx;
 import java.io.IOException;
+import java.net.HttpURLConnection;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -118,7 +120,8 @@ final class WebhookProcess implements AutoCloseable {
       keeper.pass();
       told = "";
     } catch (RuntimeException e) { // whatever it is, the next pass may fare better
-      if (!told.equals(String.valueOf(e.getMessage()))) {
+      boolean otherReplicaWasFirst = e instanceof KubernetesClientException refusal && refusal.getCode() == HttpURLConnection.HTTP_CONFLICT;
+      if (!otherReplicaWasFirst && !told.equals(String.valueOf(e.getMessage()))) {
         LOG.log(Level.WARNING, "cannot renew or load the certificate of the webhook: {0}", e.getMessage());
         told = String.valueOf(e.getMessage());
       }

@@ -85,21 +85,29 @@ public final class CrdInstaller {
         client.apiextensions().v1().customResourceDefinitions().withName(name).get();
     if (installed != null
         && (installed.getSpec().equals(bundled.getSpec()) || !hasAllFieldsOf(bundled, installed))) {
+      // Another replica may only just have created it.
+      if (!established(installed)) {
+        awaitEstablished(client, name);
+      }
       return;
     }
     client.resource(bundled).fieldManager(Names.FIELD_MANAGER).forceConflicts().serverSideApply();
     if (installed == null) {
-      client
-          .apiextensions()
-          .v1()
-          .customResourceDefinitions()
-          .withName(name)
-          .waitUntilCondition(CrdInstaller::established, ESTABLISHED_SECONDS, TimeUnit.SECONDS);
+      awaitEstablished(client, name);
     }
     LOG.log(
         Level.INFO,
         "{0}: {1}",
         new Object[] {name, installed == null ? "CRD created" : "CRD updated"});
+  }
+
+  private static void awaitEstablished(KubernetesClient client, String name) {
+    client
+        .apiextensions()
+        .v1()
+        .customResourceDefinitions()
+        .withName(name)
+        .waitUntilCondition(CrdInstaller::established, ESTABLISHED_SECONDS, TimeUnit.SECONDS);
   }
 
   private static boolean established(CustomResourceDefinition definition) {
