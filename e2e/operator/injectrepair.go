@@ -281,16 +281,32 @@ func (t *tillApp) getsItsAgentWithinTheBudget() error {
 }
 
 // getsAnAgentThatStarts leaves a pod as a reverted mistake does: with an image that is missing, and that new pods do not get.
+// The cordon keeps the pod from starting until it has that image.
 func (t *tillApp) getsAnAgentThatStarts() error {
 	pods, err := t.tills()
 	if err != nil {
 		return err
 	}
-	stuck := pods[0].name()
+	defer t.ctl("uncordon", "-l", "kubernetes.io/hostname")
+	var stuck string
 	return inTurn(
+		func() error { return t.tool("kubectl", "cordon", "-l", "kubernetes.io/hostname") },
+		func() error { return t.tool("kubectl", "-n", tills, "delete", "pod", pods[0].name()) },
+		func() error {
+			return await("a new pod waits for a node", time.Minute, func() error {
+				pods, err := t.tills()
+				i := slices.IndexFunc(pods, func(p object) bool { return p.text("spec", "nodeName") == "" })
+				if i < 0 {
+					return errors.Join(errors.New("there is none"), err)
+				}
+				stuck = pods[i].name()
+				return nil
+			})
+		},
 		func() error {
 			return t.tool("kubectl", "-n", tills, "set", "image", "pod/"+stuck, "kvorum-agent=localhost/mistyped:1")
 		},
+		func() error { return t.tool("kubectl", "uncordon", "-l", "kubernetes.io/hostname") },
 		func() error { return t.told(tills, stuck, "EvictedForInjection") },
 		func() error { return t.writes(2) })
 }

@@ -126,7 +126,7 @@ public final class AgentRepair {
             one ->
                 !workloads.containsKey(one.getKey())
                     && seen.now().isAfter(one.getValue().last().plus(REMEMBERED)));
-    workloads.values().removeIf(pods -> faulty(pods).isEmpty());
+    workloads.values().removeIf(pods -> faulty(pods, seen.now()).isEmpty());
     checks.keySet().retainAll(workloads.keySet());
     // The oldest check comes first, so that workloads that cannot be repaired delay no other.
     List<Workload> order =
@@ -137,7 +137,7 @@ public final class AgentRepair {
     int checksLeft = CHECKS_MAX;
     for (Workload workload : order) {
       List<Pod> pods = workloads.get(workload);
-      List<Pod> faulty = faulty(pods);
+      List<Pod> faulty = faulty(pods, seen.now());
       Optional<String> obstacle = obstacle(workload, pods, seen);
       boolean due =
           !seen.now().isBefore(nextEviction)
@@ -148,7 +148,7 @@ public final class AgentRepair {
       }
       String next =
           obstacle.orElse(checks.containsKey(workload) ? checks.get(workload).result() : WAITING);
-      problems.add(describe(workload, faulty) + ": " + next);
+      problems.add(describe(workload, faulty, seen.now()) + ": " + next);
     }
     return problems.stream().sorted().toList();
   }
@@ -170,13 +170,13 @@ public final class AgentRepair {
   }
 
   /** Pods that serve nobody come first, because a budget allows their eviction soonest. */
-  private static List<Pod> faulty(List<Pod> pods) {
+  private static List<Pod> faulty(List<Pod> pods, Instant now) {
     return pods.stream()
         .filter(
             pod ->
                 pod.getMetadata().getDeletionTimestamp() == null
                     && !Set.of("Succeeded", "Failed").contains(AgentState.phase(pod)))
-        .filter(pod -> AgentState.fault(pod).isPresent())
+        .filter(pod -> AgentState.fault(pod, now).isPresent())
         .sorted(
             Comparator.comparing((Pod pod) -> controller(pod).isEmpty())
                 .thenComparing(pod -> !AgentState.phase(pod).equals("Pending"))
@@ -185,7 +185,7 @@ public final class AgentRepair {
         .toList();
   }
 
-  private static String describe(Workload workload, List<Pod> faulty) {
+  private static String describe(Workload workload, List<Pod> faulty, Instant now) {
     Pod first = faulty.getFirst();
     String count =
         faulty.size() > 1 ? ", one of " + faulty.size() + " without a working agent," : "";
@@ -194,7 +194,7 @@ public final class AgentRepair {
         + first.getMetadata().getName()
         + count
         + " "
-        + AgentState.fault(first).orElseThrow();
+        + AgentState.fault(first, now).orElseThrow();
   }
 
   /** Returns why no pod of the workload may be evicted now, as far as that needs no request. */
@@ -279,7 +279,7 @@ public final class AgentRepair {
           "a new pod would get no agent either; see the pod's Event InjectionMissing, and check"
               + " that the API server reaches the webhook");
     }
-    if (faulty(siblings).stream().anyMatch(pod -> AgentState.sameAgent(pod, next))) {
+    if (faulty(siblings, seen.now()).stream().anyMatch(pod -> AgentState.sameAgent(pod, next))) {
       return Optional.of(
           "a new pod would get an agent that cannot start either; see the pod's Events and the log"
               + " of its container "
@@ -300,7 +300,7 @@ public final class AgentRepair {
     Instant before = nextEviction;
     // A request that fails may still have evicted the pod.
     nextEviction = now.plus(INTERVAL);
-    if (!api.evict(pod, AgentState.fault(pod).orElseThrow())) {
+    if (!api.evict(pod, AgentState.fault(pod, now).orElseThrow())) {
       nextEviction = before;
       return "its PodDisruptionBudget allows no eviction now; the operator keeps trying";
     }

@@ -1,8 +1,12 @@
 package io.kvorum.operator.inject;
 
 import io.fabric8.kubernetes.api.model.Container;
+import io.fabric8.kubernetes.api.model.ContainerState;
+import io.fabric8.kubernetes.api.model.ContainerStateTerminated;
 import io.fabric8.kubernetes.api.model.ContainerStatus;
 import io.fabric8.kubernetes.api.model.Pod;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -23,6 +27,9 @@ final class AgentState {
   /** Between two back-offs, only the count of restarts shows a crash loop. */
   private static final int CRASH_LOOP_RESTARTS = 3;
 
+  /** A sidecar whose restart fails, as for a missing image, keeps the state of its last exit. */
+  private static final Duration RESTART_TIME = Duration.ofSeconds(30);
+
   private AgentState() {}
 
   static Optional<Container> container(Pod pod) {
@@ -32,23 +39,30 @@ final class AgentState {
   }
 
   /** Returns what is wrong with the pod's agent, or empty if it runs or is about to. */
-  static Optional<String> fault(Pod pod) {
+  static Optional<String> fault(Pod pod, Instant now) {
     if (!Injection.present(pod)) {
       return Optional.of("has no agent");
     }
     return status(pod)
         .filter(status -> !Boolean.TRUE.equals(status.getStarted()))
-        .map(
-            status ->
-                STARTING.contains(waiting(status)) && crashLoops(status)
-                    ? "CrashLoopBackOff"
-                    : waiting(status))
+        .map(status -> failure(status, now))
         .filter(reason -> !STARTING.contains(reason))
         .map(reason -> "has an agent that cannot start (" + reason + ")");
   }
 
-  private static boolean crashLoops(ContainerStatus status) {
-    return status.getRestartCount() != null && status.getRestartCount() >= CRASH_LOOP_RESTARTS;
+  private static String failure(ContainerStatus status, Instant now) {
+    if (!STARTING.contains(waiting(status))) {
+      return waiting(status);
+    }
+    if (status.getRestartCount() != null && status.getRestartCount() >= CRASH_LOOP_RESTARTS) {
+      return "CrashLoopBackOff";
+    }
+    return Optional.ofNullable(status.getState())
+        .map(ContainerState::getTerminated)
+        .map(ContainerStateTerminated::getFinishedAt)
+        .filter(end -> now.isAfter(Instant.parse(end).plus(RESTART_TIME)))
+        .map(_ -> "it has exited and was not restarted")
+        .orElse("");
   }
 
   /** Whether the agent has passed its startup probe, or the pod has done its work with it. */

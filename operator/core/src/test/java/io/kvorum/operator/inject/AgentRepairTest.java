@@ -142,6 +142,25 @@ class AgentRepairTest implements AgentRepair.Api {
   }
 
   @Test
+  void anAgentThatHasExitedCountsOnlyIfItIsNotRestarted() {
+    controller("ReplicaSet", "web", "");
+    String exited =
+        "{phase: Running, initContainerStatuses: [{name: kvorum-agent, state: {terminated:"
+            + " {finishedAt: '%s'}}}]}";
+    add("web", true, exited.formatted(now))
+        .getSpec()
+        .getInitContainers()
+        .getFirst()
+        .setImage("gone");
+
+    run(Duration.ofSeconds(20));
+    assertThat(problems).isEmpty();
+    assertThat(evictions).isEmpty();
+    run(Duration.ofSeconds(20));
+    assertThat(evictions).hasSize(1);
+  }
+
+  @Test
   void aRunningPodIsNotTradedForAnImageThatCannotBePulled() {
     controller("ReplicaSet", "other", "");
     members.add(add("other", true, NO_IMAGE));
