@@ -106,7 +106,7 @@ public final class Redaction {
    */
   public static String usageError(String message, List<String> arguments, List<String> unmatched) {
     if (!unmatched.isEmpty()) {
-      String first = unmatched.getFirst();
+      String first = unmatched.get(0);
       if (first.startsWith("-")) {
         // What follows an unknown option may be its value.
         String name = flagName(first);
