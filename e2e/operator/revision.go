@@ -40,7 +40,7 @@ func unprovenChange(w *world) error {
 		run  func() error
 	}{
 		{"a mistyped version", d.mistypeVersion},
-		{"a mistyped reloadable option", d.mistypeOption},
+		{"a reloadable option", d.reloadOption},
 		{"impossible resources", d.askForTooMuch},
 		{"a forced change", d.forceAnotherPool},
 	} {
@@ -105,49 +105,36 @@ func (d deployed) mistypeVersion() error {
 	return err
 }
 
-// mistypeOption also corrects the value, which must then reach every member without a restart.
-func (d deployed) mistypeOption() error {
+// reloadOption pauses the cluster, so that no member can prove the option. The CRD rejects the values that a member would refuse.
+func (d deployed) reloadOption() error {
 	before, err := d.uids()
 	if err != nil {
 		return err
 	}
-	filesWith := func(level string, want int) error {
-		return await(fmt.Sprint(want, " configuration files have ", level), time.Minute, func() error {
+	filesWith := func(value string, want int) error {
+		return await(fmt.Sprint(want, " configuration files have ", value), time.Minute, func() error {
 			files, err := d.list("-n", d.namespace, "configmap", "-l", d.selector())
-			files = slices.DeleteFunc(files, func(f object) bool { return !strings.Contains(f.text("data", "kvorum.yaml"), "log-level: '"+level+"'") })
+			files = slices.DeleteFunc(files, func(f object) bool { return !strings.Contains(f.text("data", "kvorum.yaml"), "corrupt-check-time: "+value) })
 			if err == nil && len(files) != want {
 				err = fmt.Errorf("%d have it", len(files))
 			}
 			return err
 		})
 	}
-	if err := d.patch(`{"config": {"log-level": "loud"}}`); err != nil {
+	if err := d.patch(`{"paused": true, "config": {"corrupt-check-time": "3h"}}`); err != nil {
 		return err
 	}
-	// The event follows a reload, so every file has been written by then.
-	err = await("a member is told to reload", time.Minute, func() error {
-		events, err := d.list("-n", d.namespace, "events", "--field-selector", "reason=ConfigReloaded")
-		if err == nil && len(events) == 0 {
-			err = errors.New("there is no Event")
-		}
-		return err
-	})
-	if err != nil {
+	// The status follows the files, so all of them have been written by then.
+	if err := d.awaitMessage("RevisionProven", "gets the changed spec"); err != nil {
 		return err
 	}
-	if err := filesWith("loud", 1); err != nil {
+	if err := filesWith("'3h'", 1); err != nil {
 		return err
 	}
-	if err := d.patch(`{"config": {"log-level": "debug"}}`); err != nil {
+	if err := d.patch(`{"paused": false}`); err != nil {
 		return err
 	}
-	if err := filesWith("debug", 3); err != nil {
-		return err
-	}
-	if err := d.patch(`{"config": {"log-level": null}}`); err != nil {
-		return err
-	}
-	return errors.Join(filesWith("debug", 0), d.proven(), d.unchanged(before))
+	return errors.Join(filesWith("'3h'", 3), d.proven(), d.unchanged(before))
 }
 
 // askForTooMuch also removes the operator's record, as if an operator that never wrote it were upgraded during the mistake.
