@@ -114,7 +114,9 @@ func (d deployed) reloadOption() error {
 	filesWith := func(value string, want int) error {
 		return await(fmt.Sprint(want, " configuration files have ", value), time.Minute, func() error {
 			files, err := d.list("-n", d.namespace, "configmap", "-l", d.selector())
-			files = slices.DeleteFunc(files, func(f object) bool { return !strings.Contains(f.text("data", "kvorum.yaml"), "corrupt-check-time: "+value) })
+			files = slices.DeleteFunc(files, func(f object) bool {
+				return !strings.Contains(f.text("data", "kvorum.yaml"), "corrupt-check-time: "+value)
+			})
 			if err == nil && len(files) != want {
 				err = fmt.Errorf("%d have it", len(files))
 			}
