@@ -112,9 +112,9 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
   final List<PlannedEvent> events = new ArrayList<>();
   final Map<String, String> configs = new HashMap<>();
   final Set<String> ordinals = new HashSet<>();
-  /** A pod of one of these templates never starts. */
   /** The members whose PVC was retained when they were released. */
   final Set<String> keptClaims = new TreeSet<>();
+  /** A pod of one of these templates never starts. */
   final Set<String> badTemplates = new HashSet<>();
   /** A running member refuses to reload one of these, and a process does not start with it. */
   final Set<String> badConfigs = new HashSet<>();
