@@ -84,7 +84,7 @@ public record Chain(List<PublishedBackup> backups) {
       Previous previous = path.getLast().manifest().previous().get();
       backup = byId.get(previous.id());
       if (backup == null || !seen.add(previous.id()) || path.size() > LENGTH_MAX) {
-        throw new BackupException(Reason.DELTA_GAP, "backup " + path.getLast().id() + " depends on backup " + previous.id() + ", which does not exist");
+        throw new BackupException(Reason.DELTA_GAP, "backup " + path.getLast().id() + " depends on backup " + previous.id() + ", which does not exist or is unreadable");
       }
       path.add(backup);
     }

@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
@@ -43,10 +44,16 @@ public final class FolderStore implements ObjectStore {
 
   @Override
   public Optional<StoredObject> find(String name) throws IOException {
-    Path file = file(name);
+    return stat(name, file(name));
+  }
+
+  private Optional<StoredObject> stat(String name, Path file) throws IOException {
     try {
-      BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
-      return attributes.isRegularFile() ? Optional.of(stored(name, attributes)) : Optional.empty();
+      // A broken link counts as a damaged object. If it were absent, the data that it names would be collected.
+      boolean broken = Files.isSymbolicLink(file) && Files.notExists(file);
+      BasicFileAttributes attributes =
+          broken ? Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS) : Files.readAttributes(file, BasicFileAttributes.class);
+      return attributes.isRegularFile() || broken ? Optional.of(stored(name, attributes)) : Optional.empty();
     } catch (NoSuchFileException e) {
       return Optional.empty();
     } catch (IOException e) {
@@ -59,7 +66,7 @@ public final class FolderStore implements ObjectStore {
     try {
       return Files.newInputStream(file(name));
     } catch (NoSuchFileException e) {
-      throw notFound(name);
+      throw Files.isSymbolicLink(file(name)) ? new ContentCorruptException(name, "a symbolic link whose target is missing") : notFound(name);
     } catch (IOException e) {
       throw unavailable(name, e);
     }
@@ -145,10 +152,12 @@ public final class FolderStore implements ObjectStore {
     }
 
     @Override
-    public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+    public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
       String name = root.relativize(file).toString();
       if (attributes.isRegularFile() && name.startsWith(prefix)) {
         found.add(stored(name, attributes));
+      } else if (attributes.isSymbolicLink() && name.startsWith(prefix)) {
+        stat(name, file).ifPresent(found::add);
       }
       return FileVisitResult.CONTINUE;
     }

@@ -110,6 +110,29 @@ class RepositoryLimitsTest {
   }
 
   @Test
+  void aManifestBehindASymbolicLinkKeepsItsDataEvenIfTheLinkIsBroken(
+      @TempDir Path folder, @TempDir Path elsewhere) throws IOException {
+    try (Repository repository = open(folder)) {
+      repository.publish(Backups.full(repository, "moved", 1, 1));
+    }
+    Path manifest = folder.resolve("backups/moved.json");
+    Path target = Files.move(manifest, elsewhere.resolve("moved.json"));
+    Files.createSymbolicLink(manifest, target);
+    try (Repository repository = open(folder)) {
+      assertThat(repository.collect(Duration.ZERO).objects()).isZero();
+      assertThat(repository.backups().backups()).hasSize(1);
+    }
+
+    Files.delete(target);
+    try (Repository repository = open(folder)) {
+      assertThatThrownBy(() -> repository.collect(Duration.ZERO))
+          .hasMessageContainingAll("symbolic link", "kvorum backup delete --id moved");
+      assertThat(repository.delete("moved", false)).containsExactly("moved");
+      assertThat(repository.collect(Duration.ZERO).objects()).isPositive();
+    }
+  }
+
+  @Test
   @SmallHeap(mebibytes = 32)
   void oversizedObjectsAreRefusedByName(@TempDir Path folder) throws IOException {
     try (Repository repository = open(folder)) {
