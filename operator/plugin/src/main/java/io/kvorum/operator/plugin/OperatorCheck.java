@@ -22,7 +22,7 @@ import java.util.Optional;
  * restart of the operator explains gets a note, and a longer one a warning.
  */
 final class OperatorCheck {
-  private static final String GROUP = "/apis/coordination.k8s.io/v1";
+  private static final String LEASE_API = "/apis/coordination.k8s.io/v1";
 
   /** An operator that has not renewed its Lease for this long has exited. */
   private static final Duration EXPIRED = Duration.ofSeconds(15);
@@ -56,7 +56,7 @@ final class OperatorCheck {
     String check = "check kubectl -n " + namespace + " get pods";
     JsonNode lease;
     try {
-      lease = api.get(KubernetesApi.path(GROUP, namespace, "leases/" + Names.FIELD_MANAGER));
+      lease = api.get(KubernetesApi.path(LEASE_API, namespace, "leases/" + Names.FIELD_MANAGER));
     } catch (IOException e) {
       // The permission to read a public Lease is removed together with the operator.
       if (isStatus(e, HttpURLConnection.HTTP_NOT_FOUND)
@@ -98,7 +98,7 @@ final class OperatorCheck {
   /** An operator before 0.5.0 does not say where its Lease is, so any that is renewed counts. */
   private Optional<String> unsigned() throws IOException {
     JsonNode leases =
-        api.get(GROUP + "/leases?fieldSelector=metadata.name%3D" + Names.FIELD_MANAGER);
+        api.get(LEASE_API + "/leases?fieldSelector=metadata.name%3D" + Names.FIELD_MANAGER);
     Instant oldest = api.now().minus(RESTART);
     for (JsonNode lease : leases.path("items")) {
       if (renewed(lease).isAfter(oldest)) {
