@@ -287,6 +287,10 @@ func (t *tillApp) getsAnAgentThatStarts() error {
 	if err != nil {
 		return err
 	}
+	// The newer pod must stay, because the operator waits for two minutes unless it sees that its last eviction has helped.
+	slices.SortFunc(pods, func(a, b object) int {
+		return strings.Compare(a.text("metadata", "creationTimestamp"), b.text("metadata", "creationTimestamp"))
+	})
 	defer t.ctl("uncordon", "-l", "kubernetes.io/hostname")
 	var stuck string
 	return inTurn(

@@ -124,8 +124,11 @@ public final class AgentRepair {
         .entrySet()
         .removeIf(
             one ->
-                !workloads.containsKey(one.getKey())
-                    && seen.now().isAfter(one.getValue().last().plus(REMEMBERED)));
+                workloads.containsKey(one.getKey())
+                    ? one.getValue()
+                        .newPods(workloads.get(one.getKey()))
+                        .anyMatch(AgentState::ready)
+                    : seen.now().isAfter(one.getValue().last().plus(REMEMBERED)));
     workloads.values().removeIf(pods -> faulty(pods, seen.now()).isEmpty());
     checks.keySet().retainAll(workloads.keySet());
     // The oldest check comes first, so that workloads that cannot be repaired delay no other.

@@ -89,6 +89,19 @@ class AgentRepairTest implements AgentRepair.Api {
   }
 
   @Test
+  void anEvictionThatHasHelpedDoesNotDelayTheNextOne() {
+    controller("ReplicaSet", "web", "");
+    add("web", false, RUNNING);
+    run(Duration.ofSeconds(20));
+    pods.clear();
+    add("web", false, RUNNING);
+
+    run(Duration.ofSeconds(20));
+
+    assertThat(evictions).hasSize(2);
+  }
+
+  @Test
   void evictionsThatDoNotHelpStopUntilAPodGetsItsAgent() {
     missed();
     add("web", false, RUNNING);
