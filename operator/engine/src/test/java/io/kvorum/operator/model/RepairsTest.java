@@ -147,7 +147,8 @@ class RepairsTest {
     }
     assertThat(condition("Ready"))
         .isEqualTo(
-            "FALSE MembersUnhealthy c-1 cannot repair 1.seg yet: no peer has an intact copy");
+            "FALSE MembersUnhealthy c-1 cannot repair 1.seg yet: no peer has an intact copy; read"
+                + " the log with kubectl kvorum logs c if this lasts");
     // Its next processes have not found the damage again when the operator asks.
     world.progress.clear();
     pass(13);
