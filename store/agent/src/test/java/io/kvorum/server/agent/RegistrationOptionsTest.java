@@ -106,7 +106,8 @@ class RegistrationOptionsTest {
   void aMalformedProbeIsRefusedWithTheAcceptedForms(String url) {
     assertThatThrownBy(() -> settings("--startup=" + url))
         .isInstanceOf(IOException.class)
-        .hasMessageStartingWith("--startup=" + url + " must be http://HOST:PORT/PATH");
+        .hasMessageStartingWith(
+            "--startup=" + url.replace("//u@", "//***@") + " must be http://HOST:PORT/PATH");
   }
 
   @ParameterizedTest
