@@ -180,7 +180,14 @@ final class ServiceMap implements ServiceTable {
       return List.of();
     }
     if (service.listed.isEmpty()) {
-      service.listed = Optional.of(List.copyOf(service.instances.values()));
+      // Permissions are case-sensitive, so another spelling may belong to another tenant.
+      List<ServiceInstance> exact =
+          service.instances.entrySet().stream()
+              .filter(entry -> entry.getKey().key().startsWith(name, prefix.length()))
+              .map(Map.Entry::getValue)
+              .toList();
+      service.listed =
+          Optional.of(exact.isEmpty() ? List.copyOf(service.instances.values()) : exact);
     }
     return service.listed.get();
   }
