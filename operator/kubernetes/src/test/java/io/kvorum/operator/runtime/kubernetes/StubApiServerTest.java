@@ -121,11 +121,11 @@ class StubApiServerTest {
             """
             apiVersion: v1
             kind: Pod
-            metadata: {name: i, namespace: shop, creationTimestamp: "2020-01-01T00:00:00Z", labels: {kvorum.io/member: kv-4}}
+            metadata: {name: %s, namespace: shop, creationTimestamp: "2020-01-01T00:00:00Z", labels: {kvorum.io/member: kv-4}}
             spec: {containers: [{name: kvorum}]}
             status: {containerStatuses: [{name: kvorum, state: {terminated: {%s}}}]}
             """
-                .formatted(terminated),
+                .formatted(Names.inspection("kv-4"), terminated),
             Pod.class));
     Clock clock = Clock.systemUTC();
     return new Inspections(client, new Writes(client, new RefusalTracker(clock)), clock);
