@@ -42,7 +42,7 @@ class MistakeHistoriesTest {
       PlannedWork work = WORK.get(Math.floorMod(seed, WORK.size()));
       List<Mistake> mistakes = new ArrayList<>();
       mistakes.add(
-          MISTAKES.get(Math.floorMod(seed / WORK.size() + work.ordinal(), MISTAKES.size())));
+          MISTAKES.get(Math.floorMod(seed / WORK.size() + WORK.indexOf(work), MISTAKES.size())));
       if (two) {
         mistakes.add(MISTAKES.get(new SplittableRandom(seed).nextInt(MISTAKES.size())));
       }
