@@ -107,7 +107,7 @@ final class Confirmation {
           KvorumBackupStatus.CONFIRMED,
           Condition.Status.UNKNOWN,
           "NoData",
-          "only the annotation tells of this failure");
+          "only the annotation reports this failure");
     } else {
       conclude(Condition.Status.UNKNOWN, "NotChecked", "the repository has not been listed yet");
     }
