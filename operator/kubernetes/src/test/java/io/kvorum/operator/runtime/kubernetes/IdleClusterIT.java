@@ -106,7 +106,13 @@ class IdleClusterIT extends ApiServerFixture {
       assertThat(clientService().getSpec().getSelector()).isEqualTo(selector);
       assertThat(client.configMaps().inNamespace(namespace).withName(Names.config(MEMBER)).get())
           .isNotNull();
+      assertThat(client.events().v1().events().inNamespace(namespace).list().getItems())
+          .filteredOn(event -> event.getReason().equals("ObjectRecreated"))
+          .singleElement()
+          .matches(event -> event.getNote().contains("ConfigMap " + Names.config(MEMBER)));
+      assertThat(writes).filteredOn(write -> write.endsWith("/events")).hasSize(1);
       assertThat(writes)
+          .filteredOn(write -> !write.endsWith("/events"))
           .allMatch(
               write ->
                   write.contains("/services/kv-client")
