@@ -83,7 +83,10 @@ func All() []Group {
 			{{"slow-start"}, {"slow-restore"}},
 		}},
 		{"spread", 3, 420 * time.Second, [][][]string{
-			{{"install-operator", "spread-by-restart", "spread-by-replacement"}},
+			{{"install-operator", "spread-by-restart"}},
+		}},
+		{"spread-local-volumes", 3, 330 * time.Second, [][][]string{
+			{{"install-operator", "spread-by-replacement"}},
 		}},
 		{"status", 1, 390 * time.Second, [][][]string{
 			{{"install-operator", "true-status"}},
