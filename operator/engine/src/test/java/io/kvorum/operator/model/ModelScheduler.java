@@ -76,7 +76,7 @@ final class ModelScheduler {
             .filter(node -> !required || wanted.contains(node))
             .min(
                 Comparator.comparing((String node) -> !wanted.contains(node))
-                    .thenComparing(
+                    .thenComparingLong(
                         node ->
                             world.pods.values().stream().filter(p -> p.node.equals(node)).count()));
     chosen.ifPresent(node -> lastNodes.put(member, node));

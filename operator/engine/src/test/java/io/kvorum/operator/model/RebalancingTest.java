@@ -31,7 +31,7 @@ class RebalancingTest {
   private static final Duration ENOUGH = Duration.ofMinutes(15);
 
   /** A cluster whose members were put on the given nodes. */
-  private static final class Crowded {
+  static final class Crowded {
     final History history;
     final ModelWorld world;
     final ModelScheduler scheduler;
