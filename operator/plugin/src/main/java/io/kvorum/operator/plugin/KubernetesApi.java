@@ -58,7 +58,9 @@ interface KubernetesApi {
     try (InputStream body = open(path, false)) {
       // A tree of Kubernetes objects takes up to ten times their size.
       long bytesMax = (Runtime.getRuntime().maxMemory() / 16) >> 20 << 20;
-      return JSON.readTree(new LimitedInput(body, "the response for " + path, bytesMax));
+      // The parser would stop before the end, and closing the body then resets the connection.
+      return JSON.readTree(
+          new LimitedInput(body, "the response for " + path, bytesMax).readAllBytes());
     }
   }
 
