@@ -66,13 +66,17 @@ public record Revision(Map<String, Object> spec, String image) {
    * pull Secrets, because they may have replaced those of this revision.
    */
   public Effective applyTo(KvorumCluster cluster, Defaults configured) {
+    return applyTo(cluster, configured, List.of());
+  }
+
+  /** Returns such a copy with further pull Secrets. */
+  Effective applyTo(KvorumCluster cluster, Defaults configured, List<String> earlierSecrets) {
     boolean ownImage = !parsed().image().repository().isEmpty();
     ObjectNode fields = KubernetesJson.mapper().valueToTree(cluster.getSpec());
     fields.remove(FIELDS).setAll(KubernetesJson.mapper().<ObjectNode>valueToTree(spec));
     ArrayNode secrets = fields.withObjectProperty("image").putArray("pullSecrets");
-    Stream.of(parsed(), cluster.getSpec())
-        .flatMap(one -> Images.pullSecrets(one.image(), configured).stream())
-        .map(LocalObjectReference::getName)
+    Stream.of(earlierSecrets, pullSecrets(configured), pullSecrets(cluster.getSpec(), configured))
+        .flatMap(List::stream)
         .distinct()
         .forEach(secrets::add);
     KvorumClusterStatus status = cluster.known();
@@ -85,6 +89,21 @@ public record Revision(Map<String, Object> spec, String image) {
             .version(new KvorumClusterStatus.Version(agreed, version()))
             .build());
     return new Effective(copy, ownImage ? configured : configured.withImage(image));
+  }
+
+  List<String> pullSecrets(Defaults defaults) {
+    return pullSecrets(parsed(), defaults);
+  }
+
+  private static List<String> pullSecrets(KvorumClusterSpec of, Defaults defaults) {
+    return Images.pullSecrets(of.image(), defaults).stream()
+        .map(LocalObjectReference::getName)
+        .toList();
+  }
+
+  /** Returns the image pull policy as Kubernetes writes it. */
+  public String pullPolicy() {
+    return MemberPod.pullPolicy(parsed());
   }
 
   /**

@@ -6,8 +6,10 @@ import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.kvorum.operator.api.Api;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Revision.Effective;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The last revision that served, and the one member that may run a newer one. Everything else is
@@ -16,10 +18,16 @@ import java.util.Optional;
  * @param clusterUid the KvorumCluster that the record was written for
  * @param previousId the id of the revision that served before, or empty
  * @param trialMember the member that runs the wanted revision, or empty
+ * @param pullSecrets the pull Secrets that the image has had since it first served. Nodes cache the
+ *     image, so a member that serves with other Secrets does not show that they work.
  */
 @JsonIgnoreProperties(ignoreUnknown = true)
 public record RevisionRecord(
-    String clusterUid, Revision served, String previousId, String trialMember) {
+    String clusterUid,
+    Revision served,
+    String previousId,
+    String trialMember,
+    List<String> pullSecrets) {
   /** The annotation of a KvorumCluster and of its KvorumMembers that holds the record. */
   public static final String ANNOTATION = Api.GROUP + "/served-revision";
 
@@ -27,17 +35,19 @@ public record RevisionRecord(
   public static final String FORCE = Api.GROUP + "/force-revision";
 
   private static final int TOKEN_LENGTH = 8;
+  private static final int PULL_SECRETS_MAX = 32;
 
   public RevisionRecord {
     Objects.requireNonNull(served);
     clusterUid = Api.orEmpty(clusterUid);
     previousId = Api.orEmpty(previousId);
     trialMember = Api.orEmpty(trialMember);
+    pullSecrets = pullSecrets == null ? List.of() : List.copyOf(pullSecrets);
   }
 
   /** Returns the first record of a cluster. */
   public static RevisionRecord first(KvorumCluster cluster, Revision served) {
-    return new RevisionRecord(cluster.getMetadata().getUid(), served, "", "");
+    return new RevisionRecord(cluster.getMetadata().getUid(), served, "", "", List.of());
   }
 
   /** Reads the object's annotation. One that is damaged counts as absent. */
@@ -84,18 +94,41 @@ public record RevisionRecord(
 
   /** Returns the cluster as this member must see it. */
   public Effective effective(String member, KvorumCluster cluster, Defaults defaults) {
-    return allows(member, cluster, Revision.of(cluster, defaults))
-        ? new Effective(cluster, defaults)
-        : served.applyTo(cluster, defaults);
+    Revision wanted = Revision.of(cluster, defaults);
+    if (!allows(member, cluster, wanted)) {
+      return served.applyTo(cluster, defaults, pullSecrets);
+    }
+    boolean lacksSecrets =
+        wanted.image().equals(served.image())
+            && !wanted.pullSecrets(defaults).containsAll(pullSecrets);
+    return lacksSecrets
+        ? wanted.applyTo(cluster, defaults, pullSecrets)
+        : new Effective(cluster, defaults);
+  }
+
+  /** Adds the present pull Secrets of the revision that served, and keeps the newest ones. */
+  public RevisionRecord notingPullSecrets(Defaults defaults) {
+    List<String> all =
+        Stream.concat(pullSecrets.stream(), served.pullSecrets(defaults).stream())
+            .distinct()
+            .toList();
+    List<String> newest = all.subList(Math.max(0, all.size() - PULL_SECRETS_MAX), all.size());
+    return new RevisionRecord(clusterUid, served, previousId, trialMember, newest);
+  }
+
+  /** Returns the record for the KvorumCluster that has adopted its members. */
+  public RevisionRecord withCluster(String uid) {
+    return new RevisionRecord(uid, served, previousId, trialMember, pullSecrets);
   }
 
   public RevisionRecord withTrial(String member) {
-    return new RevisionRecord(clusterUid, served, previousId, member);
+    return new RevisionRecord(clusterUid, served, previousId, member, pullSecrets);
   }
 
   /** Returns the record after another revision has served. */
   public RevisionRecord withServed(Revision next) {
-    return new RevisionRecord(clusterUid, next, served.id(), "");
+    List<String> kept = next.image().equals(served.image()) ? pullSecrets : List.of();
+    return new RevisionRecord(clusterUid, next, served.id(), "", kept);
   }
 
   /** Returns the value of {@link #ANNOTATION}. */

@@ -3,6 +3,7 @@ package io.kvorum.operator.plan;
 import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.api.CurrentAction;
+import io.kvorum.operator.api.ImageSpec;
 import io.kvorum.operator.api.UpdateSpec;
 import io.kvorum.operator.desired.Revision;
 import io.kvorum.operator.desired.RevisionRecord;
@@ -34,13 +35,13 @@ import java.util.stream.Stream;
  *
  * @param wanted the revision that the spec asks for
  * @param templateHash returns the hash of the pods that are built from a revision
- * @param hasMetadata whether a member's pod has the wanted labels and annotations
+ * @param hasUnhashedSettings whether a member's pod has the wanted settings that the hash omits
  */
 public record RevisionTrials(
     Situation situation,
     Revision wanted,
     Function<Revision, String> templateHash,
-    Predicate<String> hasMetadata) {
+    Predicate<String> hasUnhashedSettings) {
   /** The cluster has this condition only while a change is unproven. */
   public static final String CONDITION = "RevisionProven";
 
@@ -98,7 +99,7 @@ public record RevisionTrials(
   }
 
   private boolean proves(MemberView member) {
-    if (!servesWithWanted(member) || !hasMetadata.test(member.name())) {
+    if (!servesWithWanted(member) || !hasUnhashedSettings.test(member.name())) {
       return false;
     }
     Duration needed = Duration.ofSeconds(situation.spec().update().minReadySeconds());
@@ -201,7 +202,10 @@ public record RevisionTrials(
                 + " with it"
             : (trial.member().isEmpty()
                     ? "no member has the changed spec yet"
-                    : "only " + trial.member() + " gets the changed spec")
+                    : "only "
+                        + trial.member()
+                        + " gets the changed spec"
+                        + pullPolicyHint(situation, trial))
                 + "; until a member has served with it, all other pods, agents and Jobs get the"
                 + " last revision that served, with version "
                 + trial.servedVersion()
@@ -216,5 +220,12 @@ public record RevisionTrials(
                 + trial.forceToken();
     return new Condition(
         CONDITION, Condition.Status.FALSE, reason, message, since, metadata.getGeneration());
+  }
+
+  private static String pullPolicyHint(Situation situation, Trial trial) {
+    boolean inPlace = trial.servedTemplate().equals(situation.facts().templateHash());
+    return inPlace && situation.spec().image().pullPolicy() != ImageSpec.PullPolicy.IF_NOT_PRESENT
+        ? ", and it tries a new image.pullPolicy when you restart it"
+        : "";
   }
 }

@@ -154,7 +154,7 @@ public final class ClusterEngine {
   /** Decides which member may run an unproven change, and stores that before any pod or file is built from it. */
   private Observation withTrial(Observation seen) {
     return seen.withTrial(runtime.revisions().flatMap(revisions -> {
-      var trials = new RevisionTrials(new Situation(seen), revisions.wanted(), revisions::templateHash, revisions::hasMetadata);
+      var trials = new RevisionTrials(new Situation(seen), revisions.wanted(), revisions::templateHash, revisions::hasUnhashedSettings);
       Optional<RevisionRecord> record = trials.next(revisions.read());
       record.filter(_ -> seen.facts().holdsLease()).ifPresent(revisions::write);
       return record.flatMap(trials::trial);

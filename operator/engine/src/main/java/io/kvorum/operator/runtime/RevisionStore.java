@@ -12,8 +12,8 @@ public interface RevisionStore {
   /** Returns the template hash of a pod that is built from this revision. */
   String templateHash(Revision revision);
 
-  /** Whether the member's pod has the labels and annotations of the wanted revision. */
-  boolean hasMetadata(String member);
+  /** Whether the member's pod has the wanted labels, annotations and pull policy. */
+  boolean hasUnhashedSettings(String member);
 
   Optional<RevisionRecord> read();
 

@@ -310,7 +310,7 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
   }
 
   @Override
-  public boolean hasMetadata(String member) {
+  public boolean hasUnhashedSettings(String member) {
     return true;
   }
 

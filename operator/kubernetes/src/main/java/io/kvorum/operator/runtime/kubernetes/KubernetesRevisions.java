@@ -9,6 +9,7 @@ import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Defaults;
+import io.kvorum.operator.desired.MemberPod;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.PodConfig;
 import io.kvorum.operator.desired.Revision;
@@ -65,7 +66,7 @@ final class KubernetesRevisions implements RevisionStore {
     return members.stream()
         .flatMap(member -> RevisionRecord.read(member).stream())
         .findFirst()
-        .map(one -> new RevisionRecord(uid, one.served(), one.previousId(), one.trialMember()))
+        .map(one -> one.withCluster(uid))
         .or(() -> RevisionRecord.of(cluster));
   }
 
@@ -92,10 +93,18 @@ final class KubernetesRevisions implements RevisionStore {
   }
 
   @Override
-  public boolean hasMetadata(String member) {
+  public boolean hasUnhashedSettings(String member) {
+    String policy = MemberPod.pullPolicy(cluster.getSpec());
+    // IfNotPresent starts a pod wherever another policy does.
+    boolean safePolicy =
+        policy.equals("IfNotPresent")
+            || record.filter(found -> !found.served().pullPolicy().equals(policy)).isEmpty();
     return pods.stream()
         .filter(pod -> pod.getMetadata().getName().equals(member))
-        .allMatch(pod -> SpecMetadata.ofPods(cluster).patch(pod).isEmpty());
+        .allMatch(
+            pod ->
+                SpecMetadata.ofPods(cluster).patch(pod).isEmpty()
+                    && (safePolicy || PullSettings.policy(pod).equals(policy)));
   }
 
   @Override
@@ -104,7 +113,8 @@ final class KubernetesRevisions implements RevisionStore {
   }
 
   @Override
-  public void write(RevisionRecord next) {
+  public void write(RevisionRecord decided) {
+    RevisionRecord next = decided.notingPullSecrets(defaults);
     String text = next.text();
     members.forEach(member -> annotate(member, text));
     annotate(cluster, text);

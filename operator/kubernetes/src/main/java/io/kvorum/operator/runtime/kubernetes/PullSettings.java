@@ -34,6 +34,11 @@ final class PullSettings {
         : pod;
   }
 
+  /** Returns the pull policy that the operator gave this pod. */
+  static String policy(Pod pod) {
+    return Surroundings.annotation(pod, ANNOTATION).replaceFirst(",.*", "");
+  }
+
   private static String wanted(KvorumCluster cluster, Defaults defaults) {
     return MemberPod.pullPolicy(cluster.getSpec())
         + Images.pullSecrets(cluster.getSpec().image(), defaults).stream()

@@ -101,6 +101,67 @@ class ServedRevisionTest {
   }
 
   @Test
+  void everyPodKeepsThePullSecretsThatServedUntilAnotherImageIsProven() {
+    KvorumCluster first = cluster("version: 0.5.0, image: {pullSecrets: [good]}");
+    KvorumCluster typo = cluster("version: 0.5.0, image: {pullSecrets: [typo]}");
+    KvorumCluster next = cluster("version: 0.5.1, image: {pullSecrets: [new]}");
+    RevisionRecord proven =
+        RevisionRecord.first(first, Revision.of(first, DEFAULTS))
+            .notingPullSecrets(DEFAULTS)
+            .withServed(Revision.of(typo, DEFAULTS))
+            .notingPullSecrets(DEFAULTS);
+    typo.getMetadata().setAnnotations(Map.of(RevisionRecord.ANNOTATION, proven.text()));
+    assertThat(pullSecrets(RevisionRecord.forClients(typo, DEFAULTS)))
+        .containsExactly("good", "typo");
+    assertThat(pullSecrets(proven.effective("kv-4", next, DEFAULTS)))
+        .containsExactly("good", "typo", "new");
+    assertThat(pullSecrets(proven.withTrial("kv-4").effective("kv-4", next, DEFAULTS)))
+        .containsExactly("new");
+    RevisionRecord later =
+        proven.withServed(Revision.of(next, DEFAULTS)).notingPullSecrets(DEFAULTS);
+    assertThat(pullSecrets(later.effective("kv-4", next, DEFAULTS))).containsExactly("new");
+  }
+
+  @Test
+  void aTypoInTheOperatorsPullSecretsRemovesNoneThatServed() {
+    RevisionRecord proven = record.notingPullSecrets(withPullSecret("good"));
+    assertThat(pullSecrets(proven.effective("kv-4", good, withPullSecret("typo"))))
+        .containsExactly("good", "typo");
+  }
+
+  @Test
+  void aStricterPullPolicyIsProvenOnlyByAPodThatWasCreatedWithIt() {
+    for (String policy : List.of("Always", "Never")) {
+      KvorumCluster strict = recorded(GOOD + ", image: {pullPolicy: " + policy + "}");
+      assertThat(showsWanted(strict, good)).isFalse();
+      assertThat(showsWanted(strict, strict)).isTrue();
+
+      KvorumCluster lenient = cluster(GOOD);
+      String served = RevisionRecord.first(strict, Revision.of(strict, DEFAULTS)).text();
+      lenient.getMetadata().setAnnotations(Map.of(RevisionRecord.ANNOTATION, served));
+      assertThat(showsWanted(lenient, strict)).isTrue();
+    }
+  }
+
+  private boolean showsWanted(KvorumCluster wanted, KvorumCluster builtFrom) {
+    Pod pod = pod(new Effective(builtFrom, DEFAULTS));
+    PullSettings.record(pod, builtFrom, DEFAULTS);
+    return new KubernetesRevisions(null, null, wanted, List.of(member), List.of(pod), DEFAULTS)
+        .hasUnhashedSettings(pod.getMetadata().getName());
+  }
+
+  private static Defaults withPullSecret(String name) {
+    return new Defaults(
+        DEFAULTS.imageRepository(), "cluster.local", Map.of(), List.of(name), false, "");
+  }
+
+  private List<String> pullSecrets(Effective from) {
+    return pod(from).getSpec().getImagePullSecrets().stream()
+        .map(LocalObjectReference::getName)
+        .toList();
+  }
+
+  @Test
   void theRecordSurvivesOnAMemberButNotInACopiedManifest() {
     KvorumCluster copy = recorded(BAD);
     copy.getMetadata().setUid("another");
