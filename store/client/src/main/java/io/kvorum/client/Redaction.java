@@ -1,5 +1,6 @@
 package io.kvorum.client;
 
+import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -32,6 +33,19 @@ public final class Redaction {
   public static String url(String text) {
     return text.replaceFirst("(?s)^([A-Za-z0-9]+://)?.*@", "$1" + MASK + "@")
         .replaceFirst("(?s)\\?.+", "?" + MASK);
+  }
+
+  /**
+   * Parses a URL that needs no user and no query. The errors of the JDK and of other libraries
+   * would repeat a password or a token in those parts.
+   *
+   * @throws IllegalArgumentException if it has such a part, or is malformed
+   */
+  public static URI plainUri(String setting, String url) {
+    if (url.contains("@") || url.contains("?")) {
+      throw new IllegalArgumentException(setting + " must be a URL without a user or a query");
+    }
+    return URI.create(url);
   }
 
   /** Masks the users and passwords of the well-formed URLs in any text. */

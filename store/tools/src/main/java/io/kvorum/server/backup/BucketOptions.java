@@ -1,8 +1,8 @@
 package io.kvorum.server.backup;
 
+import io.kvorum.client.Redaction;
 import io.kvorum.server.backup.repository.S3Options;
 import io.kvorum.server.backup.repository.ServerSideEncryption;
-import java.net.URI;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
@@ -65,15 +65,6 @@ public final class BucketOptions {
       description = "name of the Azure storage account (default: AZURE_STORAGE_ACCOUNT)")
   private String azureAccount;
 
-  /** The errors of URI and of the AWS SDK would repeat a password or a SAS token. */
-  private static URI endpoint(String text) {
-    if (text.contains("@") || text.contains("?")) {
-      throw new IllegalArgumentException(
-          "the endpoint of the object storage must be a URL without a user or a query");
-    }
-    return URI.create(text);
-  }
-
   /** Returns the options, with the environment that credentials come from. */
   public S3Options with(Map<String, String> environment) {
     Map<String, String> variables = new HashMap<>(environment);
@@ -83,7 +74,8 @@ public final class BucketOptions {
     Optional<String> key = Optional.ofNullable(kmsKeyId);
     Optional<String> algorithm = Optional.ofNullable(sse).or(() -> key.map(_ -> "aws:kms"));
     return new S3Options(
-        Optional.ofNullable(endpoint).map(BucketOptions::endpoint),
+        Optional.ofNullable(endpoint)
+            .map(url -> Redaction.plainUri("the endpoint of the object storage", url)),
         Optional.ofNullable(region),
         pathStyle,
         Optional.ofNullable(caFile),

@@ -20,8 +20,9 @@ import java.util.Optional;
  * Which state is to be restored, and from which chain.
  *
  * @param history all backups of the chain's history
+ * @param unreadableManifests how many backups could not be considered; one of them may be newer than the chain
  */
-public record Selection(Chain chain, Target target, HistoryBackups history) {
+public record Selection(Chain chain, Target target, HistoryBackups history, int unreadableManifests) {
   /**
    * Reads the options.
    *
@@ -59,7 +60,7 @@ public record Selection(Chain chain, Target target, HistoryBackups history) {
     if (foreign.isPresent()) {
       throw Restoring.mixed(foreign.get(), "it has more revisions than log entries");
     }
-    return new Selection(chain, target, history);
+    return new Selection(chain, target, history, listing.damaged().size());
   }
 
   private static String covered(Chain chain) {

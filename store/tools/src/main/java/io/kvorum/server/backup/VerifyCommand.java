@@ -55,6 +55,7 @@ public final class VerifyCommand extends RepositoryCommand {
       String verified = selection.chain().last().id();
       JsonObject json = new JsonObject();
       json.addProperty("id", verified);
+      json.addProperty("unreadableManifests", selection.unreadableManifests());
       if (checksumsOnly) {
         long bytes = read(repository, selection.chain());
         json.addProperty("bytes", bytes);

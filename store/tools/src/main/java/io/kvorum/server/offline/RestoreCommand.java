@@ -139,6 +139,7 @@ public final class RestoreCommand extends RepositoryCommand {
         }
         long begins = Restoring.found(staged.store(), withRootPassword(restored, genesis), genesis, selection.history().origin(), bumpPast(selection.history().backups(), restored.revision()), markCompacted);
         JsonObject json = json(selection.chain().last().id(), restored, begins, genesis);
+        json.addProperty("unreadableManifests", selection.unreadableManifests());
         staged.note(NOTE, asked(genesis) + "\n" + json);
         staged.finish(genesis.withInitialState(InitialState.digest(staged.store(), restored.hash().hash())));
         tell(dataDir, json);

@@ -84,7 +84,7 @@ public record Chain(List<PublishedBackup> backups) {
       Previous previous = path.getLast().manifest().previous().get();
       backup = byId.get(previous.id());
       if (backup == null || !seen.add(previous.id()) || path.size() > LENGTH_MAX) {
-        throw new BackupException(Reason.DELTA_GAP, "backup " + path.getLast().id() + " depends on backup " + previous.id() + ", which does not exist or is unreadable");
+        throw new BackupException(Reason.DELTA_GAP, "backup " + path.getLast().id() + " depends on backup " + previous.id() + ", which does not exist or is unreadable; put its manifest back, or take a full backup");
       }
       path.add(backup);
     }

@@ -8,6 +8,7 @@ import io.kvorum.server.backup.repository.Repository.Listing;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.Serial;
 import java.io.UncheckedIOException;
 import java.security.DigestInputStream;
 import java.security.MessageDigest;
@@ -26,6 +27,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.crypto.Mac;
@@ -39,8 +41,11 @@ final class Manifests {
 
   private static final String SUFFIX = ".json";
 
-  /** This is enough for 160,000 log chunks, which hold more than 1 TiB, or for 250,000 segments. */
-  static final int BYTES_MAX = 64 << 20;
+  /** No release writes or reads a larger manifest. */
+  private static final int BYTES_MAX = 256 << 20;
+
+  /** In a backup Job, this share is enough for 150,000 log chunks, which hold more than 1 TiB. */
+  private static final int HEAP_SHARE = 6;
 
   /** Larger manifests are parsed one at a time. */
   private static final int PARALLEL_BYTES_MAX = 1 << 20;
@@ -63,6 +68,19 @@ final class Manifests {
   private final Map<StoredObject, PublishedBackup> read = new ConcurrentHashMap<>();
 
   private final AtomicLong cachedBytes = new AtomicLong();
+  private final long bytesMax = Math.min(BYTES_MAX, Runtime.getRuntime().maxMemory() / HEAP_SHARE >> 20 << 20);
+
+  /** A manifest is too large for this process. It may be intact, so nothing treats it as damaged. */
+  private static final class HeapLimitException extends BackupException {
+    @Serial private static final long serialVersionUID = 1;
+
+    private final String why;
+
+    HeapLimitException(String name, String why) {
+      super(Reason.FAILED, name + ": " + why);
+      this.why = why;
+    }
+  }
 
   Manifests(ObjectStore store, Optional<EncryptionKey> key) {
     this.store = store;
@@ -71,11 +89,6 @@ final class Manifests {
 
   static String object(String id) throws BackupException {
     return PREFIX + file(id);
-  }
-
-  /** Tells the user how to get rid of a manifest that cannot be read. */
-  static String remedy(String id) {
-    return "repair the file, or delete the backup with: kvorum backup delete --id " + id;
   }
 
   static String file(String id) throws BackupException {
@@ -122,7 +135,7 @@ final class Manifests {
 
   /** Returns the object's bytes, or empty if it does not exist. */
   Optional<byte[]> document(String name) throws IOException {
-    return open(name, (_, in) -> new LimitedInput(in, name, BYTES_MAX).readAllBytes());
+    return open(name, (_, in) -> new LimitedInput(in, name, bytesMax).readAllBytes());
   }
 
   @FunctionalInterface
@@ -134,19 +147,33 @@ final class Manifests {
     try (InputStream in = store.open(name)) {
       return Optional.of(parser.parse(name, in));
     } catch (TooLargeException e) {
-      throw new ContentCorruptException(name, e.getReason());
+      throw tooLarge(name, e);
     } catch (BackupException e) {
       if (e.reason() == Reason.NOT_FOUND) {
         return Optional.empty();
       }
       throw e;
+    } catch (IOException e) {
+      // The JDK has no subclass for the error of a bad sector.
+      throw store instanceof FolderStore && e.getClass() == IOException.class ? new ContentCorruptException(name, "cannot be read: " + e.getMessage()) : e;
     }
+  }
+
+  private BackupException tooLarge(String name, TooLargeException cause) throws IOException {
+    if (bytesMax == BYTES_MAX || store.find(name).filter(object -> object.bytes() > BYTES_MAX).isPresent()) {
+      return beyondFormat(name);
+    }
+    return new HeapLimitException(name, cause.getReason() + ", a sixth of the heap; give the command more memory");
+  }
+
+  private static ContentCorruptException beyondFormat(String name) {
+    return new ContentCorruptException(name, new TooLargeException(name, BYTES_MAX).getReason());
   }
 
   private PublishedBackup decode(String name, InputStream document) throws IOException {
     try {
       MessageDigest sha256 = DigestStream.sha256();
-      ManifestJson.Document read = ManifestJson.decode(new DigestInputStream(new LimitedInput(document, name, BYTES_MAX), sha256));
+      ManifestJson.Document read = ManifestJson.decode(new DigestInputStream(new LimitedInput(document, name, bytesMax), sha256));
       if (!name.endsWith("/" + read.manifest().id() + SUFFIX)) {
         throw new ContentCorruptException(name, "contains the manifest of another backup: " + read.manifest().id());
       }
@@ -155,7 +182,7 @@ final class Manifests {
       }
       return new PublishedBackup(read.manifest(), HexFormat.of().formatHex(sha256.digest()), store.uri(name));
     } catch (TooLargeException e) {
-      throw new ContentCorruptException(name, e.getReason());
+      throw tooLarge(name, e);
     } catch (MalformedException e) {
       throw new ContentCorruptException(name, e.getMessage());
     }
@@ -170,21 +197,24 @@ final class Manifests {
   /**
    * Parses manifests in bounded memory, and skips those that have been deleted.
    *
-   * @return the reasons why manifests are unreadable, by object name
+   * @param remedy says what to do about the damaged manifest of a backup id
+   * @return why manifests are unreadable and what to do, by object name
    */
-  Map<String, String> forEach(List<StoredObject> objects, Visitor visitor) throws IOException {
+  Map<String, String> forEach(List<StoredObject> objects, UnaryOperator<String> remedy, Visitor visitor) throws IOException {
     Map<String, String> damaged = new ConcurrentSkipListMap<>();
     ParallelRequests.Request<StoredObject> request = object -> {
       try {
         if (object.bytes() > BYTES_MAX) {
-          throw new ContentCorruptException(object.name(), new TooLargeException(object.name(), BYTES_MAX).getReason());
+          throw beyondFormat(object.name());
         }
         Optional<PublishedBackup> backup = open(object.name(), this::decode);
         if (backup.isPresent()) {
           visitor.visit(object, backup.get());
         }
       } catch (ContentCorruptException e) {
-        damaged.put(object.name(), e.why());
+        damaged.put(object.name(), e.why() + "; " + remedy.apply(idOf(object.name()).orElseThrow()));
+      } catch (HeapLimitException e) {
+        damaged.put(object.name(), e.why);
       }
     };
     ParallelRequests.forEach(store, objects.stream().filter(object -> object.bytes() <= PARALLEL_BYTES_MAX).toList(), request);
@@ -269,7 +299,8 @@ final class Manifests {
 
   private Listing load(List<StoredObject> objects) throws IOException {
     Map<String, String> damaged = new TreeMap<>();
-    forEach(objects.stream().filter(object -> !read.containsKey(object)).toList(), this::cache).forEach((name, why) -> damaged.put(idOf(name).orElseThrow(), why));
+    List<StoredObject> unread = objects.stream().filter(object -> !read.containsKey(object)).toList();
+    forEach(unread, id -> "repair the file, or delete the backup with: kvorum backup delete --id " + id, this::cache).forEach((name, why) -> damaged.put(idOf(name).orElseThrow(), why));
     return new Listing(objects.stream().map(read::get).filter(Objects::nonNull).sorted(BY_COMPLETION).toList(), damaged);
   }
 

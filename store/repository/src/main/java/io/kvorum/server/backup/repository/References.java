@@ -19,12 +19,14 @@ import java.util.function.Consumer;
  * @param damaged manifests that cannot be read, by object, with the reason and the remedy
  */
 record References(Set<String> published, Map<String, Instant> released, Map<String, String> damaged) {
+  private static final String NOT_COLLECTED = "no files are deleted, because it is unknown which ones this manifest needs: ";
+
   /** Looks at the backups first: one that is being deleted is in one of the two lists then. */
   static References read(ObjectStore store, Manifests manifests) throws IOException {
     Listing there = manifests.list();
     Map<String, String> damaged = new TreeMap<>();
     for (Map.Entry<String, String> each : there.damaged().entrySet()) {
-      damaged.put(Manifests.object(each.getKey()), each.getValue() + "; it is unknown which files it needs, so none are deleted; " + Manifests.remedy(each.getKey()));
+      damaged.put(Manifests.object(each.getKey()), NOT_COLLECTED + each.getValue());
     }
     NameFilter filter = new NameFilter(store);
     Set<String> published = new HashSet<>();
@@ -33,8 +35,11 @@ record References(Set<String> published, Map<String, Instant> released, Map<Stri
     }
     Map<String, Instant> released = new HashMap<>();
     manifests
-        .forEach(manifests.stored(Manifests.DELETED), (copy, backup) -> filter.forEach(backup.manifest().objects(), name -> released.merge(name, copy.modified(), (a, b) -> a.isAfter(b) ? a : b)))
-        .forEach((name, why) -> damaged.put(name, why + "; it is unknown which files it needs, so none are deleted until its grace period is over or you remove this file"));
+        .forEach(
+            manifests.stored(Manifests.DELETED),
+            _ -> "wait until its grace period is over, or remove this file",
+            (copy, backup) -> filter.forEach(backup.manifest().objects(), name -> released.merge(name, copy.modified(), (a, b) -> a.isAfter(b) ? a : b)))
+        .forEach((name, why) -> damaged.put(name, NOT_COLLECTED + why));
     return new References(published, released, damaged);
   }
 

@@ -483,13 +483,13 @@ public final class Repository implements AutoCloseable {
   /**
    * The backups that are there, in order of their completion.
    *
-   * @param damaged manifests that cannot be read, by id, with the reason; deletions and collections wait until these are deleted
+   * @param damaged manifests that cannot be read, by id, with the reason and the remedy; deletions and collections wait until these are deleted
    */
   public record Listing(List<PublishedBackup> backups, Map<String, String> damaged) {
     /** Returns a line for each unreadable manifest, with the reason and the remedy. */
     public List<String> warnings() {
       return damaged.entrySet().stream()
-          .map(each -> "backup " + each.getKey() + " cannot be used: " + Manifests.PREFIX + each.getKey() + ".json: " + each.getValue() + "; " + Manifests.remedy(each.getKey()))
+          .map(each -> "backup " + each.getKey() + " cannot be used: " + Manifests.PREFIX + each.getKey() + ".json: " + each.getValue())
           .toList();
     }
   }

@@ -66,14 +66,6 @@ final class RestRequest {
     return URLEncoder.encode(text, UTF_8).replace("+", "%20");
   }
 
-  /** Refuses a URL whose secret parts the errors of the JDK and the AWS SDK would repeat. */
-  static String withoutCredentials(String setting, String url) {
-    if (url.contains("@") || url.contains("?")) {
-      throw new IllegalArgumentException(setting + " must give a URL without a user or a query");
-    }
-    return url;
-  }
-
   /** Checks a URL that the user gave, and returns it without a final slash. */
   static String baseUrl(String setting, String url) {
     if (!url.matches("https?://([A-Za-z0-9.-]+|\\[[0-9A-Fa-f:]+])(:[0-9]{1,5})?(/[\\w./-]*)?")) {

@@ -46,13 +46,7 @@ final class Retention {
     if (!cascade && !waiting.containsAll(order)) {
       throw inUse(id, order);
     }
-    // Two unreadable manifests must not keep each other from being deleted.
-    boolean onlyUnreadable = order.isEmpty() && listing.damaged().containsKey(id);
-    for (Map.Entry<String, String> damaged : listing.damaged().entrySet()) {
-      if (!onlyUnreadable && !damaged.getKey().equals(id)) {
-        throw new ContentCorruptException(Manifests.object(damaged.getKey()), damaged.getValue() + "; it is unknown which backups it depends on, so none are deleted; " + Manifests.remedy(damaged.getKey()));
-      }
-    }
+    refuseIfUnreadableMayDepend(listing, id, cascade);
     order.add(id);
     List<String> deleted = new ArrayList<>();
     boolean locked = false;
@@ -65,6 +59,20 @@ final class Retention {
       }
     }
     return deleted;
+  }
+
+  /** Two unreadable manifests must not keep each other from being deleted, so the user can give one up with all that depends on it. */
+  private void refuseIfUnreadableMayDepend(Listing listing, String id, boolean cascade) throws IOException {
+    boolean damaged = listing.damaged().containsKey(id) && readableDocument(id).isEmpty();
+    if (damaged && cascade) {
+      return;
+    }
+    for (Map.Entry<String, String> other : listing.damaged().entrySet()) {
+      if (!other.getKey().equals(id)) {
+        String next = damaged ? "it is unreadable too; add --cascade to delete " + id + " anyway" : other.getValue();
+        throw new ContentCorruptException(Manifests.object(other.getKey()), "backup " + id + " is not deleted, because this manifest may depend on it: " + next);
+      }
+    }
   }
 
   /** Deletes the deferred backups that are no longer locked, and that no other backup depends on. */
@@ -130,7 +138,7 @@ final class Retention {
   }
 
   private BackupException inUse(String id, List<String> dependents) {
-    return new BackupException(Reason.IN_USE, "backup " + id + " cannot be deleted, other backups depend on it: " + String.join(", ", dependents.reversed()));
+    return new BackupException(Reason.IN_USE, "backup " + id + " cannot be deleted, other backups depend on it: " + String.join(", ", dependents.reversed()) + "; delete them first, or add --cascade");
   }
 
   /** Returns false if the manifest is locked. */

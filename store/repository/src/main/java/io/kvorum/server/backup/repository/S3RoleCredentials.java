@@ -1,6 +1,7 @@
 package io.kvorum.server.backup.repository;
 
 import io.kvorum.client.LimitedInput;
+import io.kvorum.client.Redaction;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -103,7 +104,7 @@ record S3RoleCredentials(String source, AwsCredentialsProvider provider)
     Optional<URI> endpoint =
         Optional.of(get(environment, "AWS_ENDPOINT_URL_STS"))
             .filter(url -> !url.isEmpty())
-            .map(url -> URI.create(RestRequest.withoutCredentials("AWS_ENDPOINT_URL_STS", url)));
+            .map(url -> Redaction.plainUri("AWS_ENDPOINT_URL_STS", url));
     StsClientBuilder client =
         StsClient.builder()
             .httpClient(S3Clients.http(endpoint, StorageTrust.forTokens(options), environment))

@@ -2,6 +2,7 @@ package io.kvorum.server.backup.repository;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
 import io.kvorum.mvcc.FailPoint;
 import io.kvorum.server.backup.repository.BackupManifest.LogChunk;
@@ -25,6 +26,8 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Puts oversized and stray files into a repository, and uses it with a small heap. */
@@ -85,7 +88,7 @@ class RepositoryLimitsTest {
       assertThat(listing.backups()).extracting(PublishedBackup::id).containsExactly("good");
       assertThat(listing.damaged()).containsOnlyKeys(bad);
       assertThat(String.join("\n", listing.warnings()))
-          .contains("backups/huge.json: larger than the limit of 64 MiB")
+          .contains("backups/huge.json: larger than the limit of 256 MiB")
           .contains(
               "backups/array.json: a field or a list entry is larger than the limit of 16 KiB")
           .contains("kvorum backup delete --id huge");
@@ -102,10 +105,82 @@ class RepositoryLimitsTest {
         assertThatThrownBy(() -> repository.collect(Duration.ZERO))
             .hasMessageContaining("kvorum backup delete --id " + id);
         assertThat(Backups.content(folder)).isEqualTo(before);
-        assertThat(repository.delete(id, false)).containsExactly(id);
+        if (!id.equals(bad.getLast())) {
+          assertThatThrownBy(() -> repository.delete(id, false)).hasMessageContaining("--cascade");
+        }
+        assertThat(repository.delete(id, !id.equals(bad.getLast()))).containsExactly(id);
       }
       assertThat(repository.collect(Duration.ZERO).objects()).isEqualTo(2);
       assertThat(backups.resolve("README")).exists();
+    }
+  }
+
+  @Test
+  @SmallHeap(mebibytes = 32)
+  void aManifestThatOnlyExceedsTheHeapIsNeverDeleted(@TempDir Path folder) throws IOException {
+    try (Repository repository = open(folder)) {
+      repository.publish(Backups.full(repository, "good", 1, 1));
+      repository.publish(Backups.full(repository, "large", 2, 2));
+    }
+    Path large = folder.resolve("backups/large.json");
+    String[] parts = Files.readString(large).split("(?<=\"segments\":\\[)");
+    repeat(large, parts[0], parts[1].substring(0, parts[1].indexOf('}') + 1) + ",", 40);
+    List<String> before = Backups.content(folder);
+    try (Repository repository = open(folder)) {
+      assertThat(repository.backups().warnings())
+          .singleElement(STRING)
+          .contains("backups/large.json", "limit of 5 MiB", "more memory")
+          .doesNotContain("backup delete");
+      for (String id : List.of("large", "good")) {
+        assertThatThrownBy(() -> repository.delete(id, true)).hasMessageContaining("more memory");
+      }
+      assertThatThrownBy(() -> repository.collect(Duration.ZERO))
+          .hasMessageContaining("more memory");
+      assertThatThrownBy(() -> repository.backup("large")).hasMessageContaining("more memory");
+      assertThat(repository.hasBackup("large")).isTrue();
+    }
+    assertThat(Backups.content(folder)).isEqualTo(before);
+  }
+
+  @Test
+  @Tag("exhaustive")
+  @SmallHeap(mebibytes = 1024)
+  void aLargerHeapReadsALargerManifestOfAnEarlierRelease(@TempDir Path folder) throws IOException {
+    try (Repository repository = open(folder)) {
+      Files.createDirectories(folder.resolve("backups"));
+      assertThat(writeLarge(repository, folder, 1, 0, 200_000)).isGreaterThan(64L << 20);
+      assertThat(repository.backup("large-1").manifest().log()).hasSize(200_000);
+    }
+  }
+
+  @Test
+  void twoUnreadableManifestsWithDeltasCanBeGivenUp(@TempDir Path folder) throws IOException {
+    try (Repository repository = open(folder)) {
+      for (int i = 1; i <= 2; i++) {
+        repository.publish(Backups.full(repository, "f" + i, i, i));
+        Chain chain = Chain.endingAt(repository.backups().backups(), "f" + i);
+        repository.publish(Backups.delta(repository, "d" + i, chain));
+      }
+    }
+    resize(folder.resolve("backups/f1.json"), 100);
+    resize(folder.resolve("backups/f2.json"), 100);
+    try (Repository repository = open(folder)) {
+      assertThatThrownBy(() -> repository.delete("f1", false)).hasMessageContaining("--cascade");
+      assertThat(repository.delete("f1", true)).containsExactly("d1", "f1");
+      assertThat(repository.delete("f2", true)).containsExactly("d2", "f2");
+    }
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void aManifestWithAnInputErrorHidesNoBackup(@TempDir Path folder) throws IOException {
+    try (Repository repository = open(folder)) {
+      repository.publish(Backups.full(repository, "good", 1, 1));
+      // Reading the start of this regular file fails with EIO, as a bad sector does.
+      Files.createSymbolicLink(folder.resolve("backups/bad.json"), Path.of("/proc/self/mem"));
+      Repository.Listing listing = repository.backups();
+      assertThat(listing.backups()).extracting(PublishedBackup::id).containsExactly("good");
+      assertThat(listing.damaged()).containsOnlyKeys("bad");
     }
   }
 
@@ -219,16 +294,16 @@ class RepositoryLimitsTest {
   void theLargestManifestsFitIntoTheHeapOfAJobTogether(@TempDir Path folder) throws IOException {
     try (Repository repository = open(folder)) {
       repository.publish(Backups.full(repository, "good", 100, 100));
-      assertThat(writeLarge(repository, folder, 1, 0, 170_000)).isGreaterThan(60L << 20);
+      assertThat(writeLarge(repository, folder, 1, 0, 160_000)).isGreaterThan(58L << 20);
       for (int number = 2; number <= 3; number++) {
-        assertThat(writeLarge(repository, folder, number, 470_000, 0)).isGreaterThan(60L << 20);
+        assertThat(writeLarge(repository, folder, number, 450_000, 0)).isGreaterThan(58L << 20);
       }
     }
     try (Repository repository = open(folder)) {
       Repository.Listing listing = repository.backups();
       assertThat(listing.damaged()).isEmpty();
       assertThat(listing.backups()).hasSize(4);
-      assertThat(Chain.endingAt(listing.backups(), "large-1").log()).hasSize(170_000);
+      assertThat(Chain.endingAt(listing.backups(), "large-1").log()).hasSize(160_000);
       assertThat(repository.delete("large-2", false)).containsExactly("large-2");
       // Only the segment and the state of the deleted backup go.
       assertThat(repository.collect(Duration.ZERO).objects()).isEqualTo(2);
