@@ -28,8 +28,8 @@ const (
 	// agentHeap is half of an injected agent's default memory limit.
 	agentHeap   = "-Xmx256m"
 	commandHeap = "-Xmx96m"
-	// agentLimit only ends a hang. A new agent may have to read 230 MB on a busy machine.
-	agentLimit = 3 * time.Minute
+	// agentLimit is how long the second service may wait. A new agent may have to read 230 MB.
+	agentLimit = time.Minute
 )
 
 // registry is one member with authentication, and the clients root and b.
@@ -185,6 +185,11 @@ func (a *agent) kill() {
 // await fails at once if the agent exits.
 func (a *agent) await(t *testing.T, action string, check func() error) {
 	t.Helper()
+	defer func(begin time.Time) {
+		if took := time.Since(begin); took > time.Second {
+			t.Logf("it took %v to %s", took.Round(100*time.Millisecond), action)
+		}
+	}(time.Now())
 	must(t, await(agentLimit, func() error {
 		select {
 		case <-a.ended:
