@@ -58,6 +58,11 @@ public final class Chains {
     return backup.known().usable() && Provenance.isConfirmed(backup) && backup.getMetadata().getDeletionTimestamp() == null;
   }
 
+  /** Returns the PVC that holds the backup's data, unless that is in a bucket. */
+  public static Optional<String> claim(KvorumBackup backup) {
+    return Optional.ofNullable(backup.known().destination()).map(Destination::pvc).map(pvc -> pvc.claimName());
+  }
+
   /** The backup that this one builds on; empty for a full one, and when its object is gone. */
   public Optional<KvorumBackup> previous(KvorumBackup backup) {
     Artefact artefact = backup.known().artefact();
@@ -135,8 +140,9 @@ public final class Chains {
 
   /** From the full one to the newest backup of this data in a repository; empty when there is none, or one of them is missing, wanting or being deleted. */
   public List<KvorumBackup> newest(Destination destination, String key, String clusterID) {
+    // A Job builds on the newest backup in the repository, so an older chain is no alternative to an unusable one.
     return withArtefact.reversed().stream()
-        .filter(backup -> usable(backup) && destination.equals(backup.known().destination()) && key.equals(backup.known().encryptionKeySecretRef())
+        .filter(backup -> Provenance.isConfirmed(backup) && destination.equals(backup.known().destination()) && key.equals(backup.known().encryptionKeySecretRef())
             && clusterID.equals(backup.known().artefact().clusterID()))
         .findFirst().map(this::upTo).orElse(List.of());
   }
