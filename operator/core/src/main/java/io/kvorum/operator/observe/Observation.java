@@ -9,6 +9,7 @@ import io.kvorum.operator.crd.KvorumCluster;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * All that one pass decides from: read once, never changed. The planner is a function of this record alone; its clock is {@link #at}.
@@ -193,19 +194,24 @@ public record Observation(
    */
   public record DataReport(String member, Instant at, boolean readable, long lastTerm, long lastIndex, long revision) {}
 
-  /** The backups and schedules of the namespace, those of other clusters too: a cluster may be restored from any. */
-  public record Backups(List<KvorumBackup> all, List<KvorumBackupSchedule> schedules, RestoreSources restoreSources) {
+  /**
+   * The backups and schedules of the namespace, those of other clusters too: a cluster may be restored from any.
+   *
+   * @param lostClaims the PVCs that hold backups of this cluster, and are gone or being deleted
+   */
+  public record Backups(List<KvorumBackup> all, List<KvorumBackupSchedule> schedules, RestoreSources restoreSources, Set<String> lostClaims) {
     /** There are none. */
     public static final Backups NONE = new Backups(List.of(), List.of());
 
     public Backups {
       all = List.copyOf(all);
       schedules = List.copyOf(schedules);
+      lostClaims = Set.copyOf(lostClaims);
     }
 
     /** A cluster may be restored from any source. */
     public Backups(List<KvorumBackup> all, List<KvorumBackupSchedule> schedules) {
-      this(all, schedules, RestoreSources.ANY);
+      this(all, schedules, RestoreSources.ANY, Set.of());
     }
   }
 

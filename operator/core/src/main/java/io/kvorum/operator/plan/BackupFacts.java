@@ -20,6 +20,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** What a cluster's backups say about it. Those of an earlier cluster of the same name are its own only if it has adopted that data. */
 public final class BackupFacts {
@@ -38,8 +39,16 @@ public final class BackupFacts {
 
   /** Returns the restorable backup with the newest data. */
   private static Optional<KvorumBackup> newest(Situation situation, List<KvorumBackup> among) {
+    return newestFirst(situation, among).filter(backup -> lostClaim(situation, backup).isEmpty()).findFirst();
+  }
+
+  private static Stream<KvorumBackup> newestFirst(Situation situation, List<KvorumBackup> among) {
     return among.reversed().stream().sorted(Comparator.comparing(Provenance::restorablePoint).reversed())
-        .filter(new Chains(situation.backups())::isRestorable).findFirst();
+        .filter(new Chains(situation.backups())::isRestorable);
+  }
+
+  private static Optional<String> lostClaim(Situation situation, KvorumBackup backup) {
+    return Chains.claim(backup).filter(situation.observation().backups().lostClaims()::contains);
   }
 
   /** The newest backup that was proven; of the same name's cluster before too, since it is what there is. */
@@ -95,6 +104,10 @@ public final class BackupFacts {
     Optional<KvorumBackup> gap =
         own.stream().filter(backup -> backup.known().phase() == Phase.RUNNING && backup.known().reason().equals(JobResult.DELTA_GAP)).findFirst();
     Optional<KvorumBackup> wrong = differs(own);
+    Optional<String> lost = newestFirst(situation, own).findFirst().flatMap(backup -> lostClaim(situation, backup));
+    if (lost.isPresent()) {
+      return bad("DestinationLost", "the PVC " + lost.get() + " with the newest backup is gone or being deleted, so take a new full backup; " + state);
+    }
     if (wrong.isPresent()) {
       return bad("VerificationFailed", wrong.get().getMetadata().getName() + ": " + wrong.get().known().message() + "; " + state);
     }

@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -347,6 +348,21 @@ class BackupRungsTest {
     scene.backup("stuck", Map.of("phase", "Running", "reason", "Stalled", "message", "there is no PVC"));
     health(scene, Condition.Status.FALSE, "TooOld");
     assertThat(healthy(scene).message()).contains("the newest restorable point is 2026-06-01T11:56:59Z", "stuck is stalled: there is no PVC");
+  }
+
+  @Test
+  void aBackupOnADeletedPvcIsNoRestorablePoint() {
+    Scene scene = scene(3);
+    scene.backup("old", ended("Completed", Duration.ofHours(2), 10));
+    scene.backup("new", with(ended("Verified", Duration.ofHours(1), 20), "destination", Map.of("pvc", Map.of("claimName", "vault"))));
+    health(scene, Condition.Status.TRUE, "Verified");
+    scene.lostBackupClaims = Set.of("vault");
+    health(scene, Condition.Status.FALSE, "DestinationLost");
+    assertThat(healthy(scene).message()).contains("PVC vault", "take a", "in KvorumBackup old");
+    assertThat(scene.written().backup().lastRevision()).isEqualTo(10);
+    assertThat(scene.written().backup().lastVerifiedBackup()).isEmpty();
+    scene.backup("next", ended("Completed", Duration.ZERO, 30));
+    health(scene, Condition.Status.TRUE, "Completed");
   }
 
   @Test

@@ -207,6 +207,7 @@ final class Scene {
   }
 
   RestoreSources restoreSources = RestoreSources.ANY;
+  Set<String> lostBackupClaims = Set.of();
 
   /** A backup of this cluster that asks for a verified full one. */
   KvorumBackup backup(String name, Map<String, Object> status) {
@@ -231,7 +232,7 @@ final class Scene {
     List<ListedMember> list = members.values().stream().filter(one -> one.listed != null).map(one -> one.listed).toList();
     return new Observation(
         NOW, cluster, objects, present(one -> one.pod), Stream.concat(present(one -> one.claim).stream(), kept.stream()).toList(), List.copyOf(nodes.values()), operations, data,
-        new Observation.Backups(backups, schedules, restoreSources),
+        new Observation.Backups(backups, schedules, restoreSources, lostBackupClaims),
         new StoreState(
             present(one -> one.answer), listKnown && !list.isEmpty() ? Optional.of(new MemberList(CLUSTER, list)) : Optional.empty(), alarms, auth,
             comparison, failures, standby, quotas, MemberIdentity.disagreement(identities)),

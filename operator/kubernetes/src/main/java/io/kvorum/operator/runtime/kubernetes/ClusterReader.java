@@ -8,7 +8,9 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.api.KvorumMemberSpec;
 import io.kvorum.operator.api.KvorumOperation;
+import io.kvorum.operator.backup.Chains;
 import io.kvorum.operator.backup.RestoreSources;
+import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.observe.Observation;
@@ -28,6 +30,9 @@ import java.util.stream.Collectors;
  * Reads the pods, PVCs, operations and backups of one cluster, mostly from the informers' caches.
  */
 final class ClusterReader {
+  /** Only so many PVCs with the newest backups are checked. */
+  private static final int BACKUP_CLAIMS_MAX = 8;
+
   private final KubernetesClient client;
   private final Caches caches;
   private final Clock clock;
@@ -187,7 +192,18 @@ final class ClusterReader {
   }
 
   Observation.Backups backups(RestoreSources restoreSources) {
+    List<KvorumBackup> all = caches.backups(target.namespace());
+    Set<String> lostClaims =
+        all.stream()
+            .filter(backup -> backup.getSpec().clusterRef().equals(target.name()))
+            .filter(Chains::usable)
+            .sorted(Chains.BY_AGE.reversed())
+            .flatMap(backup -> Chains.claim(backup).stream())
+            .distinct()
+            .limit(BACKUP_CLAIMS_MAX)
+            .filter(claim -> deletions.isLost(target.namespace(), claim))
+            .collect(Collectors.toSet());
     return new Observation.Backups(
-        caches.backups(target.namespace()), caches.schedules(target.namespace()), restoreSources);
+        all, caches.schedules(target.namespace()), restoreSources, lostClaims);
   }
 }

@@ -11,8 +11,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 
-/** Finds the PVs that are being deleted. It polls, because the operator may not watch PVs. */
+/** Finds deleted PVs, and deleted PVCs of users. It polls, because the operator watches neither. */
 final class VolumeDeletions {
   private static final Duration POLL = Duration.ofSeconds(30);
 
@@ -21,7 +22,7 @@ final class VolumeDeletions {
   private final KubernetesClient client;
   private final Clock clock;
 
-  /** By the name of the PV. An entry is dropped when it is older than {@link #POLL}. */
+  /** By the name of the PV or PVC. An entry is dropped when it is older than {@link #POLL}. */
   private final Map<String, Reading> readings = new HashMap<>();
 
   VolumeDeletions(KubernetesClient client, Clock clock) {
@@ -31,11 +32,24 @@ final class VolumeDeletions {
 
   /** Whether the PV of this PVC was being deleted when it was last read. */
   boolean isDeleting(PersistentVolumeClaim claim) {
+    String name = volumeOf(claim);
+    return !name.isEmpty() && poll(name, () -> read(name));
+  }
+
+  /** Whether this PVC was gone or being deleted when it was last read. */
+  boolean isLost(String namespace, String name) {
+    return poll(
+        namespace + "/" + name,
+        () -> {
+          var claim = client.persistentVolumeClaims().inNamespace(namespace).withName(name).get();
+          return claim == null || claim.isMarkedForDeletion();
+        });
+  }
+
+  private boolean poll(String key, BooleanSupplier read) {
     Instant now = clock.instant();
     readings.values().removeIf(reading -> !now.isBefore(reading.at().plus(POLL)));
-    String name = volumeOf(claim);
-    return !name.isEmpty()
-        && readings.computeIfAbsent(name, _ -> new Reading(now, read(name))).deleting();
+    return readings.computeIfAbsent(key, _ -> new Reading(now, read.getAsBoolean())).deleting();
   }
 
   /** Makes the next question about this PVC read its PV again. */

@@ -38,8 +38,11 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -262,6 +265,17 @@ class BackupRuntimeIT extends ApiServerFixture {
       Job found = client.batch().v1().jobs().inNamespace(namespace).withName(job(kind).name()).get();
       assertThat(found.getSpec().getTemplate().getSpec().getContainers().getFirst().getImage()).isEqualTo("kvorum/kvorum:0.7.0");
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theClusterSeesWhetherThePvcOfABackupExists(boolean exists) {
+    if (exists) {
+      client.resource("apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata: {name: vault}\nspec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}")
+          .inNamespace(namespace).create();
+    }
+    backups.write(read(), Serialization.unmarshal("phase: Completed\nartefact: {id: i}\ndestination: {pvc: {claimName: vault}}\n", KvorumBackupStatus.class));
+    assertThat(runtime.surroundings().backups().lostClaims()).isEqualTo(exists ? Set.of() : Set.of("vault"));
   }
 
   @Test
