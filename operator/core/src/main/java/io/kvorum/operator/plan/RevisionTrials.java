@@ -26,8 +26,8 @@ import java.util.stream.Stream;
  *   <li>The trial stays with that member through new pods and corrections of the spec.
  *   <li>The revision is proven when a member runs all of it and has served for {@code
  *       minReadySeconds}.
- *   <li>The member returns to the revision that served if it does not start and the quorum needs
- *       it, and for a hibernation or a recovery.
+ *   <li>The member returns to the revision that served if it does not start and the quorum needs it
+ *       or a volume is being deleted, and for a hibernation or a recovery.
  *   <li>Without a quorum, a return to the revision that served before needs no proof.
  * </ol>
  *
@@ -87,7 +87,7 @@ public record RevisionTrials(
         situation
             .member(record.trialMember())
             .filter(member -> inPlace ? !isDown(member) : keepsTrial(member))
-            .or(() -> candidates(inPlace).findFirst())
+            .or(() -> candidates(inPlace).filter(this::mayTry).findFirst())
             .map(MemberView::name)
             .orElse(""));
   }
@@ -110,9 +110,16 @@ public record RevisionTrials(
             .anyMatch(ready -> situation.since(ready.lastTransitionTime()).compareTo(needed) >= 0);
   }
 
+  private boolean mayTry(MemberView member) {
+    return !yieldsToEvacuation(member) || situation.healthy(member);
+  }
+
   private boolean keepsTrial(MemberView member) {
     if (situation.healthy(member)) {
       return !situation.outdated(member) || isRestarting(member);
+    }
+    if (yieldsToEvacuation(member) && isDown(member)) {
+      return MemberProgress.isAdvancing(situation, member);
     }
     boolean neededForQuorum =
         quorumIsLost()
@@ -120,6 +127,11 @@ public record RevisionTrials(
             && !RestartOrder.serves(situation, member)
             && !MemberProgress.isAdvancing(situation, member);
     return !neededForQuorum;
+  }
+
+  /** No member can join while a voter is down, so the data could not leave a deleted volume. */
+  private boolean yieldsToEvacuation(MemberView member) {
+    return !VolumeHealth.deleting(situation).isEmpty() && member.voter(situation.listed());
   }
 
   private Stream<MemberView> candidates(boolean inPlace) {

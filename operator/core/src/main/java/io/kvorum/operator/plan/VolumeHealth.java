@@ -83,7 +83,12 @@ public record VolumeHealth(Condition.Status status, String reason, String messag
       if (fault.isPresent() && voter.volumeLost()) {
         draft.event(EventReason.VOLUME_LOST, "", fault.get());
       } else if (fault.isPresent()) {
-        draft.event(EventReason.VOLUME_DELETING, "", fault.get() + "; " + nextStep(situation));
+        // An operator that has just started may not see the quorum yet, and an Event stays.
+        String step =
+            situation.quorumAvailable()
+                ? nextStep(situation)
+                : "do not delete the members' pods, and follow the condition " + INTACT;
+        draft.event(EventReason.VOLUME_DELETING, "", fault.get() + "; " + step);
       }
     }
   }
@@ -109,8 +114,8 @@ public record VolumeHealth(Condition.Status status, String reason, String messag
       step = "set spec.paused to false, so that the operator can move the data to new volumes";
     } else if (!situation.quorumAvailable()) {
       step =
-          "the data cannot move to new volumes without a quorum, so bring the other members back,"
-              + " and set the reclaim policy of the PVs to Retain";
+          "the data cannot move to new volumes without a quorum, so bring back the members that do"
+              + " not serve, and set the reclaim policy of the PVs to Retain";
     } else if (isStuck(situation)) {
       step =
           "the operator has failed to move the data and tries again, so take a backup, and make"

@@ -12,6 +12,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A change that has not proven itself reaches one member, whatever else happens meanwhile. */
@@ -133,6 +134,30 @@ class RevisionHistoriesTest {
     await(() -> world.running(trial) && world.store.quorum());
     run(100);
     assertThat(world.store.quorum()).as(() -> history.tail(40)).isTrue();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3, 5", "3, 900", "5, 5", "5, 900"})
+  void aStuckTrialGivesWayToTheMoveFromADeletedVolume(int replicas, int secondsStuck) {
+    start(SEED, replicas);
+    Runnable revert = history.breakTemplate();
+    String doomed = other(awaitTrial());
+    run(secondsStuck);
+    world.deleteClaim(doomed);
+    await(() -> !world.members.containsKey(doomed));
+    assertThat(world.store.upVoters()).as(() -> history.tail(40)).isEqualTo(replicas);
+    awaitTrial();
+    revert.run();
+    settle();
+  }
+
+  @Test
+  void theOnlyMemberThatFailsWithAChangeAsksForARevertAndNotForForce() {
+    start(SEED, 1);
+    history.breakTemplate();
+    awaitTrial();
+    run(60);
+    assertThat(condition("Progressing").message()).contains("revert").doesNotContain("force");
   }
 
   @Test

@@ -78,9 +78,9 @@ public final class QuorumLoss implements Rung {
         waking ? Reason.WAKING : Reason.FROZEN,
         waking ? "starting the members"
             : kind == Kind.UNOBSERVABLE ? unobservable(situation) : "quorum is not available: " + kind.name().toLowerCase(Locale.ROOT));
-    if (situation.observation().trial().filter(trial -> !trial.forced()).isPresent()) {
-      draft.explain("a change of the spec is held back, and the condition " + RevisionTrials.CONDITION + " says how to force it");
-    }
+    situation.observation().trial().filter(trial -> !trial.forced()).ifPresent(trial -> draft.explain(trial.member().isEmpty()
+        ? "a change of the spec is held back, and the condition " + RevisionTrials.CONDITION + " says how to force it"
+        : trial.member() + " tries a change of the spec, so correct or revert that change if the member does not start"));
     // Said once, and not for the moment that an election takes.
     Duration lost = situation.since(situation.status().memory().quorumLostSince());
     boolean said = situation.status().condition("QuorumAvailable").map(condition -> condition.reason().equals("PermanentLoss")).orElse(false);
@@ -150,7 +150,7 @@ public final class QuorumLoss implements Rung {
   private static Optional<MemberView> wrongPod(Situation situation) {
     return situation.members().stream()
         .filter(member -> member.id() != 0 && situation.updatedByRestart(member) && !RestartOrder.serves(situation, member) && !member.unreachable()
-            && !member.volumeLost() && !member.pod().orElseThrow().terminating())
+            && !member.volumeLost() && !member.podHoldsVolume() && !member.pod().orElseThrow().terminating())
         .findFirst();
   }
 

@@ -16,6 +16,7 @@ import io.kvorum.operator.plan.Rollout;
 import io.kvorum.operator.plan.Schedules;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.SpecCheck;
+import io.kvorum.operator.plan.VolumeHealth;
 import io.kvorum.operator.plan.guard.Guards;
 import io.kvorum.operator.plan.procedure.RestartMember;
 import java.time.Duration;
@@ -88,6 +89,10 @@ public final class RollingUpdate implements Rung {
     if (!serves) {
       draft.progress(Reason.ROLLING_UPDATE, "waiting for " + next.name() + " to start with the last revision that served");
       return keepUp(situation, draft);
+    }
+    if (situation.observation().trial().isPresent() && !VolumeHealth.deleting(situation).isEmpty()) {
+      draft.progress(Reason.ROLLING_UPDATE, "no member tries the changed spec until the data has left the deleted volumes");
+      return false;
     }
     if (tried.isPresent() && !tried.get().name().equals(next.name())) {
       draft.progress(Reason.ROLLING_UPDATE, "waiting until " + tried.get().name() + " has served with the new spec");

@@ -6,11 +6,13 @@ import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Guard;
 import io.kvorum.operator.plan.Guard.Blocked;
 import io.kvorum.operator.plan.MemberView;
+import io.kvorum.operator.plan.RestartOrder;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.VictimChoice;
 import io.kvorum.operator.plan.VolumeHealth;
 import io.kvorum.operator.plan.guard.Guards;
 import io.kvorum.operator.plan.procedure.RemoveMember;
+import io.kvorum.operator.plan.procedure.RestartMember;
 import java.util.Optional;
 
 /**
@@ -32,6 +34,12 @@ final class VolumeEvacuation implements Rung {
     if (Upkeep.serve(situation, draft, "")) {
       return true;
     }
+    for (MemberView voter : situation.voters()) {
+      if (hasLostItsTrial(situation, voter)) {
+        RestartMember.begin(situation, draft, voter, Cause.TEMPLATE_CHANGED);
+        return true;
+      }
+    }
     MemberView next = VictimChoice.choose(situation).orElseThrow();
     if (situation.voterCount() < situation.wantedVoters() && !leavesFirst(situation, next)) {
       return new ScaleUp().decide(situation, draft);
@@ -51,6 +59,16 @@ final class VolumeEvacuation implements Rung {
         next.name() + " is replaced because its volume is being deleted");
     RemoveMember.begin(situation, draft, next, "", Cause.VOLUME_LOST, false);
     return true;
+  }
+
+  /** Such a voter does not start with an unproven change, and so keeps others from joining. */
+  private static boolean hasLostItsTrial(Situation situation, MemberView voter) {
+    return !situation.outdated(voter)
+        && situation.updatedByRestart(voter)
+        && !situation.healthy(voter)
+        && !RestartOrder.serves(situation, voter)
+        && !voter.podHoldsVolume()
+        && !voter.unreachable();
   }
 
   private static boolean leavesFirst(Situation situation, MemberView member) {

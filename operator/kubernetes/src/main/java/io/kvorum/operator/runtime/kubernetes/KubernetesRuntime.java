@@ -30,6 +30,7 @@ import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.Placement;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.plan.Action;
+import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.VolumeHealth;
 import io.kvorum.operator.plan.rung.Rebalancing;
@@ -292,6 +293,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     certificates.apply(cluster, members, observation.pods(), observation.store());
     base.budget(cluster, members, VolumeHealth.tooFewCopies(new Situation(observation)));
     base.apply(cluster, members, pods(), this::effective, member -> certificates.stamp(cluster, member));
+    correctImages(new Situation(observation));
     base.claims(cluster, reader.cachedClaims());
     autoscaler.apply(new Situation(observation), pods(), seenClaims, refusals.present());
     RefusedException.tolerate(() -> hold.apply(cluster, members));
@@ -299,6 +301,16 @@ public final class KubernetesRuntime implements ClusterRuntime {
     reader.cachedClaims().stream()
         .filter(claim -> target.name().equals(claim.getMetadata().getLabels().get(Names.INSTANCE)) && claim.getMetadata().getOwnerReferences().isEmpty())
         .forEach(claim -> RefusedException.tolerate(() -> writes.unlabel(claim, Names.INSTANCE)));
+  }
+
+  private void correctImages(Situation situation) {
+    for (Pod pod : pods()) {
+      String name = pod.getMetadata().getName();
+      if (situation.member(name).filter(MemberView::podHoldsVolume).isPresent()) {
+        Effective own = effective(name);
+        RefusedException.tolerate(() -> memberPods.correctImage(pod, MemberPod.image(own.cluster(), own.defaults())));
+      }
+    }
   }
 
   /**

@@ -6,6 +6,7 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.MemberConfig;
 import io.kvorum.operator.desired.MemberPod;
+import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.PodConfig;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.StoreState;
@@ -65,6 +66,25 @@ final class MemberPods {
     writes.create(
         StorageClasses.ignoringReplacedMember(
             pod, cluster, member, members, reader.cachedClaims(), reader::isDeleting));
+  }
+
+  /**
+   * Corrects the image of a pod that cannot pull it. This is for a pod that keeps a deleted PVC,
+   * which no new pod could use. The pod loses its template hash, so that it proves no revision.
+   */
+  void correctImage(Pod pod, String image) {
+    if (!Surroundings.imageFault(pod) || StagedImageRollout.image(pod).equals(image)) {
+      return;
+    }
+    Map<String, String> annotations =
+        Map.of(Names.TEMPLATE_HASH, "", Names.IMAGE, image, Names.VERSION, Defaults.tag(image));
+    writes.mergeByKeys(
+        pod,
+        Map.of(
+            "metadata",
+            Map.of("uid", pod.getMetadata().getUid(), "annotations", annotations),
+            "spec",
+            Map.of("containers", List.of(Map.of("name", MemberPod.CONTAINER, "image", image)))));
   }
 
   /**

@@ -100,10 +100,19 @@ final class Writes {
     noting(object, () -> patch(object, fields));
   }
 
+  /** As {@link #merge}, but the items of a list are merged by their keys. That works only for built-in kinds. */
+  void mergeByKeys(HasMetadata object, Map<String, Object> fields) {
+    noting(object, () -> patch(object, PatchType.STRATEGIC_MERGE, fields));
+  }
+
   /** As {@link #merge}, for a caller that reports a refusal itself. */
   void patch(HasMetadata object, Map<String, Object> fields) {
+    patch(object, PatchType.JSON_MERGE, fields);
+  }
+
+  private void patch(HasMetadata object, PatchType type, Map<String, Object> fields) {
     try {
-      client.resource(object).patch(PatchContext.of(PatchType.JSON_MERGE), Serialization.asJson(fields));
+      client.resource(object).patch(PatchContext.of(type), Serialization.asJson(fields));
     } catch (KubernetesClientException e) {
       if (e.getCode() != HttpURLConnection.HTTP_NOT_FOUND) {
         throw e;

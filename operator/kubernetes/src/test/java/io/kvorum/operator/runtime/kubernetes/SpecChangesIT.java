@@ -180,6 +180,33 @@ class SpecChangesIT extends ApiServerFixture {
     assertThat(outdated()).isFalse();
   }
 
+  @Test
+  void aPodThatKeepsADeletedPvcGetsTheCorrectedImageInPlace() {
+    start();
+    String uid = pod().getMetadata().getUid();
+    report(
+        pod(),
+        Serialization.unmarshal(
+            "containerStatuses: [{name: kvorum, state: {waiting: {reason: ImagePullBackOff}}}]",
+            PodStatus.class));
+    edit("image: {repository: corrected}");
+    assertThat(StagedImageRollout.image(pod())).doesNotContain("corrected");
+
+    var claim =
+        client
+            .persistentVolumeClaims()
+            .inNamespace(namespace)
+            .withName(member().getSpec().volumeClaimName());
+    claim.edit(
+        kept ->
+            kept.edit().editMetadata().addToFinalizers("example.com/pod").endMetadata().build());
+    claim.delete();
+    pass();
+    assertThat(pod().getMetadata().getUid()).isEqualTo(uid);
+    assertThat(StagedImageRollout.image(pod())).isEqualTo("corrected:0.1.0");
+    assertThat(outdated()).as("such a pod proves no revision").isTrue();
+  }
+
   private boolean outdated() {
     Situation situation = new Situation(runtime.surroundings());
     return situation.outdated(situation.members().getFirst());
