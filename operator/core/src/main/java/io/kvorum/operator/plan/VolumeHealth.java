@@ -2,6 +2,7 @@ package io.kvorum.operator.plan;
 
 import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.event.EventReason;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -16,6 +17,9 @@ import java.util.stream.Collectors;
 public record VolumeHealth(Condition.Status status, String reason, String message) {
   /** The type of the condition. */
   public static final String INTACT = "VolumesIntact";
+
+  /** A restart usually takes less than this. */
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
 
   /** Evaluates the volumes of the voters. */
   public static VolumeHealth of(Situation situation) {
@@ -63,7 +67,10 @@ public record VolumeHealth(Condition.Status status, String reason, String messag
   /** Whether volumes are being deleted, and the operator cannot move their data without help. */
   public static boolean needsUser(Situation situation) {
     return !deleting(situation).isEmpty()
-        && (situation.spec().paused() || !situation.quorumAvailable() || isStuck(situation));
+        && (situation.spec().paused()
+            || !situation.quorumAvailable()
+            || isStuck(situation)
+            || blockingVoter(situation).isPresent());
   }
 
   /** Names the member's PVC or PV, which is being deleted. */
@@ -108,6 +115,14 @@ public record VolumeHealth(Condition.Status status, String reason, String messag
     return tooFewCopies(situation) && situation.status().memory().failures() > 0;
   }
 
+  /** No member can join while a voter is down. One with a deleted volume is soon removed. */
+  private static Optional<MemberView> blockingVoter(Situation situation) {
+    return sound(situation).stream()
+        .filter(MemberView::broken)
+        .filter(voter -> situation.since(voter.status().unhealthySince()).compareTo(PATIENCE) >= 0)
+        .findFirst();
+  }
+
   private static String nextStep(Situation situation) {
     String step;
     if (situation.spec().paused()) {
@@ -116,6 +131,11 @@ public record VolumeHealth(Condition.Status status, String reason, String messag
       step =
           "the data cannot move to new volumes without a quorum, so bring back the members that do"
               + " not serve, and set the reclaim policy of the PVs to Retain";
+    } else if (blockingVoter(situation).isPresent()) {
+      String voter = blockingVoter(situation).get().name();
+      step =
+          "the data cannot move while %s is down, so bring that member back, or run kubectl kvorum replace %s %s"
+              .formatted(voter, situation.cluster().getMetadata().getName(), voter);
     } else if (isStuck(situation)) {
       step =
           "the operator has failed to move the data and tries again, so take a backup, and make"

@@ -159,6 +159,20 @@ class DeletedVolumesTest {
   }
 
   @Test
+  void aVoterThatHoldsTheMoveBackIsNamed() {
+    start(3);
+    history.spec("healing", Map.of("recreateAfter", "1h", "replaceAfter", "2h"));
+    world.neverRuns = "c-2";
+    world.deleteClaim("c-1");
+    run(20);
+    assertThat(condition("VolumesIntact")).contains("kubectl kvorum replace c c-2");
+    assertThat(condition("OperatorAttention")).startsWith("TRUE").contains("c-2");
+    history.operation(Map.of("replaceMember", Map.of("member", "c-2")));
+    awaitServing(2, history::settled);
+    assertThat(world.members).doesNotContainKeys("c-1", "c-2");
+  }
+
+  @Test
   void aScaleDownRemovesTheirMembersEvenIfOneLeads() {
     start(5);
     assertThat(world.store.leads("c-0")).isTrue();
