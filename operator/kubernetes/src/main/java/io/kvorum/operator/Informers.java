@@ -21,6 +21,7 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.runtime.kubernetes.Caches;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -38,8 +39,8 @@ public final class Informers implements Caches {
   private volatile InformerEventSource<KvorumOperation, KvorumCluster> operations;
   private volatile InformerEventSource<KvorumBackup, KvorumCluster> backups;
   private volatile InformerEventSource<KvorumBackupSchedule, KvorumCluster> schedules;
-  private volatile InformerEventSource<Service, KvorumCluster> services;
-  private volatile InformerEventSource<PodDisruptionBudget, KvorumCluster> budgets;
+  private volatile Optional<InformerEventSource<Service, KvorumCluster>> services = Optional.empty();
+  private volatile Optional<InformerEventSource<PodDisruptionBudget, KvorumCluster>> budgets = Optional.empty();
   private volatile InformerEventSource<Node, KvorumCluster> nodes;
   private final Map<ResourceID, List<String>> workloadProblems = new ConcurrentHashMap<>();
   private final Map<ResourceID, CredentialsReport> credentials = new ConcurrentHashMap<>();
@@ -62,7 +63,10 @@ public final class Informers implements Caches {
                 .withWatchAllNamespaces()
                 .build(),
             context);
-    return List.of(pods, claims, services, budgets, members, operations, backups, schedules, nodes);
+    List<EventSource<?, KvorumCluster>> sources = new ArrayList<>(List.of(pods, claims, members, operations, backups, schedules, nodes));
+    services.ifPresent(sources::add);
+    budgets.ifPresent(sources::add);
+    return sources;
   }
 
   /** Objects that name their cluster in their specification. */
@@ -81,8 +85,12 @@ public final class Informers implements Caches {
   }
 
   /** Without a Service, clients cannot connect, and without its PodDisruptionBudget, a drain can break the quorum. Their repair must not wait for a timer. */
-  private static <T extends HasMetadata> InformerEventSource<T, KvorumCluster> deletions(Class<T> kind, EventSourceContext<KvorumCluster> context) {
-    return new InformerEventSource<>(labelled(kind).withOnAddFilter(_ -> false).withOnUpdateFilter((_, _) -> false).build(), context);
+  private static <T extends HasMetadata> Optional<InformerEventSource<T, KvorumCluster>> deletions(Class<T> kind, EventSourceContext<KvorumCluster> context) {
+    var watched = context.getControllerConfiguration().getInformerConfig();
+    if (!new WatchPermission(context.getClient(), watched.watchAllNamespaces() ? Set.of("") : watched.getNamespaces()).isGranted(kind)) {
+      return Optional.empty();
+    }
+    return Optional.of(new InformerEventSource<>(labelled(kind).withOnAddFilter(_ -> false).withOnUpdateFilter((_, _) -> false).build(), context));
   }
 
   private static <T extends HasMetadata> InformerEventSourceConfiguration.Builder<T> labelled(Class<T> kind) {
@@ -96,8 +104,8 @@ public final class Informers implements Caches {
   @Override
   public boolean misses(HasMetadata object) {
     return switch (object) {
-      case Service _ -> services.get(ResourceID.fromResource(object)).isEmpty();
-      case PodDisruptionBudget _ -> budgets.get(ResourceID.fromResource(object)).isEmpty();
+      case Service _ -> services.filter(cache -> cache.get(ResourceID.fromResource(object)).isEmpty()).isPresent();
+      case PodDisruptionBudget _ -> budgets.filter(cache -> cache.get(ResourceID.fromResource(object)).isEmpty()).isPresent();
       default -> false;
     };
   }
