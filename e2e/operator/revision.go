@@ -58,13 +58,22 @@ func unprovenChange(w *world) error {
 	return err
 }
 
-func (d deployed) mistypeVersion() error {
-	typo := oldVersion[:strings.LastIndex(oldVersion, ".")] + ".99"
-	hasTypo := func(p object) bool { return strings.HasSuffix(p.objects("spec", "containers")[0].text("image"), typo) }
-	if err := d.patch(`{"version": "` + typo + `"}`); err != nil {
-		return err
+var mistypedVersion = oldVersion[:strings.LastIndex(oldVersion, ".")] + ".99"
+
+func hasTypo(pod object) bool {
+	return strings.HasSuffix(pod.objects("spec", "containers")[0].text("image"), mistypedVersion)
+}
+
+// tryMistypedVersion returns the member that gets it.
+func (d deployed) tryMistypedVersion() (string, error) {
+	if err := d.patch(`{"version": "` + mistypedVersion + `"}`); err != nil {
+		return "", err
 	}
-	trial, err := d.onlyMemberWith(hasTypo)
+	return d.onlyMemberWith(hasTypo)
+}
+
+func (d deployed) mistypeVersion() error {
+	trial, err := d.tryMistypedVersion()
 	if err != nil {
 		return err
 	}

@@ -67,6 +67,7 @@ var scenarios = []scenario{
 	{name: "storage-class", nodes: 1, run: storageClass, needs: "install-operator"},
 	{name: "deleted-volumes", nodes: 3, run: deletedVolumes, needs: "install"},
 	{name: "deleted-volumes-scale-down", nodes: 3, run: deletedVolumesInAScaleDown, needs: "install"},
+	{name: "deleted-volume-in-a-trial", nodes: 1, run: deletedVolumeInATrial, needs: "install-operator"},
 	{name: "standby", nodes: 1, run: standby, needs: "install-operator"},
 	{name: "etcd-snapshot", nodes: 1, run: etcdSnapshot, needs: "install-operator"},
 	{name: "quotas", nodes: 1, run: quotas, needs: "install-operator"},

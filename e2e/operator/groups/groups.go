@@ -104,6 +104,9 @@ func All() []Group {
 		{"deleted-volumes", 3, 420 * time.Second, [][][]string{
 			{{"install", "deleted-volumes", "deleted-volumes-scale-down"}},
 		}},
+		{"two-mistakes", 1, 270 * time.Second, [][][]string{
+			{{"install-operator", "deleted-volume-in-a-trial"}},
+		}},
 		{"standby", 1, 420 * time.Second, [][][]string{
 			{{"install-operator"}},
 			{{"standby"}, {"restore-application-users"}},
