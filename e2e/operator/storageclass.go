@@ -85,7 +85,8 @@ func (w *world) staticClass(name string) error {
 			return err
 		}
 		for _, v := range volumes {
-			if v.text("status", "phase") == "Available" && v.text("spec", "storageClassName") == "local" {
+			// A volume that a restore has reserved for its PVC is Available too.
+			if v.text("status", "phase") == "Available" && v.at("spec", "claimRef") == nil && v.text("spec", "storageClassName") == "local" {
 				// The resourceVersion makes the patch fail if another scenario has just bound the volume.
 				patch := fmt.Sprintf(`{"metadata": {"resourceVersion": %q}, "spec": {"storageClassName": %q}}`, v.text("metadata", "resourceVersion"), name)
 				_, err := w.ctl("patch", "pv", v.name(), "--type=merge", "-p", patch)
