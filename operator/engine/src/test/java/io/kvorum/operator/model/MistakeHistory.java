@@ -128,9 +128,19 @@ final class MistakeHistory {
     if (drainsWithoutBudget()) {
       stepsWithoutQuorum = QUORUM_RETURNS_STEPS;
     }
+    recoverIfOneOfTwoVotersIsDestroyed();
     corrected = true;
     history.spec("hibernated", false);
     finish();
+  }
+
+  /** A growing cluster briefly has two voters. Raft cannot replace either without a recovery. */
+  private void recoverIfOneOfTwoVotersIsDestroyed() {
+    boolean destroyed = mistakes.containsAll(List.of(Mistake.DELETED_PVC, Mistake.DELETED_POD));
+    if (destroyed && world.store.voters() == 2 && !world.store.quorum()) {
+      assertThat(reported("OperatorAttention", "recover")).as("the status asks for it").isTrue();
+      history.operation(Map.of("recoverQuorum", Map.of("acknowledgeDataLoss", true)));
+    }
   }
 
   private boolean settled() {
