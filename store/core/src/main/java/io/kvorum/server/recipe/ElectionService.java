@@ -87,7 +87,7 @@ public final class ElectionService implements BindableService {
     WaitingLine line = new WaitingLine(store, request.getName());
     WaitingLine.Place place = line.enter(lease, request.getValue());
     try {
-      if (!place.taken() && !place.present().getValue().equals(request.getValue())) {
+      if (!place.taken() && (place.present().getLease() != lease || !place.present().getValue().equals(request.getValue()))) {
         proclaim(place.key(), place.revision(), lease, request.getValue());
       }
     } catch (RuntimeException refused) {
@@ -95,7 +95,7 @@ public final class ElectionService implements BindableService {
       throw refused;
     }
     try {
-      line.awaitTurn(place.revision());
+      line.awaitOwnership(place, lease).orElseThrow(RecipeException::candidateExpired);
     } catch (RuntimeException failed) {
       if (Context.current().isCancelled()) {
         line.leave(place);

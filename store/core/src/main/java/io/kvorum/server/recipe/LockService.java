@@ -7,8 +7,6 @@ import io.grpc.Context;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.StreamObserver;
-import io.kvorum.protocol.etcdserverpb.RangeRequest;
-import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.v3lockpb.LockGrpc;
 import io.kvorum.protocol.v3lockpb.LockRequest;
 import io.kvorum.protocol.v3lockpb.LockResponse;
@@ -56,17 +54,11 @@ public final class LockService implements BindableService {
     if (place.isFirst() && !(place.taken() && Context.current().isCancelled())) {
       return response.setHeader(place.answer().getHeader()).build();
     }
-    RangeResponse own;
     try {
-      line.awaitTurn(place.revision());
-      own = store.range(RangeRequest.newBuilder().setKey(place.key()).build());
+      return response.setHeader(line.awaitOwnership(place, lease).orElseThrow(RecipeException::sessionExpired)).build();
     } catch (RuntimeException failed) {
       line.leave(place);
       throw failed;
     }
-    if (own.getKvsCount() == 0) {
-      throw RecipeException.sessionExpired();
-    }
-    return response.setHeader(own.getHeader()).build();
   }
 }

@@ -12,6 +12,10 @@ final class RecipeException extends RuntimeException {
     return new RecipeException("mutex: session is expired");
   }
 
+  static RecipeException candidateExpired() {
+    return new RecipeException("election: session is expired");
+  }
+
   static RecipeException notLeader() {
     return new RecipeException("election: not leader");
   }

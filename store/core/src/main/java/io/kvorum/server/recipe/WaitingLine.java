@@ -7,12 +7,14 @@ import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
+import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.protocol.etcdserverpb.TxnResponse;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.protocol.mvccpb.KeyValue;
+import java.util.Optional;
 
 /** The line of those who want what a name stands for: the keys under {@code name/}, one for each lease, in the order of their creation. The first is the owner. */
 final class WaitingLine {
@@ -61,8 +63,20 @@ final class WaitingLine {
     return new Place(key, present.getCreateRevision(), false, present, answer);
   }
 
+  /**
+   * Waits until the place is the first one, and returns the header of a read that saw it as the owner.
+   *
+   * @return empty if the key has been deleted since, or belongs to another lease. A key that was created again is another place, further back.
+   */
+  Optional<ResponseHeader> awaitOwnership(Place place, long lease) {
+    awaitTurn(place.revision());
+    RangeResponse own = store.range(RangeRequest.newBuilder().setKey(place.key()).build());
+    boolean held = own.getKvsList().stream().anyMatch(kv -> kv.getCreateRevision() == place.revision() && kv.getLease() == lease);
+    return held ? Optional.of(own.getHeader()) : Optional.empty();
+  }
+
   /** Waits until nobody stands before this revision. */
-  void awaitTurn(long revision) {
+  private void awaitTurn(long revision) {
     RangeRequest before =
         all().setSortTarget(RangeRequest.SortTarget.CREATE).setSortOrder(RangeRequest.SortOrder.DESCEND).setLimit(1).setMaxCreateRevision(revision - 1).build();
     while (true) {

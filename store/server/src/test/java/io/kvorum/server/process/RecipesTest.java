@@ -13,6 +13,7 @@ import io.kvorum.protocol.etcdserverpb.LeaseGrantRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseRevokeRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveRequest;
+import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.v3electionpb.CampaignRequest;
 import io.kvorum.protocol.v3electionpb.CampaignResponse;
@@ -177,6 +178,42 @@ class RecipesTest {
     assertThatThrownBy(() -> call.get(SECONDS, TimeUnit.SECONDS))
         .isInstanceOf(ExecutionException.class)
         .hasRootCauseMessage("UNKNOWN: mutex: session is expired");
+  }
+
+  @Test
+  void a_candidate_that_lost_its_lease_while_waiting_does_not_lead() throws Exception {
+    long first = lease(60);
+    long second = lease(60);
+    elections().campaign(campaign("lost-e", first, "a"));
+    ListenableFuture<CampaignResponse> call = ElectionGrpc.newFutureStub(member.channel).campaign(campaign("lost-e", second, "b"));
+    await(() -> keys("lost-e").size() == 2);
+    revoke(second);
+    revoke(first);
+    assertThatThrownBy(() -> call.get(SECONDS, TimeUnit.SECONDS)).hasRootCauseMessage("UNKNOWN: election: session is expired");
+  }
+
+  @Test
+  void a_key_without_the_lease_does_not_make_a_candidate_lead() {
+    KVGrpc.newBlockingStub(member.channel).put(PutRequest.newBuilder().setKey(bytes("copied/7b")).setValue(bytes("v")).build());
+    refused(() -> elections().campaign(campaign("copied", 0x7b, "v")), "etcdserver: requested lease not found");
+  }
+
+  @Test
+  void a_waiter_whose_key_was_created_again_does_not_overtake_the_next_one() throws Exception {
+    long waiting = lease(60);
+    ByteString owner = locks().lock(lock("recreated", lease(60))).getKey();
+    ListenableFuture<LockResponse> old = LockGrpc.newFutureStub(member.channel).lock(lock("recreated", waiting));
+    await(() -> keys("recreated").size() == 2);
+    ListenableFuture<LockResponse> next = LockGrpc.newFutureStub(member.channel).lock(lock("recreated", lease(60)));
+    await(() -> keys("recreated").size() == 3);
+    locks().unlock(UnlockRequest.newBuilder().setKey(bytes("recreated/" + Long.toHexString(waiting))).build());
+    ListenableFuture<LockResponse> retry = LockGrpc.newFutureStub(member.channel).lock(lock("recreated", waiting));
+    await(() -> keys("recreated").size() == 3);
+    locks().unlock(UnlockRequest.newBuilder().setKey(owner).build());
+    ByteString successor = next.get(SECONDS, TimeUnit.SECONDS).getKey();
+    assertThatThrownBy(() -> old.get(SECONDS, TimeUnit.SECONDS)).hasRootCauseMessage("UNKNOWN: mutex: session is expired");
+    locks().unlock(UnlockRequest.newBuilder().setKey(successor).build());
+    assertThat(retry.get(SECONDS, TimeUnit.SECONDS).getKey()).isEqualTo(bytes("recreated/" + Long.toHexString(waiting)));
   }
 
   @Test
