@@ -1,6 +1,8 @@
 // Package startup gives etcd and Kvorum the same files, flags and probes, and compares whether they start and what they then are.
 //
-//	go test ./startup -server PATH/kvorum -peers DIR [-short] [-results FILE]
+//	go test ./startup -server PATH/kvorum -peers DIR [-results FILE]
+//
+// The short form, which every run of CI has, adds -short -skip ^TestLong.
 package startup
 
 import (
@@ -102,7 +104,7 @@ func record(t *testing.T, etcd, kvorum string) {
 	}
 	table.Lock()
 	defer table.Unlock()
-	table.rows = append(table.rows, fmt.Sprintf("| %s | %s | %s |\n", strings.ReplaceAll(strings.TrimPrefix(t.Name(), "Test"), "_", " "), etcd, kvorum))
+	table.rows = append(table.rows, fmt.Sprintf("| %s | %s | %s |\n", strings.ReplaceAll(strings.TrimPrefix(strings.TrimPrefix(t.Name(), "Test"), "Long"), "_", " "), etcd, kvorum))
 }
 
 func TestMain(m *testing.M) {

@@ -12,6 +12,7 @@ import io.kvorum.server.front.GrpcPort;
 import io.kvorum.server.front.HealthEndpoints;
 import io.kvorum.server.front.HttpHandler;
 import io.kvorum.server.front.HttpPort;
+import io.kvorum.server.front.HttpRequest;
 import io.kvorum.server.front.HttpResponse;
 import io.kvorum.server.front.HttpRoutes;
 import io.kvorum.server.front.InboundBudget;
@@ -103,10 +104,11 @@ final class AgentPorts implements AutoCloseable {
     List<MetricSource> sources = Stream.concat(content.sources.stream(), Stream.of(meter, health)).toList();
     HttpRoutes probes = new HttpRoutes();
     health.install(probes);
-    probes.get("/metrics", request -> scrape(sources));
+    HttpHandler scrape = (request, responder) -> responder.respond(scrape(sources, request));
+    probes.route("/metrics", scrape);
     HttpRoutes all = new HttpRoutes();
     health.install(all);
-    all.get("/metrics", request -> scrape(sources));
+    all.route("/metrics", scrape);
     all.route("/v3/", new Gateway(inside::channel, Executors.newVirtualThreadPerTaskExecutor(), REQUEST_BYTES_MAX));
     HttpHandler guarded = content.access.guarded(new AccessRules(List.of(), hosts(), all));
     DescriptorBudget descriptors = DescriptorBudget.ofThisProcess();
@@ -132,10 +134,10 @@ final class AgentPorts implements AutoCloseable {
     Files.setPosixFilePermissions(socket, PosixFilePermissions.fromString(others ? "rw-rw-rw-" : "rw-------"));
   }
 
-  private static HttpResponse scrape(List<MetricSource> sources) {
+  private static HttpResponse scrape(List<MetricSource> sources, HttpRequest request) {
     MetricsText out = new MetricsText();
     sources.forEach(source -> source.collect(out));
-    return HttpResponse.ok(MetricsText.CONTENT_TYPE, out.toString());
+    return HttpResponse.ok(MetricsText.CONTENT_TYPE, out.selected(request.query()));
   }
 
   /** Names under which a browser may ask, so that a page from elsewhere cannot (DNS rebinding). */

@@ -94,7 +94,7 @@ final class ClientPorts implements AutoCloseable {
     local.start(content.services(), content.interceptors(), content.meter());
     HttpRoutes probes = new HttpRoutes();
     content.health().install(probes);
-    HttpHandler scrape = (request, responder) -> responder.respond(content.metrics().text());
+    HttpHandler scrape = (request, responder) -> responder.respond(content.metrics().text(request));
     probes.route("/metrics", scrape);
     probes.get(ProgressPorts.PATH, request -> content.progress().get());
     HttpRoutes all = new HttpRoutes();

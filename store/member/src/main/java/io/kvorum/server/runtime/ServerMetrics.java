@@ -3,6 +3,7 @@ package io.kvorum.server.runtime;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.raft.Role;
 import io.kvorum.server.cluster.MemberIds;
+import io.kvorum.server.front.HttpRequest;
 import io.kvorum.server.front.HttpResponse;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
@@ -24,14 +25,14 @@ final class ServerMetrics {
     this.raft = raft;
   }
 
-  HttpResponse text() {
+  HttpResponse text(HttpRequest request) {
     MetricsText out = new MetricsText();
     sources.forEach(source -> source.collect(out));
     out.counter(
         "promhttp_metric_handler_requests_total", "Total number of scrapes by HTTP status code.", MetricsText.labels("code", "200"), scrapes.sum());
     out.gauge("promhttp_metric_handler_requests_in_flight", "Current number of scrapes being served.", 1);
     scrapes.increment();
-    return HttpResponse.ok(MetricsText.CONTENT_TYPE, out.toString());
+    return HttpResponse.ok(MetricsText.CONTENT_TYPE, out.selected(request.query()));
   }
 
   /** The page of Go's expvar, with etcd's keys as far as they mean something here. The command line is the program's name alone: arguments may be secrets. */

@@ -72,8 +72,14 @@ final class HeaderLimits {
   /** Appends the HTTP codec to a pipeline, with a handler of this class on each side of it. */
   static void installCodec(ChannelPipeline pipeline, InboundBudget budget) {
     HeaderLimits limits = new HeaderLimits(budget);
+    // Like etcd, the codec takes a bare line feed after a header, but never after a chunk's size,
+    // and it takes a repeated Content-Length only if the values are equal.
     HttpDecoderConfig sizes =
-        new HttpDecoderConfig().setMaxInitialLineLength(BYTES_MAX).setMaxHeaderSize(BYTES_MAX);
+        new HttpDecoderConfig()
+            .setMaxInitialLineLength(BYTES_MAX)
+            .setMaxHeaderSize(BYTES_MAX)
+            .setStrictLineParsing(false)
+            .setAllowDuplicateContentLengths(true);
     pipeline.addLast(
         limits.new BeforeCodec(), new HttpServerCodec(sizes), limits.new BehindCodec());
   }

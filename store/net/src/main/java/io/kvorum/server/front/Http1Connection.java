@@ -6,17 +6,19 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.ChannelPromise;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
-import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.timeout.IdleStateEvent;
 import io.netty.handler.timeout.IdleStateHandler;
 import io.netty.util.ReferenceCountUtil;
@@ -54,6 +56,12 @@ final class Http1Connection extends ChannelDuplexHandler {
   private int waitingBytes;
   private boolean busy;
   private HttpExchange current;
+
+  /** The version of the current request. Its response has the same one, because monitors match the status line. */
+  private HttpVersion version = HttpVersion.HTTP_1_1;
+
+  /** Whether the client has closed its side of the connection. */
+  private boolean inputEnded;
 
   private Http1Connection(HttpHandler handler, int maxBodyBytes, boolean secure, OutboundBudget.Connection outbound, InboundBudget inbound) {
     this.inbound = inbound;
@@ -107,7 +115,7 @@ final class Http1Connection extends ChannelDuplexHandler {
 
   /** Not before the reader has taken the answers that there are. */
   private void next(ChannelHandlerContext context) {
-    while (!busy && !waiting.isEmpty() && context.channel().isWritable()) {
+    while (!busy && !waiting.isEmpty() && context.channel().isWritable() && (!inputEnded || isProbe(waiting.peek()))) {
       FullHttpRequest request = waiting.poll();
       waitingBytes -= bytes(request);
       try {
@@ -117,10 +125,20 @@ final class Http1Connection extends ChannelDuplexHandler {
         request.release();
       }
     }
+    if (inputEnded && !busy) {
+      context.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
+    }
+  }
+
+  /** netcat closes its side after a probe, and waits for the response. Any other request may last for ever, so it ends with the client's side. */
+  private static boolean isProbe(FullHttpRequest request) {
+    return request.method().equals(HttpMethod.GET) && !request.headers().contains(HttpHeaderNames.UPGRADE);
   }
 
   private void serve(ChannelHandlerContext context, FullHttpRequest request) {
     boolean keepAlive = HttpUtil.isKeepAlive(request);
+    version = request.protocolVersion().isKeepAliveDefault() ? HttpVersion.HTTP_1_1 : HttpVersion.HTTP_1_0;
+    context.channel().config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, isProbe(request));
     if (request.decoderResult().cause() instanceof HeaderLimits.Refused refused) {
       context.writeAndFlush(message(refused.response(), false, false));
       context.executor().schedule(() -> context.close(), LINGER_SECONDS, TimeUnit.SECONDS);
@@ -173,21 +191,22 @@ final class Http1Connection extends ChannelDuplexHandler {
   }
 
   private HttpRequest decode(FullHttpRequest request) {
-    QueryStringDecoder uri = new QueryStringDecoder(request.uri());
+    RequestTarget uri = RequestTarget.parse(request.uri());
     Map<String, String> headers = new HashMap<>();
     request.headers().forEach(header -> headers.put(header.getKey().toLowerCase(Locale.ROOT), header.getValue()));
-    return new HttpRequest(request.method().name(), uri.path(), uri.parameters(), headers, ByteBufUtil.getBytes(request.content()), secure, origin);
+    if (!uri.host().isEmpty()) {
+      headers.put("host", uri.host());
+    }
+    return new HttpRequest(request.method().name(), uri.path(), uri.query(), headers, ByteBufUtil.getBytes(request.content()), secure, origin);
   }
 
-  private static DefaultFullHttpResponse message(HttpResponse response, boolean keepAlive, boolean head) {
+  private DefaultFullHttpResponse message(HttpResponse response, boolean keepAlive, boolean head) {
     var message =
         new DefaultFullHttpResponse(
-            HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(response.status()), head ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(response.body()));
+            version, HttpResponseStatus.valueOf(response.status()), head ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(response.body()));
     response.headers().forEach(message.headers()::set);
     message.headers().setInt(HttpHeaderNames.CONTENT_LENGTH, response.body().length);
-    if (!keepAlive) {
-      message.headers().set(HttpHeaderNames.CONNECTION, "close");
-    }
+    HttpUtil.setKeepAlive(message, keepAlive);
     return message;
   }
 
@@ -219,6 +238,10 @@ final class Http1Connection extends ChannelDuplexHandler {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
+    if (event instanceof ChannelInputShutdownEvent) {
+      inputEnded = true;
+      next(context);
+    }
     // An answer may be long in coming: a lock, a watch.
     if (event instanceof IdleStateEvent && !busy) {
       context.close();

@@ -7,7 +7,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpResponseStatus;
-import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2Error;
@@ -305,11 +304,11 @@ final class Http2Requests extends Http2FrameListenerDecorator {
         });
     // HTTP/2 has no Upgrade header.
     headers.remove("upgrade");
-    QueryStringDecoder uri = new QueryStringDecoder(sent.path().toString());
+    RequestTarget uri = RequestTarget.parse(sent.path().toString());
     return new HttpRequest(
         sent.method().toString(),
         uri.path(),
-        uri.parameters(),
+        uri.query(),
         headers,
         request.body.toByteArray(),
         secure,

@@ -1,5 +1,6 @@
 package io.kvorum.server.front;
 
+import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -23,6 +24,10 @@ public final class HttpRoutes implements HttpHandler {
 
   @Override
   public void handle(HttpRequest request, Responder responder) {
+    if (request.path().equals("*") && request.method().equals("OPTIONS")) {
+      responder.respond(new HttpResponse(HttpResponseStatus.OK.code(), Map.of(), new byte[0]));
+      return;
+    }
     String canonical = Redirects.canonical(request.path());
     if (!canonical.equals(request.path())) {
       responder.respond(Redirects.to(canonical, request));

@@ -14,6 +14,9 @@ public final class Redirects {
 
   /** Returns the path without repeated slashes and dot segments. A trailing slash is kept. */
   static String canonical(String path) {
+    if (path.isEmpty()) {
+      return "/";
+    }
     if (!path.startsWith("/") || (!path.contains("//") && !path.contains("/."))) {
       return path;
     }

@@ -1,6 +1,7 @@
 package io.kvorum.server.metrics;
 
 import java.math.BigDecimal;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -94,6 +95,14 @@ public final class MetricsText {
 
   private static String number(double value) {
     return value == Math.rint(value) && Math.abs(value) < 1e15 ? Long.toString((long) value) : Double.toString(value);
+  }
+
+  /** Returns the families that a request names with {@code name[]}, or all of them if it names none. */
+  public String selected(Map<String, List<String>> query) {
+    if (query.containsKey("name[]")) {
+      families.keySet().retainAll(query.get("name[]"));
+    }
+    return toString();
   }
 
   @Override
