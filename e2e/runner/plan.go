@@ -126,6 +126,9 @@ func newPlan(s settings) plan {
 		{"differential", compatibility, "random requests get the same responses, events and hashes as from etcd", []step{
 			differential(s, 1), differential(s, 3),
 		}},
+		{"startup", compatibility, "configuration files, certificates, data directories and probes mean the same as to etcd", []step{
+			startup("startup", "-short -skip ^TestLong"), startup("startup-all", `-results "$WORK/results.md"`),
+		}},
 		{"etcdctl", compatibility, "every etcdctl command works", []step{
 			{name: "etcdctl", run: `QUICK=` + pick(s, "1", "") + ` ./with-cluster.sh ENDPOINTS "$SERVER" 3 clients/etcdctl.sh`, needs: builtWithEtcd,
 				requires: []requirement{curl, python}, cores: 0.8, jvm: recorded},
@@ -353,6 +356,11 @@ func differential(s settings, members int) step {
 	requests := pick(s, fmt.Sprint(10_000/members), "200000")
 	return step{name: fmt.Sprint("differential-", members), needs: builtWithEtcd, cores: 1, jvm: quick,
 		run: fmt.Sprintf(`go run ./differential -server "$SERVER" -etcd "$PEERS_BIN/etcd" -seed "$SEED" -members %d -requests "${REQUESTS:-%s}"`, members, requests)}
+}
+
+func startup(name, flags string) step {
+	return step{name: name, run: goTest + `./startup -parallel 2 -server "$SERVER" -peers "$PEERS_BIN" ` + flags, needs: builtWithEtcd,
+		requires: []requirement{openssl}, cores: 1.5, jvm: quick}
 }
 
 func upgrade(release string) step {

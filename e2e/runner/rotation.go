@@ -10,7 +10,7 @@ import (
 // fixedPart lists the steps that every run of CI has. Every other step of a lane is in the rotation, which a test checks.
 func fixedPart() []string {
 	return []string{"mvnw-test", "lint-java", "lint-scripts", "lint-prose", "harness", "chart", "real-node",
-		"histories", "differential-3", "clientv3", "etcdctl", "upgrade-from-" + lastRelease}
+		"histories", "differential-3", "startup", "clientv3", "etcdctl", "upgrade-from-" + lastRelease}
 }
 
 // Regular expressions for the files of the product's parts.
@@ -41,6 +41,7 @@ func rotation() []turn {
 		of("java-store-processes", 200, `^store/`),
 		of("hostile", 60, `^e2e/hostile/`, portFiles),
 		of("tenants", 420, `^e2e/tenants/|^store/client/src/main/|/agent/dns/|^store/.*/main/.*/(audit|auth|kv|lease|load|propose|quota|share|watch)/`, portFiles),
+		of("startup-all", 400, `^e2e/startup/|^store/config/src/main/|^store/.*/main/.*/(runtime|tls|x509)/`, convertFiles),
 		of("gateway", 15, `^e2e/clients/`, portFiles),
 		of("apiserver", 300, `^operator/(kubernetes|src)/`, operatorFiles),
 		of("agent", 60, `^(e2e|store)/agent/`),
