@@ -115,6 +115,7 @@ final class Member implements AutoCloseable {
   private final LogProposals proposals;
   private final Kernel kernel;
   final Services services;
+  final ClientServices clientServices;
   private final SnapshotSender snapshots;
   private final SnapshotReceiver received;
   private final ChainMarks chains;
@@ -173,7 +174,8 @@ final class Member implements AutoCloseable {
     ReadIndexReads reads = new ReadIndexReads(node, space.shortage::refusal);
     this.kernel = new Kernel(genesis.clusterId(), genesis.memberId(), opened.store, node::status, proposals, reads, () -> current.get().limits());
     replica.kernel().set(kernel);
-    this.services = new Services(current, kernel, tokens, replica, threads, transport, telemetry, directory.member().resolve("standby"));
+    MemberContext context = new MemberContext(current, kernel, node, replica, threads, telemetry);
+    this.services = new Services(context, tokens, transport, directory.member().resolve("standby"));
     this.unverifiedFile = directory.member().resolve(ConversionFiles.UNVERIFIED);
     if (!Files.exists(unverifiedFile)) {
       verified.complete(null);
@@ -188,8 +190,9 @@ final class Member implements AutoCloseable {
     DataFiles files = new DataFiles(directory.store(), directory.log());
     this.chains = new ChainMarks(directory.member().resolve("chains"), opened.log.holds(), System::currentTimeMillis, threads.workers());
     MemberState state = new MemberState(opened.store, node, opened.log, genesis.toProto().toByteArray(), config.name());
-    this.content =
-        services.content(node, List.of(opened.disk, transport.metrics(), proposals, reads, space.shortage, scrubber), random, new Services.Own(certificates, files, opened.log::last, state, chains, progress, repairs, space.shortage));
+    ClientServices.Own own = new ClientServices.Own(certificates, files, opened.log::last, state, chains, progress, repairs, space.shortage);
+    this.clientServices = new ClientServices(context, services, own, random);
+    this.content = ClientFront.content(context, services, clientServices, own, List.of(opened.disk, transport.metrics(), proposals, reads, space.shortage, scrubber));
   }
 
   /**
@@ -502,7 +505,7 @@ final class Member implements AutoCloseable {
     services.standby.close();
     proposals.close();
     services.leases.close();
-    services.closeBackups();
+    clientServices.backups.close();
     replica.watches().close();
     node.close();
     transport.close();

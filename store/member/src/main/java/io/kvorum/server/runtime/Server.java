@@ -79,7 +79,7 @@ public final class Server implements AutoCloseable {
 
   /** Reads the configuration file and the TLS files again, and logs the result. */
   public void reload() {
-    member.services.reloader().reloadAndLog();
+    member.clientServices.reloader.reloadAndLog();
   }
 
   /** Starts a member whose options never change. */
