@@ -2,6 +2,7 @@ package io.kvorum.client.registration;
 
 import com.google.protobuf.ByteString;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
 /** What a {@link Lifecycle} knows about a lease that it has asked for. Times are nanoseconds. */
@@ -26,6 +27,7 @@ final class Lease {
   long renewAt;
   boolean renewing;
   int renewalFailures;
+  Optional<String> renewalTrouble = Optional.empty();
   boolean overdue;
 
   /** Whether a write of the entry has been sent with this lease. */
@@ -33,6 +35,12 @@ final class Lease {
 
   /** Whether the entry has been seen under this lease. */
   boolean confirmed;
+
+  /** Whether the last read showed the entry to consumers under this lease. */
+  boolean visible;
+
+  /** Until when the registrant leaves its key to somebody else who has taken it. */
+  OptionalLong takenUntil = OptionalLong.empty();
 
   /** The value that was last seen as it should be. Empty while a write has no known result. */
   Optional<ByteString> stored = Optional.empty();
@@ -51,6 +59,7 @@ final class Lease {
     expiresAt = sentAt + ttlNanos;
     renewAt = sentAt + ttlNanos / RENEWALS_PER_TTL;
     renewalFailures = 0;
+    renewalTrouble = Optional.empty();
     overdue = false;
   }
 }

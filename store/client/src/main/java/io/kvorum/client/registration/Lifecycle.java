@@ -2,7 +2,6 @@ package io.kvorum.client.registration;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
-import io.kvorum.client.Backoff;
 import io.kvorum.client.Calls;
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
@@ -22,7 +21,7 @@ import java.util.random.RandomGenerator;
  * its methods run in one synchronization context. After each event it compares the keys with what
  * should be there, and makes at most one call at a time besides the renewals.
  *
- * <p>While the instance is ready:
+ * <p>In the state {@link State#READY}:
  *
  * <ol>
  *   <li>It reads its keys, grants a lease, and stores the entry as the override demands. That write
@@ -31,21 +30,19 @@ import java.util.random.RandomGenerator;
  *   <li>It writes a deleted or edited entry again. If the key has become somebody else's, it waits
  *       for one TTL or until the key is free, so that two registrants with one name take turns no
  *       faster.
+ *   <li>Others can see a lease's id. While no key is attached to the lease, they can revoke it or
+ *       attach their own key, and once it has ended, they can grant the id again. So the registrant
+ *       revokes its lease, and takes one with a new id, in these cases:
+ *       <ul>
+ *         <li>The entry must be written again, and is no longer attached to the lease.
+ *         <li>The lease was overdue or its use was denied, and no read shows the entry under it.
+ *         <li>A repeated grant finds the lease, or a renewal returns a longer TTL than the grant.
+ *       </ul>
  * </ol>
  *
- * <p>Others can see a lease's id. While no key is attached to the lease, they can revoke it or
- * attach their own key, and once it has ended, they can grant the id again. So the registrant
- * revokes its lease, and takes one with a new id, in these cases:
+ * <p>In the other states:
  *
- * <ul>
- *   <li>The entry must be written again, and is no longer attached to the lease.
- *   <li>The lease was overdue or its use was denied, and no read shows the entry under it.
- *   <li>A repeated grant finds the lease, or a renewal returns a longer TTL than the grant.
- * </ul>
- *
- * <p>When the instance is no longer ready, or withdraws:
- *
- * <ol>
+ * <ol start="5">
  *   <li>A full store could not take the entry back. So an instance that is only not ready checks
  *       for that first, and then keeps the entry for one more TTL.
  *   <li>It revokes the lease, which never removes another registrant's entry.
@@ -56,13 +53,33 @@ import java.util.random.RandomGenerator;
  *       revokes that. Consumers that keep expired instances then drop this one.
  * </ol>
  *
- * <p>A failed call is repeated after a pause that doubles from 100 ms to a sixth of the TTL, but to
- * at most 5 s. The owner bounds the retries by calling {@link #stop}.
+ * <p>A failed call is repeated after a pause, see {@link Retries}. The owner bounds the retries by
+ * calling {@link #stop}.
  */
 final class Lifecycle {
-  private static final long PAUSE_MIN_NANOS = TimeUnit.MILLISECONDS.toNanos(Backoff.FIRST_MILLIS);
-  private static final long PAUSE_MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(Backoff.LAST_MILLIS);
-  private static final int PAUSES_PER_TTL = 6;
+  /** What the registrant works towards. */
+  private enum State {
+    /** The entry must go. This is the first state, and follows when the owner is not ready. */
+    NOT_READY,
+    /** The entry goes at {@link #keepUntil}. This follows NOT_READY after the check of rule 5. */
+    LEAVING,
+    /** The entry must be stored. */
+    READY,
+    /** The entry must go for good. No state follows. */
+    WITHDRAWN
+  }
+
+  /** What remains to be done once the entry's lease has been revoked. */
+  private enum Cleanup {
+    NONE,
+    /** An entry may be left (rule 7). */
+    LEFTOVERS,
+    /** An entry may be left, and consumers may keep one that has expired (rules 7 and 8). */
+    TOMBSTONE
+  }
+
+  /** Why the last call failed. A failed read does not matter while the entry is stored. */
+  private record Trouble(String text, boolean ofRead) {}
 
   /**
    * What the registrant's owner may know.
@@ -87,9 +104,9 @@ final class Lifecycle {
   private final long ttlNanos;
   private final EntryStore store;
   private final Executor context;
-  private final RandomGenerator random;
   private final Registrant.Listener listener;
   private final Schedule schedule;
+  private final Retries retries;
   private final LeaseIds ids;
   private final KeyTracker tracker;
   private final OverrideKeeper overrides;
@@ -97,36 +114,29 @@ final class Lifecycle {
   /** Only the entry of a service has overrides and tombstones. */
   private final boolean service;
 
+  // What the owner has said.
   private ByteString value;
   private boolean ready;
-  private boolean withdrawn;
   private boolean stopped;
 
+  private State state = State.NOT_READY;
+  private long keepUntil;
+
+  /** When a lease that could not be revoked has certainly expired. */
+  private OptionalLong expiredBy = OptionalLong.empty();
+
+  private Cleanup cleanup = Cleanup.NONE;
+  private boolean tombstoneRefused;
+
+  // What the store has shown.
   private Access access;
   private boolean accessInDoubt;
   private Optional<Lease> lease = Optional.empty();
-  private boolean visible;
   private boolean hasRegistered;
   private boolean drained;
 
   private boolean calling;
-  private int failures;
-  private long retryAt;
-  private Optional<String> callTrouble = Optional.empty();
-  private Optional<String> renewalTrouble = Optional.empty();
-  private boolean onlyReadFails;
-
-  private OptionalLong takenUntil = OptionalLong.empty();
-  private int repairs;
-  private long repairedAt;
-
-  /** Until when the entry stays although the instance is not ready. Empty before that is known. */
-  private OptionalLong keepUntil = OptionalLong.empty();
-
-  private OptionalLong expiredBy = OptionalLong.empty();
-  private boolean mayHaveLeftovers;
-  private boolean owesTombstone;
-  private boolean tombstoneRefused;
+  private Optional<Trouble> callTrouble = Optional.empty();
 
   Lifecycle(
       ByteString key,
@@ -142,71 +152,69 @@ final class Lifecycle {
     this.ttlNanos = TimeUnit.SECONDS.toNanos(ttlSeconds);
     this.store = store;
     this.context = context;
-    this.random = random;
     this.listener = listener;
     this.schedule = new Schedule(nanoTime);
+    this.retries = new Retries(schedule, random, ttlNanos);
     this.ids = new LeaseIds(key, random);
     this.tracker = new KeyTracker(keys, store, schedule, random, this::advance);
     this.overrides = new OverrideKeeper(keys, store, schedule, context, this::advance);
     this.service = EntryValues.parse(value).isPresent();
     this.access = service ? Access.ALL_KEYS : Access.ONE_KEY;
-    this.retryAt = schedule.now();
-    this.repairedAt = retryAt - ttlNanos;
   }
 
   void setReady(boolean nowReady, String detail) {
-    if (ready != nowReady && !withdrawn) {
+    if (ready != nowReady && state != State.WITHDRAWN) {
       ready = nowReady;
+      enter(ready ? State.READY : State.NOT_READY);
       note(ready ? Reason.READY : Reason.NOT_READY, 1, detail);
       if (ready && lease.isEmpty()) {
         setAccess(Access.ALL_KEYS);
       }
-      changeGoal();
+      advance();
     }
   }
 
   void setValue(ByteString newValue) {
     value = newValue;
-    retryAt = schedule.now();
+    retries.endPause();
     advance();
   }
 
   /** Removes the entry for good. */
   void withdraw(Reason reason) {
-    if (withdrawn) {
+    if (state == State.WITHDRAWN) {
       return;
     }
-    withdrawn = true;
+    enter(State.WITHDRAWN);
     note(reason, 1, "");
     if (mayHavePredecessor()) {
       // The entry of an earlier process may have expired, and consumers may still keep it.
-      mayHaveLeftovers = true;
-      owesTombstone = true;
+      cleanup = Cleanup.TOMBSTONE;
     }
     tracker.unwatch();
     tracker.requestRead();
-    changeGoal();
+    advance();
   }
 
   /** Whether an entry under another lease is probably that of an earlier process. */
   private boolean mayHavePredecessor() {
-    return withdrawn && service && !hasRegistered;
+    return state == State.WITHDRAWN && service && !hasRegistered;
   }
 
   private List<RequestOp> leftovers() {
     return mayHavePredecessor() ? placement().leftoversOfAnyProcess() : placement().leftovers();
   }
 
-  private void changeGoal() {
-    failures = 0;
-    retryAt = schedule.now();
-    keepUntil = OptionalLong.empty();
-    takenUntil = OptionalLong.empty();
-    renewalTrouble = Optional.empty();
+  /** Changes the goal, so earlier failures and deadlines no longer count. */
+  private void enter(State next) {
+    state = next;
+    retries.forgetFailures();
+    retries.endPause();
+    lease.ifPresent(it -> it.takenUntil = OptionalLong.empty());
+    lease.ifPresent(it -> it.renewalTrouble = Optional.empty());
     tombstoneRefused = false;
-    expiredBy =
-        isWanted() || lease.isEmpty() ? OptionalLong.empty() : OptionalLong.of(retryAt + ttlNanos);
-    advance();
+    boolean mustRevoke = next != State.READY && lease.isPresent();
+    expiredBy = mustRevoke ? OptionalLong.of(schedule.now() + ttlNanos) : OptionalLong.empty();
   }
 
   /** Reads the keys again, because the owner has changed them. */
@@ -232,13 +240,15 @@ final class Lifecycle {
     Optional<Lease> storing = lease.filter(this::isStored);
     Optional<String> trouble =
         callTrouble
-            .filter(text -> !onlyReadFails || storing.isEmpty())
-            .or(() -> renewalTrouble)
+            .filter(it -> !it.ofRead() || storing.isEmpty())
+            .map(Trouble::text)
+            .or(() -> lease.flatMap(it -> it.renewalTrouble))
             .or(() -> lease.filter(it -> isWanted() && it.overdue).map(it -> Reason.OVERDUE.text()))
             .or(
                 () ->
                     lease.filter(it -> isWanted()).flatMap(placement()::damage).map(Reason::text));
-    boolean finished = withdrawn && lease.isEmpty() && !mayHaveLeftovers;
+    boolean withdrawn = state == State.WITHDRAWN;
+    boolean finished = withdrawn && lease.isEmpty() && cleanup == Cleanup.NONE;
     return new Snapshot(
         value,
         ready,
@@ -252,7 +262,7 @@ final class Lifecycle {
 
   private boolean isStored(Lease current) {
     return !stopped
-        && (isWanted() || isKept())
+        && holdsEntry()
         && current.granted
         && !current.foreign
         && !tracker.isOutdated()
@@ -263,30 +273,34 @@ final class Lifecycle {
   void advance() {
     schedule.clear();
     if (!stopped) {
-      if (!calling && schedule.isDue(retryAt)) {
-        if (isWanted()) {
-          register();
-        } else {
-          leave();
+      if (!calling && retries.isDue()) {
+        switch (state) {
+          case READY -> register();
+          case NOT_READY, LEAVING, WITHDRAWN -> leave();
         }
       }
       lease
-          .filter(it -> it.granted && !it.foreign && fitsAccess(it) && (isWanted() || isKept()))
+          .filter(it -> it.granted && !it.foreign && fitsAccess(it) && holdsEntry())
           .ifPresent(this::keepAlive);
-      if (!withdrawn && access != Access.WRITE_ONLY) {
+      if (state != State.WITHDRAWN && access != Access.WRITE_ONLY) {
         tracker.watch(access);
-        overrides.keep(tracker.state(), ttlNanos / PAUSES_PER_TTL);
+        overrides.keep(tracker.state(), ttlNanos / Retries.PAUSES_PER_TTL);
       }
     }
     listener.changed();
   }
 
   private boolean isWanted() {
-    return ready && !withdrawn;
+    return state == State.READY;
   }
 
-  private boolean isKept() {
-    return keepUntil.isPresent() && !schedule.isDue(keepUntil.getAsLong());
+  /** Whether the lease is to be renewed (rule 2). */
+  private boolean holdsEntry() {
+    return switch (state) {
+      case READY -> true;
+      case LEAVING -> !schedule.isDue(keepUntil);
+      case NOT_READY, WITHDRAWN -> false;
+    };
   }
 
   private boolean mustRead() {
@@ -297,6 +311,7 @@ final class Lifecycle {
     return new Placement(keys, tracker.state(), value, ids);
   }
 
+  /** Makes the next call of rules 1, 3 and 4. */
   private void register() {
     // Without overrides, a new value or a new lease needs no read before it is written.
     boolean unwritten =
@@ -324,20 +339,20 @@ final class Lifecycle {
         write(lease.get(), damage);
       }
     } else {
-      takenUntil = OptionalLong.empty();
+      lease.get().takenUntil = OptionalLong.empty();
       rest();
     }
   }
 
   private boolean mayTakeBack(Lease current) {
-    if (takenUntil.isEmpty()) {
-      takenUntil = OptionalLong.of(schedule.now() + current.ttlNanos);
+    if (current.takenUntil.isEmpty()) {
+      current.takenUntil = OptionalLong.of(schedule.now() + current.ttlNanos);
       note(Reason.ENTRY_TAKEN, 1, "");
     }
-    return schedule.isDue(takenUntil.getAsLong());
+    return schedule.isDue(current.takenUntil.getAsLong());
   }
 
-  /** Gives up a lease that may be somebody else's. The next step grants a new one. */
+  /** Gives up a lease that may be somebody else's (rule 4). The next step grants a new one. */
   private void replace(Lease current, Optional<Reason> damage) {
     call(
         Reason.WRITE_FAILED,
@@ -351,7 +366,9 @@ final class Lifecycle {
             note(Reason.LEASE_REPLACED, 1, "");
           }
           damage.filter(reason -> reason != Reason.ENTRY_TAKEN).ifPresent(this::repaired);
-          owesTombstone |= current.used;
+          if (current.used) {
+            cleanup = Cleanup.TOMBSTONE;
+          }
           forgetLease();
         });
   }
@@ -370,7 +387,7 @@ final class Lifecycle {
             // The TTL shows whether somebody has exchanged the lease since it was granted.
             current.renewAt = schedule.now();
           }
-          takenUntil = OptionalLong.empty();
+          current.takenUntil = OptionalLong.empty();
           damage.filter(reason -> reason != Reason.ENTRY_TAKEN).ifPresent(this::repaired);
         };
     use(current);
@@ -391,41 +408,48 @@ final class Lifecycle {
     current.used = true;
     current.forTombstone = false;
     current.stored = Optional.empty();
-    mayHaveLeftovers = true;
-  }
-
-  /** Slows down a contest with a program that keeps deleting or editing the entry. */
-  private void repaired(Reason damage) {
-    repairs = schedule.now() - repairedAt < ttlNanos ? repairs + 1 : 1;
-    repairedAt = schedule.now();
-    note(damage, repairs, "");
-    if (repairs > 1) {
-      retryAt = repairedAt + pause(repairs - 1);
+    if (cleanup == Cleanup.NONE) {
+      cleanup = Cleanup.LEFTOVERS;
     }
   }
 
+  private void cancelTombstone() {
+    if (cleanup == Cleanup.TOMBSTONE) {
+      cleanup = Cleanup.LEFTOVERS;
+    }
+  }
+
+  private void repaired(Reason damage) {
+    note(damage, retries.repaired(), "");
+  }
+
+  /** Makes the next call of rules 5 to 8. */
   private void leave() {
-    if (lease.isPresent()
-        && !(lease.get().forTombstone
-            && owesTombstone
-            && !lease.get().doubted
-            && !lease.get().foreign)) {
-      if (!withdrawn && visible && keepUntil.isEmpty()) {
+    Reason onFailure = cleanup == Cleanup.NONE ? Reason.READ_FAILED : Reason.REMOVAL_FAILED;
+    if (lease.isPresent() && !awaitsTombstone(lease.get())) {
+      if (state == State.NOT_READY && lease.get().visible) {
         checkSpace();
-      } else if (!isKept()) {
+      } else if (!holdsEntry()) {
         revoke(lease.get());
       }
-    } else if (withdrawn && !mayHaveLeftovers) {
+    } else if (state == State.WITHDRAWN && cleanup == Cleanup.NONE) {
       rest();
     } else if (accessInDoubt) {
-      detectAccess(mayHaveLeftovers ? Reason.REMOVAL_FAILED : Reason.READ_FAILED);
+      detectAccess(onFailure);
     } else if (mustRead()) {
-      read(mayHaveLeftovers ? Reason.REMOVAL_FAILED : Reason.READ_FAILED);
-    } else if (mayHaveLeftovers) {
+      read(onFailure);
+    } else if (cleanup != Cleanup.NONE) {
       cleanUp();
     } else {
       rest();
     }
+  }
+
+  private boolean awaitsTombstone(Lease current) {
+    return current.forTombstone
+        && cleanup == Cleanup.TOMBSTONE
+        && !current.doubted
+        && !current.foreign;
   }
 
   private void checkSpace() {
@@ -437,10 +461,11 @@ final class Lifecycle {
                 (none, failure) ->
                     failure != null && EtcdError.NO_SPACE.is(Status.fromThrowable(failure))),
         full -> {
-          if (!ready && !withdrawn) {
-            keepUntil = OptionalLong.of(schedule.now() + (full ? ttlNanos : 0));
+          if (state == State.NOT_READY) {
+            state = State.LEAVING;
+            keepUntil = schedule.now() + (full ? ttlNanos : 0);
             if (full) {
-              expiredBy = OptionalLong.of(keepUntil.getAsLong() + ttlNanos);
+              expiredBy = OptionalLong.of(keepUntil + ttlNanos);
               note(Reason.REMOVAL_POSTPONED, 1, "");
             }
           }
@@ -457,7 +482,9 @@ final class Lifecycle {
           if (current.confirmed) {
             note(Reason.REMOVED, 1, "");
           }
-          owesTombstone |= current.used && !existed;
+          if (current.used && !existed) {
+            cleanup = Cleanup.TOMBSTONE;
+          }
           forgetLease();
         });
   }
@@ -468,23 +495,22 @@ final class Lifecycle {
       commit(Reason.REMOVAL_FAILED, leftovers(), () -> {});
     } else if (!readable
         || !service
-        || !owesTombstone
+        || cleanup != Cleanup.TOMBSTONE
         || InstanceState.exists(tracker.state().entryPair())) {
-      owesTombstone = false;
-      mayHaveLeftovers = false;
+      cleanup = Cleanup.NONE;
       leave();
     } else if (lease.isEmpty() || !lease.get().granted) {
       grant(Reason.REMOVAL_FAILED, false);
       lease.get().forTombstone = true;
     } else {
       RequestOp tombstone = InstanceKeys.put(keys.entry(), EntryValues.TOMBSTONE, lease.get().id);
-      commit(Reason.REMOVAL_FAILED, List.of(tombstone), () -> owesTombstone = false);
+      commit(Reason.REMOVAL_FAILED, List.of(tombstone), this::cancelTombstone);
     }
   }
 
   /** Nothing is to be done, so earlier failures no longer matter. */
   private void rest() {
-    failures = 0;
+    retries.forgetFailures();
     callTrouble = Optional.empty();
   }
 
@@ -514,8 +540,7 @@ final class Lifecycle {
             // An earlier attempt has probably granted it, so it must not be left behind.
             current.foreign = true;
           } else {
-            retryAt = schedule.now() + pause(++failures);
-            note(Reason.LEASE_REPLACED, failures, "");
+            note(Reason.LEASE_REPLACED, retries.failed(), "");
             forgetLease();
           }
         });
@@ -553,8 +578,8 @@ final class Lifecycle {
   private void renewed(Lease current, long sentAt, Long ttlSeconds, Throwable failure) {
     if (failure != null) {
       Status status = Status.fromThrowable(failure);
-      current.renewAt = schedule.now() + pause(++current.renewalFailures);
-      renewalTrouble = Optional.of(describe(status));
+      current.renewAt = schedule.now() + retries.pause(++current.renewalFailures);
+      current.renewalTrouble = Optional.of(describe(status));
       note(Reason.RENEWAL_FAILED, current.renewalFailures, Calls.reason(status));
       tracker.unwatch();
       if (status.getCode() == Status.Code.PERMISSION_DENIED) {
@@ -563,9 +588,8 @@ final class Lifecycle {
     } else if (ttlSeconds > 0) {
       current.foreign |= ttlSeconds > current.grantedSeconds;
       current.extend(sentAt, ttlSeconds);
-      renewalTrouble = Optional.empty();
       tracker.leaseRenewed();
-    } else if (isWanted() || isKept()) {
+    } else if (holdsEntry()) {
       leaseLost();
     }
   }
@@ -573,7 +597,7 @@ final class Lifecycle {
   private void leaseLost() {
     if (lease.filter(it -> it.used).isPresent()) {
       note(Reason.LEASE_LOST, 1, "");
-      owesTombstone = true;
+      cleanup = Cleanup.TOMBSTONE;
     }
     forgetLease();
     if (isWanted()) {
@@ -583,16 +607,13 @@ final class Lifecycle {
 
   private void forgetLease() {
     lease = Optional.empty();
-    visible = false;
-    takenUntil = OptionalLong.empty();
     expiredBy = OptionalLong.empty();
-    renewalTrouble = Optional.empty();
     tracker.invalidate();
   }
 
   private void read(Reason onFailure) {
     Consumer<InstanceState> result = tracker.beginRead();
-    call(onFailure, store.read(access), result.andThen(state -> observe()));
+    call(onFailure, store.read(access), result.andThen(read -> observe()));
   }
 
   private void commit(Reason onFailure, List<RequestOp> changes, Runnable ifApplied) {
@@ -633,15 +654,17 @@ final class Lifecycle {
       carrying.get().confirmed = true;
       carrying.get().stored = Optional.of(placement.wantedValue());
     }
-    boolean wasVisible = visible;
     KeyValue entry = tracker.state().entryPair();
-    visible =
-        InstanceState.isOccupied(entry)
-            && carrying.filter(it -> it.id == entry.getLease()).isPresent();
-    if (visible) {
-      owesTombstone = false;
-      if (!wasVisible) {
-        note(Reason.REGISTERED, 1, "");
+    if (lease.isPresent()) {
+      Lease current = lease.get();
+      boolean wasVisible = current.visible;
+      current.visible =
+          current.used && InstanceState.isOccupied(entry) && current.id == entry.getLease();
+      if (current.visible) {
+        cancelTombstone();
+        if (!wasVisible) {
+          note(Reason.REGISTERED, 1, "");
+        }
       }
     }
   }
@@ -687,8 +710,7 @@ final class Lifecycle {
           } else if (!EtcdError.LEASE_NOT_FOUND.is(Status.fromThrowable(failure))) {
             failed(onFailure, Status.fromThrowable(failure));
           } else if (lease.equals(leaseOfCall)) {
-            // The pause grows only if new leases keep expiring before they can be used.
-            retryAt = schedule.now() + (failures++ == 0 ? 0 : pause(failures));
+            retries.leaseNotFound();
             leaseLost();
           }
           advance();
@@ -697,12 +719,12 @@ final class Lifecycle {
   }
 
   private void failed(Reason reason, Status status) {
-    retryAt = schedule.now() + pause(++failures);
-    callTrouble = Optional.of(describe(status));
-    onlyReadFails = reason == Reason.READ_FAILED;
+    int failures = retries.failed();
+    boolean ofRead = reason == Reason.READ_FAILED;
+    callTrouble = Optional.of(new Trouble(describe(status), ofRead));
     if (status.getCode() == Status.Code.PERMISSION_DENIED) {
       accessInDoubt = true;
-      lease.filter(it -> !onlyReadFails).ifPresent(this::doubt);
+      lease.filter(it -> !ofRead).ifPresent(this::doubt);
     }
     // Only the tombstone adds data to a full store. The entry itself is already gone by then.
     tombstoneRefused =
@@ -715,11 +737,6 @@ final class Lifecycle {
       expiredBy = OptionalLong.empty();
       note(Reason.LEFT_TO_EXPIRE, 1, "");
     }
-  }
-
-  private long pause(int attempts) {
-    long longest = Math.max(PAUSE_MIN_NANOS, Math.min(PAUSE_MAX_NANOS, ttlNanos / PAUSES_PER_TTL));
-    return Backoff.pause(random, PAUSE_MIN_NANOS, longest, attempts);
   }
 
   private static String describe(Status status) {
