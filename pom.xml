@@ -338,6 +338,7 @@
            so this profile has its own build directory. -->
       <id>library</id>
       <modules>
+        <module>integrations/fabric8</module>
         <module>integrations/junit</module>
         <module>integrations/spring-cloud</module>
         <module>integrations/stork</module>

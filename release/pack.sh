@@ -153,12 +153,3 @@ if [ -e "$staged/both/kvorum-store.tar" ]; then
 	"$here/oci.py" renamed "$staged/both/kvorum-store.tar" "$out/kvorum-jvm-image-$version.oci.tar" -jvm
 	"$here/oci.py" sorted "$staged/both/kvorum-operator.tar" "$out/kvorum-operator-image-$version.oci.tar"
 fi
-
-# The operator's API joins the Java library, which release/maven.sh has put into the Maven repository.
-to=$out/maven/io/kvorum/kvorum-operator-api/$version
-mkdir -p "$to"
-cp "$tree/operator/api/pom.xml" "$to/kvorum-operator-api-$version.pom"
-cp "$tree/operator/api/target/kvorum-operator-api-$version.jar" "$to/"
-for file in "$to"/*; do
-	sha1sum "$file" | cut -d' ' -f1 | tr -d '\n' >"$file.sha1"
-done

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Builds examples/java on Java 17 against a release's Maven repository, outside the checkout, and runs them.
 
-Each example must find the instances of a service, and notice when one is killed.
+Each example of discovery must find the instances of a service, and notice when one is killed.
 """
 
 import argparse
@@ -12,6 +12,7 @@ import shutil
 import subprocess
 import tempfile
 import time
+import zipfile
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
@@ -219,8 +220,21 @@ def junit(version: str, setup: Setup, processes: Processes) -> None:
     project = copy_example("junit", processes)
     shutil.copy(HERE / "ExtensionTest.java", project / "src/test/java/example")
     setup.build(project, "test", {"junit": version})
+    require_tests(project, 4)
+
+
+def fabric8(setup: Setup, processes: Processes) -> None:
+    project = copy_example("fabric8", processes)
+    shutil.copytree(ROOT / "crds", project / "crds")
+    (project / "src/test/java/example").mkdir(parents=True)
+    shutil.copy(HERE / "CustomResourcesTest.java", project / "src/test/java/example")
+    setup.build(project, "test", {})
+    require_tests(project, 1 + 3 * len(list((project / "crds").iterdir())))
+
+
+def require_tests(project: Path, count: int) -> None:
     reports = "".join(report.read_text() for report in (project / "target/surefire-reports").glob("*.txt"))
-    assert sum(map(int, re.findall(r"Tests run: (\d+)", reports))) == 4, reports
+    assert sum(map(int, re.findall(r"Tests run: (\d+)", reports))) == count, reports
 
 
 CASES: dict[str, Callable[[Setup, Processes], None]] = {
@@ -232,6 +246,7 @@ CASES: dict[str, Callable[[Setup, Processes], None]] = {
     "quarkus": quarkus,
     "junit-5": partial(junit, "5.10.5"),
     "junit-6": partial(junit, "6.1.1"),
+    "fabric8": fabric8,
 }
 
 
@@ -246,10 +261,14 @@ def find_jdk() -> Path:
 def check_repository(repository: Path) -> str:
     """Returns the version in the repository, whose libraries must have sources and Javadoc."""
     version = next((repository / "io/kvorum/kvorum-discovery").iterdir()).name
-    for name in ("protocol", "client", "discovery", "junit", "spring-cloud", "stork"):
-        for kind in ["sources"] if name == "protocol" else ["sources", "javadoc"]:
+    for name in ("protocol", "client", "discovery", "fabric8", "junit", "spring-cloud", "stork"):
+        for kind in ["sources"] if name in ("protocol", "fabric8") else ["sources", "javadoc"]:
             jar = repository / f"io/kvorum/kvorum-{name}/{version}/kvorum-{name}-{version}-{kind}.jar"
             assert jar.exists(), f"{jar} is missing"
+    with zipfile.ZipFile(repository / f"io/kvorum/kvorum-operator-api/{version}/kvorum-operator-api-{version}.jar") as records:
+        for source in (ROOT / "operator/api/src/main/java/io/kvorum/operator/api").iterdir():
+            marked = b"Ljava/lang/Deprecated;" in records.read(f"io/kvorum/operator/api/{source.stem}.class")
+            assert marked or "\npublic " not in source.read_text(), f"{source.stem} is not deprecated"
     return version
 
 

@@ -71,7 +71,7 @@ func rotation() []turn {
 		of("dashboard", 20, `^e2e/monitoring/|/dashboards/|/prometheusrule\.yaml$|/golden/monitors\.yaml$`),
 		of("image-archives", 45, `^images/|^release/oci\.py$|^e2e/release/images_test`),
 		of("docker", 480, `^(e2e/docker|images|\.mvn)/|^(Dockerfile|compose\.yaml|\.dockerignore|\.gitattributes|mvnw|docs/docker\.md|release/oci\.py)$`),
-		of("java-examples", 300, `^(e2e/java|examples|integrations)/`, libraryFiles),
+		of("java-examples", 300, `^(crds|e2e/java|examples|integrations)/`, libraryFiles),
 		of("patroni", 60, `^e2e/apps/`),
 		of("faults", 60, `^e2e/faults/`, storageFiles),
 		of("coredns", 20, `^e2e/apps/`),

@@ -9,7 +9,10 @@
   </parent>
   <artifactId>kvorum-operator-api</artifactId>
   <name>Kvorum operator API</name>
-  <description>The Java types and the CRDs of Kvorum's custom resources, for use with the Fabric8 Kubernetes client.</description>
+  <description>The Java types and the CRDs of Kvorum's custom resources, for the Fabric8 Kubernetes client. Applications should use kvorum-fabric8 instead.</description>
+  <properties>
+    <kvorum.api.sources>src/main/java</kvorum.api.sources>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>io.fabric8</groupId>
@@ -39,6 +42,7 @@
     </dependency>
   </dependencies>
   <build>
+    <sourceDirectory>${kvorum.api.sources}</sourceDirectory>
     <resources>
       <resource>
         <!-- The operator updates the installed CRDs from these files. -->
@@ -67,4 +71,48 @@
       </plugin>
     </plugins>
   </build>
+  <profiles>
+    <profile>
+      <!-- Marks every type of the published jar as deprecated. The sources lack the mark, because the operator goes on using them. -->
+      <id>library</id>
+      <properties>
+        <kvorum.api.sources>target/library/deprecated</kvorum.api.sources>
+        <maven.javadoc.skip>true</maven.javadoc.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <version>3.1.0</version>
+            <executions>
+              <execution>
+                <phase>generate-sources</phase>
+                <goals>
+                  <goal>run</goal>
+                </goals>
+                <configuration>
+                  <target>
+                    <sync todir="${kvorum.api.sources}" overwrite="true">
+                      <fileset dir="src/main/java"/>
+                    </sync>
+                    <replaceregexp match="\*/(?=\R(@|public ))" encoding="UTF-8"
+                        replace="&#10; * @deprecated Use the classes of io.kvorum:kvorum-fabric8, which have every field.&#10; */&#10;@Deprecated(since = &quot;0.5.0&quot;)">
+                      <fileset dir="${kvorum.api.sources}"/>
+                    </replaceregexp>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <!-- The generated builders use the deprecated records. -->
+              <showWarnings>false</showWarnings>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>
