@@ -15,13 +15,16 @@ import java.util.TreeMap;
  * @param memberId unsigned
  * @param founders the members of the new cluster, all voters
  * @param contacts the members known when this one joined; whom to dial before the log has told. Equal to {@code founders} in a new cluster
- * @param initialState a digest of the data that the cluster was restored or imported with, {@link #EMPTY_STATE} or {@link #UNKNOWN_STATE}
+ * @param initialState a digest of the data that the cluster was restored or imported with, {@link #EMPTY_STATE}, {@link #RESTORED_BY_ETCDUTL} or {@link #UNKNOWN_STATE}
  */
 public record Genesis(long clusterId, long memberId, List<Member> founders, List<Member> contacts, long initialState) {
   /** The cluster was converted from etcd, or an older release created this member or the one that it joined through. */
   public static final long UNKNOWN_STATE = 0;
 
   public static final long EMPTY_STATE = 1;
+
+  /** The cluster began with a snapshot that etcdutl restored. The hash check of the conversion finds members with different snapshots. */
+  public static final long RESTORED_BY_ETCDUTL = 2;
 
   public Genesis(long clusterId, long memberId, List<Member> founders, List<Member> contacts) {
     this(clusterId, memberId, founders, contacts, UNKNOWN_STATE);

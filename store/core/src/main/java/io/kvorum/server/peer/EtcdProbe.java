@@ -22,8 +22,12 @@ import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
@@ -34,7 +38,7 @@ import javax.net.ssl.SSLParameters;
  * does. The request changes nothing at the peer.
  */
 public final class EtcdProbe {
-  private static final String PATH = "/raft/probing";
+  public static final String PATH = "/raft/probing";
   private static final int CONNECT_MILLIS = 1_000;
 
   /**
@@ -47,6 +51,12 @@ public final class EtcdProbe {
 
   private static final int RESPONSE_BYTES_MAX = 4_096;
 
+  /** Each peer of a starting member causes about one repeat. */
+  private static final int REPEATS_MAX = 16;
+
+  private record Probe(String url, CompletableFuture<Boolean> verdict, AtomicInteger repeats) {}
+
+  private final Set<Probe> waiting = ConcurrentHashMap.newKeySet();
   private final EventLoopGroup loop;
   private final Class<? extends Channel> channelType;
   private final SslContext tls;
@@ -80,8 +90,29 @@ public final class EtcdProbe {
     return Stream.concat(urls.stream(), Stream.of(url)).toList();
   }
 
+  /**
+   * Asks all URLs again that have not responded, because a peer has begun to listen. A proxy may
+   * have accepted the first connection before that, and never forward it. The first connection
+   * stays open, so a slow etcd has as much time as ever.
+   */
+  public void peerIsListening() {
+    waiting.stream()
+        .filter(probe -> probe.repeats().getAndIncrement() < REPEATS_MAX)
+        .forEach(
+            probe ->
+                ask(probe.url()).thenAccept(etcd -> etcd.ifPresent(probe.verdict()::complete)));
+  }
+
   private CompletableFuture<Boolean> isEtcd(String url) {
-    CompletableFuture<Boolean> verdict = new CompletableFuture<>();
+    Probe probe = new Probe(url, new CompletableFuture<>(), new AtomicInteger());
+    waiting.add(probe);
+    var _ = ask(url).thenAccept(etcd -> probe.verdict().complete(etcd.orElse(false)));
+    return probe.verdict().whenComplete((_, _) -> waiting.remove(probe));
+  }
+
+  /** Completes with whether etcd has responded, or with nothing if no HTTP server has. */
+  private CompletableFuture<Optional<Boolean>> ask(String url) {
+    CompletableFuture<Optional<Boolean>> verdict = new CompletableFuture<>();
     // The DNS lookup blocks, so it must not run on the event loop.
     Thread.ofVirtual()
         .start(
@@ -89,13 +120,13 @@ public final class EtcdProbe {
               try {
                 connect(PeerUrls.parse(url), verdict);
               } catch (RuntimeException cannotDial) {
-                verdict.complete(false);
+                verdict.complete(Optional.empty());
               }
             });
-    return verdict.completeOnTimeout(false, TOTAL_MILLIS, TimeUnit.MILLISECONDS);
+    return verdict.completeOnTimeout(Optional.empty(), TOTAL_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  private void connect(PeerUrls.Endpoint endpoint, CompletableFuture<Boolean> verdict) {
+  private void connect(PeerUrls.Endpoint endpoint, CompletableFuture<Optional<Boolean>> verdict) {
     SocketAddress remote =
         endpoint.isUnix()
             ? new DomainSocketAddress(endpoint.host())
@@ -103,7 +134,7 @@ public final class EtcdProbe {
     if ((remote instanceof InetSocketAddress address && address.isUnresolved())
         || (endpoint.isUnix() && channelType != EpollSocketChannel.class)
         || (endpoint.isTls() && tls == null)) {
-      verdict.complete(false);
+      verdict.complete(Optional.empty());
       return;
     }
     new Bootstrap()
@@ -116,7 +147,7 @@ public final class EtcdProbe {
         .addListener(
             connected -> {
               if (!connected.isSuccess()) {
-                verdict.complete(false);
+                verdict.complete(Optional.empty());
               }
             });
   }
@@ -124,10 +155,10 @@ public final class EtcdProbe {
   /** Sends one request and reads its response. The connection is closed whatever the outcome. */
   private final class Exchange extends SimpleChannelInboundHandler<ByteBuf> {
     private final PeerUrls.Endpoint endpoint;
-    private final CompletableFuture<Boolean> verdict;
+    private final CompletableFuture<Optional<Boolean>> verdict;
     private final StringBuilder response = new StringBuilder();
 
-    Exchange(PeerUrls.Endpoint endpoint, CompletableFuture<Boolean> verdict) {
+    Exchange(PeerUrls.Endpoint endpoint, CompletableFuture<Optional<Boolean>> verdict) {
       super(ByteBuf.class);
       this.endpoint = endpoint;
       this.verdict = verdict;
@@ -183,7 +214,8 @@ public final class EtcdProbe {
     }
 
     private void end(ChannelHandlerContext context) {
-      verdict.complete(isEtcdResponse());
+      verdict.complete(
+          response.indexOf("HTTP/") == 0 ? Optional.of(isEtcdResponse()) : Optional.empty());
       var _ = context.close();
     }
   }

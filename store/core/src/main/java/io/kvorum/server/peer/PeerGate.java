@@ -12,8 +12,12 @@ import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.cluster.Members;
 import io.kvorum.server.logging.Log;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 
 /**
  * Checks who calls on the peer port: the right cluster and initial data, meant for this member, not removed. Only the question who the members are is open to
@@ -28,7 +32,10 @@ final class PeerGate implements ServerInterceptor {
 
   private static final Log LOG = Log.of(PeerGate.class);
   private static final int URLS_MAX = 16;
+  private static final int LOGGED_MAX = 16;
+  private static final long LOG_AGAIN_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+  private final Map<String, Long> logged = new HashMap<>();
   private final PeerIdentity self;
   private final Members members;
   private final BiConsumer<Long, List<String>> introduce;
@@ -51,32 +58,43 @@ final class PeerGate implements ServerInterceptor {
       return refuse(call, Status.INVALID_ARGUMENT.withDescription("peer metadata is missing"));
     }
     if (cluster != self.clusterId()) {
-      LOG.warn(
-          "request cluster ID mismatch; ignored streaming request; ID mismatch",
-          "remote-peer-id", MemberIds.hex(from),
+      warn(
+          "request cluster ID mismatch; ignored streaming request; ID mismatch", from,
           "local-member-cluster-id", MemberIds.hex(self.clusterId()),
           "remote-peer-cluster-id", MemberIds.hex(cluster),
-          "error", PeerIdentity.CLUSTER_MISMATCH);
-      return refuse(call, Status.FAILED_PRECONDITION.withDescription(PeerIdentity.CLUSTER_MISMATCH));
+          "error", self.clusterMismatch(from, MemberIds.hex(cluster)));
+      // Earlier releases compare the description, so the id goes into a trailer.
+      Metadata trailers = new Metadata();
+      trailers.put(PeerIdentity.CLUSTER, MemberIds.hex(self.clusterId()));
+      call.close(Status.FAILED_PRECONDITION.withDescription(PeerIdentity.CLUSTER_MISMATCH), trailers);
+      return new ServerCall.Listener<>() {};
     }
     Long initialState = id(headers.get(PeerIdentity.INITIAL_STATE));
     if (initialState != null && self.contradicts(initialState)) {
-      LOG.warn("refused a peer", "remote-peer-id", MemberIds.hex(from), "error", PeerIdentity.STATE_MISMATCH);
+      warn("refused a peer", from, "error", PeerIdentity.STATE_MISMATCH);
       return refuse(call, Status.FAILED_PRECONDITION.withDescription(PeerIdentity.STATE_MISMATCH));
     }
     if (members.view().isRemoved(from)) {
       return refuse(call, Status.FAILED_PRECONDITION.withDescription(PeerIdentity.REMOVED));
     }
     if (to != self.memberId()) {
-      LOG.warn(
-          "ignored streaming request; ID mismatch",
-          "remote-peer-id", MemberIds.hex(from),
+      warn(
+          "ignored streaming request; ID mismatch", from,
           "local-member-id", MemberIds.hex(self.memberId()),
           "requested-member-id", MemberIds.hex(to));
       return refuse(call, Status.FAILED_PRECONDITION.withDescription(PeerIdentity.MEMBER_MISMATCH));
     }
     introduce.accept(from, urls(headers.get(PeerIdentity.URLS)));
     return Contexts.interceptCall(Context.current().withValues(CALLER, from, RETURN_PATH, headers.containsKey(PeerIdentity.RETURN_PATH)), call, headers, next);
+  }
+
+  /** A refused peer calls every second, but each refusal is logged only once a minute. */
+  private synchronized void warn(String event, long from, Object... fields) {
+    long now = System.nanoTime();
+    logged.values().removeIf(time -> now - time >= LOG_AGAIN_NANOS);
+    if (logged.size() < LOGGED_MAX && logged.putIfAbsent(event + from, now) == null) {
+      LOG.warn(event, Stream.concat(Stream.of("remote-peer-id", MemberIds.hex(from)), Stream.of(fields)).toArray());
+    }
   }
 
   private static List<String> urls(String text) {

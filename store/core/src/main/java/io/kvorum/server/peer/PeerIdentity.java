@@ -39,6 +39,15 @@ public record PeerIdentity(long clusterId, long memberId, Supplier<List<String>>
     return initialState != Genesis.UNKNOWN_STATE && otherInitialState != Genesis.UNKNOWN_STATE && initialState != otherInitialState;
   }
 
+  /** Explains {@link #CLUSTER_MISMATCH}. The id of the peer's cluster is hexadecimal, or null if its release does not send it. */
+  String clusterMismatch(long peer, String peerCluster) {
+    return CLUSTER_MISMATCH + ": this member belongs to cluster " + MemberIds.hex(clusterId) + ", but member " + MemberIds.hex(peer) + " belongs to "
+        + (peerCluster == null ? "another one" : "cluster " + peerCluster)
+        + ". Usually the members first started with different values of --initial-cluster or --initial-cluster-token, an added member started without"
+        + " --initial-cluster-state=existing, or a data directory comes from another cluster or restore. Correct the flags of the wrong member and restart it."
+        + " If it has had a leader, it keeps its cluster id: move its data directory aside, and replace the member (docs/troubleshooting.md)";
+  }
+
   private static Metadata.Key<String> key(String name) {
     return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
   }

@@ -366,7 +366,7 @@ final class PeerLink {
     loop.schedule(() -> probe(which), PROBE_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  private void ended(Stream which, Status status) {
+  private void ended(Stream which, Status status, Metadata trailers) {
     if (which != stream) {
       return;
     }
@@ -384,17 +384,17 @@ final class PeerLink {
       events.disconnected(id);
     }
     if (status.getCode() == Status.Code.FAILED_PRECONDITION) {
-      refused(reason);
+      refused(reason, trailers);
     } else {
       retryIn(wasUp ? 0 : retryMillis);
     }
   }
 
-  private void refused(String reason) {
+  private void refused(String reason, Metadata trailers) {
     if (reason.equals(PeerIdentity.REMOVED)) {
       events.removed();
     } else if (reason.equals(PeerIdentity.CLUSTER_MISMATCH)) {
-      complain("request sent was ignored by remote peer due to cluster ID mismatch", reason);
+      complain("request sent was ignored by remote peer due to cluster ID mismatch", self.clusterMismatch(id, trailers.get(PeerIdentity.CLUSTER)));
     } else {
       complain("request sent was ignored by remote peer", reason);
     }
@@ -477,7 +477,7 @@ final class PeerLink {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-      post(() -> ended(this, status));
+      post(() -> ended(this, status, trailers));
     }
   }
 }

@@ -8,6 +8,7 @@ import io.kvorum.server.base.FileTrees;
 import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.GenesisFile;
+import io.kvorum.server.migrate.EtcdDatabase;
 import io.kvorum.server.migrate.EtcdWalDirectory;
 import io.kvorum.server.migrate.RefusedFileException;
 import java.io.IOException;
@@ -88,8 +89,11 @@ final class ConversionFiles {
   }
 
   /** Whether etcd's files are all that is here. {@link EtcdDirectoryGuard} refuses mixtures. */
-  boolean holdsOnlyEtcd() {
-    return Files.isDirectory(snap()) && !Files.exists(member.resolve("genesis"));
+  boolean holdsOnlyEtcd() throws IOException {
+    Path database = snap().resolve("db");
+    return !Files.exists(member.resolve("genesis"))
+        && Files.exists(database)
+        && (!EtcdWalDirectory.list(etcdWal()).isEmpty() || EtcdDatabase.holdsData(database));
   }
 
   /** Whether a conversion was committed, but not all files are in their places yet. */
@@ -102,23 +106,22 @@ final class ConversionFiles {
     if (EtcdWalDirectory.list(etcdWal()).isEmpty()) {
       throw new RefusedFileException(
           etcdWal()
-              + " holds no WAL of etcd; set --wal-dir as it was for etcd. If the WAL is lost, run"
-              + " kvorum import --skip-hash-check on "
+              + " holds no WAL of etcd; set --wal-dir as it was for etcd. If the file is a copied"
+              + " snapshot, or the WAL is lost, run kvorum import --skip-hash-check with a new"
+              + " --data-dir on "
               + snap().resolve("db")
               + ", which may lack the last writes");
     }
     for (Path directory : etcdDirectories()) {
-      if (Files.isSymbolicLink(directory) || isOnAnotherVolume(directory)) {
+      if (!Files.isSymbolicLink(directory) && MountPoints.contains(directory)) {
         throw new RefusedFileException(
             directory
-                + " is a link or a mount point, so it cannot be set aside; "
-                + (directory.equals(snap())
-                    ? "move its content into the data directory"
-                    : "name it with --wal-dir"));
+                + " is a mount point, so it cannot be set aside, and Kvorum would keep its data on"
+                + " another volume; mount the volume at the data directory or at member instead");
       }
     }
     List<Path> leftovers = new ArrayList<>(list(log, SegmentedLog::isOwn));
-    for (String name : List.of("store", "log", ".touch", SET_ASIDE)) {
+    for (String name : List.of("store", "log", SET_ASIDE)) {
       if (!(separateLog && member.resolve(name).equals(log))) {
         leftovers.addAll(list(member.resolve(name), any -> true));
       }
@@ -135,14 +138,6 @@ final class ConversionFiles {
         .filter(directory -> !directory.equals(log))
         .filter(directory -> Files.exists(directory, LinkOption.NOFOLLOW_LINKS))
         .toList();
-  }
-
-  private boolean isOnAnotherVolume(Path directory) {
-    try {
-      return !Files.getFileStore(directory).equals(Files.getFileStore(member));
-    } catch (IOException noMountTable) {
-      return false;
-    }
   }
 
   /** Deletes what an attempt has staged. */
@@ -170,8 +165,8 @@ final class ConversionFiles {
         List.of(stagedStore(), stagedLog(), stagedLog().getParent(), staged().getParent())) {
       force(directory);
     }
-    // etcd leaves a file of this name if it is killed while it tests the directory.
-    Files.deleteIfExists(committed().getParent());
+    // The guard of an earlier member survives rm -rf member/*.
+    EtcdDirectoryGuard.removeMemberGuard(member);
     move(member.resolve(STAGING), committed().getParent());
   }
 

@@ -14,6 +14,7 @@ import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.NotDirectoryException;
@@ -58,7 +59,7 @@ public final class DataDirectory implements AutoCloseable {
   static final String MARKER = MarkerFile.NAME;
 
   private boolean formatRaised;
-  private static final String LOCK = "lock";
+  static final String LOCK = "lock";
 
   /** At the top of each ext4 volume, a blank one too. */
   private static final String LOST_AND_FOUND = "lost+found";
@@ -163,7 +164,7 @@ public final class DataDirectory implements AutoCloseable {
     return mounted && Files.exists(member.resolve(WalDamage.STATE_COPY));
   }
 
-  private static boolean hasLog(Path directory) throws IOException {
+  static boolean hasLog(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       return false;
     }
@@ -188,7 +189,7 @@ public final class DataDirectory implements AutoCloseable {
     new EtcdDirectoryGuard(root, logDirectory).guard();
   }
 
-  /** Notes where the log is, once it is there. */
+  /** Notes where the log is, just before Raft starts. From then on, a first start is not undone ({@link FirstStart}). */
   public void logBegun() throws IOException, RefusedException {
     Properties content = new MarkerFile(member()).read();
     boolean inside = logDirectory.equals(member().resolve("log"));
@@ -197,6 +198,28 @@ public final class DataDirectory implements AutoCloseable {
       content.setProperty(LOG, place);
       new MarkerFile(member()).write(content);
     }
+  }
+
+  /** Whether Raft has been started on a member's directory. A newer format is refused. */
+  static boolean hasStarted(Path root) throws IOException, RefusedException {
+    check(root.resolve("member"));
+    return new MarkerFile(root.resolve("member")).read().containsKey(LOG);
+  }
+
+  /** Whether the marker or a genesis says which member this is. */
+  static boolean hasIdentity(Path root) throws IOException, RefusedException {
+    Path member = root.resolve("member");
+    return new MarkerFile(member).read().containsKey("member-id") || new GenesisFile(member).read() != null;
+  }
+
+  /** Whether this is the first start, or the member began empty or was converted and has not joined its cluster yet. */
+  boolean awaitsFirstLeader() throws IOException, RefusedException {
+    return !hasStarted(root) || Stream.of(LostDataGuard.UNANNOUNCED, ConversionFiles.UNVERIFIED).map(member()::resolve).anyMatch(Files::exists);
+  }
+
+  /** Turns the directory of a blank member into that of an unfinished first start. */
+  void forgetIdentity() throws IOException {
+    new MarkerFile(member()).write(newMarker());
   }
 
   /** Where a member's log is, as far as it is noted; null for inside of the directory. */
@@ -220,6 +243,8 @@ public final class DataDirectory implements AutoCloseable {
         Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
       } catch (NotDirectoryException e) {
         throw new IOException("a part of the path " + directory + " is not a directory", e);
+      } catch (FileAlreadyExistsException e) {
+        throw new IOException("cannot create the directory " + directory + ", because " + e.getFile() + " is a file or a broken link; mount the missing volume, or correct the path", e);
       }
     }
   }
@@ -276,8 +301,13 @@ public final class DataDirectory implements AutoCloseable {
       check(member);
       return false;
     }
-    for (Path part : List.of(log, member.resolve("store"), member.resolve("genesis"))) {
-      if (Files.exists(part) && (!Files.isDirectory(part) || !isEmpty(part, EtcdDirectoryGuard.WAL_GUARD))) {
+    if (hasLog(log)) {
+      throw new RefusedException(
+          root + " is half-initialised: " + log + " holds a member's WAL, but the marker file " + marker + " is missing; mount or put back the whole data directory,"
+              + " or give a new member a WAL directory of its own");
+    }
+    for (Path part : List.of(member.resolve("store"), member.resolve("genesis"))) {
+      if (Files.exists(part) && (!Files.isDirectory(part) || hasVisibleFiles(part))) {
         throw new RefusedException(root + " is half-initialised: " + part + " exists, but not the marker file " + marker + "; put the whole directory back, or replace this member");
       }
     }
@@ -286,6 +316,13 @@ public final class DataDirectory implements AutoCloseable {
       channel.force(true);
     }
     return true;
+  }
+
+  /** File systems and provisioning tools leave hidden files, such as {@code .snapshot} and {@code .keep}. A member has none in its store. */
+  private static boolean hasVisibleFiles(Path directory) throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.map(file -> file.getFileName().toString()).anyMatch(name -> !name.startsWith(".") && !name.equals(LOST_AND_FOUND));
+    }
   }
 
   private static Properties newMarker() {
@@ -398,7 +435,7 @@ public final class DataDirectory implements AutoCloseable {
 
   /** Whether a restore or an import has filled the store, and no member has started on it yet. */
   boolean isFreshlyRestored() throws IOException, RefusedException {
-    return !new MarkerFile(member()).read().containsKey(LOG) && !isEmpty(store());
+    return !new MarkerFile(member()).read().containsKey(LOG) && hasVisibleFiles(store());
   }
 
   boolean isNew() {

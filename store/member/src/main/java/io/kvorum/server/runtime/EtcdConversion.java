@@ -46,6 +46,7 @@ import java.util.function.ToLongFunction;
  * <ol>
  *   <li>etcd's WAL is locked, which fails while etcd runs on it.
  *   <li>The WAL is verified, and the database is checked against it. There must be no v2 keys.
+ *   <li>The output of {@code etcdutl snapshot restore} must have the members that the flags expect.
  *   <li>No other member may still run etcd, and there must be space for a second copy.
  *   <li>The database becomes a checkpoint at the index that it has applied.
  *   <li>The later entries become the log. They are also applied on trial, which is not stored.
@@ -57,10 +58,10 @@ import java.util.function.ToLongFunction;
 final class EtcdConversion {
   private static final Log LOG = Log.of(EtcdConversion.class);
 
-  /** Refuses the start if etcd responds at one of the peer URLs. */
+  /** Refuses the start if the member could not run, or if etcd responds at one of the URLs. */
   @FunctionalInterface
   interface PeerCheck {
-    void requireNoEtcd(List<String> peerUrls) throws StartException;
+    void requireStartable(List<String> peerUrls) throws StartException;
   }
 
   private final ServerConfig config;
@@ -75,10 +76,11 @@ final class EtcdConversion {
       PeerCheck peers,
       ToLongFunction<Path> freeBytes,
       FailPoint failPoint,
-      WorkProgress progress) {
+      WorkProgress progress)
+      throws IOException {
     this.progress = progress;
     this.config = config;
-    this.files = new ConversionFiles(config.dataDir(), config.walDir(), failPoint);
+    this.files = new ConversionFiles(config.dataDir(), WalLocation.of(config), failPoint);
     this.peers = peers;
     this.freeBytes = freeBytes;
     this.failPoint = failPoint;
@@ -146,7 +148,11 @@ final class EtcdConversion {
     EtcdMemberState state = EtcdMemberState.read(files.snap(), wal);
     var contacts = List.copyOf(Members.viewOf(state.cluster()).members().values());
     Genesis genesis = new Genesis(wal.clusterId(), wal.memberId(), List.of(), contacts);
-    peers.requireNoEtcd(
+    if (wal.isFreshlyRestored()) {
+      RestoredMembership.check(config, genesis);
+      genesis = genesis.withInitialState(Genesis.RESTORED_BY_ETCDUTL);
+    }
+    peers.requireStartable(
         contacts.stream()
             .filter(member -> member.id() != wal.memberId())
             .flatMap(member -> member.peerUrls().stream())

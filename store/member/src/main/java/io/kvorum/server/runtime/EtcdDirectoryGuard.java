@@ -2,15 +2,18 @@ package io.kvorum.server.runtime;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.kvorum.server.base.FileTrees;
 import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.logging.Log;
+import io.kvorum.server.migrate.EtcdDatabase;
+import io.kvorum.server.migrate.EtcdWalDirectory;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * Keeps etcd and Kvorum out of each other's directories. Both take the same flags, so one is easily
@@ -52,49 +55,80 @@ final class EtcdDirectoryGuard {
     this.log = log;
   }
 
-  /** Refuses directories in which etcd has run, and says how to go on. Changes nothing. */
+  /**
+   * Refuses directories that hold data of etcd, and says how to go on. It changes nothing. Empty
+   * directories and the empty database of a failed start are no data.
+   */
   void requireAbsent() throws IOException, DataDirectory.RefusedException {
     boolean ownData = Files.exists(member.resolve("genesis"));
     boolean foreignWal = holdsEtcdWal(log);
-    List<String> found =
-        Stream.of("wal", "snap")
-            .filter(name -> Files.exists(member.resolve(name)))
-            .filter(name -> foreignWal || !isLog(member.resolve(name)))
-            .map(name -> "member/" + name)
-            .toList();
-    String names = String.join(" and ", found);
-    if (ownData && foreignWal) {
+    boolean defaultWal = holdsEtcdWal(member.resolve("wal"));
+    boolean database = EtcdDatabase.holdsData(database());
+    if (ownData && foreignWal && !DataDirectory.hasLog(log)) {
       throw new DataDirectory.RefusedException(
           "--wal-dir "
               + log
               + " holds a WAL of etcd instead of the log of "
               + root
-              + ". If this is the right directory, etcd was started on it and deleted this"
-              + " member's log. Replace this member or restore a backup. The data up to the last"
-              + " checkpoint is still in member/store; docs/troubleshooting.md says how to export"
-              + " it");
+              + ". If you have restored a snapshot there, move everything but snap and wal out of "
+              + member
+              + ". Otherwise, if this is the right directory, etcd was started on it and deleted"
+              + " this member's log. Replace this member or restore a backup. The data up to the"
+              + " last checkpoint is still in member/store; docs/troubleshooting.md says how to"
+              + " export it");
     }
-    if (ownData && !found.isEmpty()) {
+    if (ownData && (foreignWal || defaultWal || database)) {
+      throw new DataDirectory.RefusedException(mixture(foreignWal, defaultWal));
+    }
+    if (database) {
       throw new DataDirectory.RefusedException(
           root
-              + " holds data of both Kvorum and etcd: etcd was started on this directory and began"
-              + " with an empty store. Kvorum's data is unchanged. To get it back, stop etcd, move "
-              + names
-              + " out of the directory, and try again. Whatever was written through etcd is only"
-              + " in member/snap/db");
+              + " holds data of etcd (member/snap). A member that starts on this directory converts"
+              + " it, provided that etcd's database and WAL are both there (docs/migration.md)");
     }
-    if (!found.isEmpty()) {
+    if (defaultWal) {
       throw new DataDirectory.RefusedException(
           root
-              + " holds data of etcd ("
-              + names
-              + "). A member that starts on this directory converts it, provided that etcd's"
-              + " database and WAL are both there (docs/migration.md)");
+              + " holds data of etcd (member/wal), but its database "
+              + database()
+              + " is missing or empty. Mount its volume or put it back. If it is lost, start etcd"
+              + " once, which may rebuild it from the WAL, or replace this member");
     }
     if (foreignWal) {
       throw new DataDirectory.RefusedException(
-          "--wal-dir " + log + " holds a WAL of etcd; give Kvorum an empty directory for its WAL");
+          "--wal-dir "
+              + log
+              + " holds a WAL of etcd, but "
+              + root
+              + " lacks its database; set --data-dir as it was for etcd, or give a new member an"
+              + " empty directory for its WAL");
     }
+  }
+
+  /** Only the user knows which data counts, so both ways are named, and neither deletes a file. */
+  private String mixture(boolean foreignWal, boolean defaultWal) {
+    List<String> etcd = new ArrayList<>();
+    if (foreignWal) {
+      etcd.add("etcd's *.wal files in " + log);
+    } else if (defaultWal) {
+      etcd.add("member/wal");
+    }
+    if (Files.exists(member.resolve("snap"))) {
+      etcd.add("member/snap");
+    }
+    return root
+        + " holds data of both Kvorum and etcd: a restored snapshot was copied into it, or etcd was"
+        + " started on it. Both are unchanged. To start on etcd's files, as after a restore, move"
+        + " everything but snap and wal out of "
+        + member
+        + (log.startsWith(member.resolve("log")) ? "" : ", and all but *.wal out of " + log)
+        + ". To go on with Kvorum's data instead, stop etcd, and move "
+        + String.join(" and ", etcd)
+        + " out of the directory. Keep the moved files until you have checked the result";
+  }
+
+  private Path database() {
+    return member.resolve("snap").resolve("db");
   }
 
   private boolean isLog(Path directory) {
@@ -102,13 +136,19 @@ final class EtcdDirectoryGuard {
   }
 
   private static boolean holdsEtcdWal(Path directory) throws IOException {
-    if (!Files.isDirectory(directory)) {
-      return false;
-    }
-    try (Stream<Path> files = Files.list(directory)) {
-      return files
-          .map(file -> file.getFileName().toString())
-          .anyMatch(name -> name.endsWith(".wal") && !name.equals(WAL_GUARD));
+    return !EtcdWalDirectory.list(directory).isEmpty();
+  }
+
+  /** Removes the guards, from a directory that holds no data of Kvorum. */
+  void remove() throws IOException {
+    Files.deleteIfExists(log.resolve(WAL_GUARD));
+    removeMemberGuard(member);
+  }
+
+  /** Also removes the file of that name which etcd leaves if it is killed while it tests. */
+  static void removeMemberGuard(Path member) throws IOException {
+    if (Files.exists(member.resolve(".touch"))) {
+      FileTrees.delete(member.resolve(".touch"));
     }
   }
 
@@ -123,6 +163,9 @@ final class EtcdDirectoryGuard {
       }
       Path explanation = member.resolve(".touch").resolve("README");
       if (!Files.exists(explanation)) {
+        if (Files.isRegularFile(explanation.getParent())) {
+          removeMemberGuard(member);
+        }
         PrivateFiles.makeDirectories(explanation.getParent());
         try (FileChannel directory = FileChannel.open(member, StandardOpenOption.READ)) {
           directory.force(true);

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -39,8 +40,8 @@ import java.util.function.Consumer;
  */
 final class LostDataGuard implements MessageGuard {
   private static final Log LOG = Log.of(LostDataGuard.class);
-  private static final String UNANNOUNCED = "unannounced";
-  private static final String LOST_DATA = "lost-data";
+  static final String UNANNOUNCED = "unannounced";
+  static final String LOST_DATA = "lost-data";
 
   /** The operator replaces a member that stops with these words. */
   private static final String EVENT = "data is damaged; replace this member";
@@ -68,14 +69,15 @@ final class LostDataGuard implements MessageGuard {
     this.unannounced = Files.exists(directory.resolve(UNANNOUNCED));
   }
 
-  /** Marks the empty directory of a member that has peers. */
+  /** Marks the empty directory of a new member. */
   static void markUnannounced(Path directory) throws IOException {
     PrivateFiles.replace(directory.resolve(UNANNOUNCED), new byte[0]);
   }
 
   /** Refuses a member that has lost data, unless it is forced to continue alone with the rest. */
   void checkStart(boolean forced) throws IOException, StartException {
-    if (forced && unannounced) {
+    boolean alone = members.view().members().keySet().equals(Set.of(members.memberId()));
+    if (forced && unannounced && !alone) {
       throw ForcedCluster.withoutData(directory.getParent());
     }
     Path file = directory.resolve(LOST_DATA);

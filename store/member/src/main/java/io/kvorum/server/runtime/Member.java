@@ -218,7 +218,6 @@ final class Member implements AutoCloseable {
       ServerConfig.Maintenance maintenance = current.get().maintenance();
       LogOptions logOptions = LogOptions.defaults().withRetention(maintenance.maxLogFiles(), maintenance.keepEntries());
       log = WalBudget.open(directory.log(), logOptions.withFailPoint(failPoint).withObserver(disk), directory.store(), store, WalDamage.stateCopy(directory.member()));
-      begun(directory);
       Ledger ledger = new Ledger();
       telemetry = Telemetry.open(current.get(), ledger, threads.timer());
       Member member = new Member(current, directory, genesis, network, new Opened(threads, store, log, disk, failPoint, telemetry, ledger, progress, repairs, storeRepairs));
@@ -243,15 +242,7 @@ final class Member implements AutoCloseable {
     return new StartException("data is damaged; replace this member", damage.getMessage());
   }
 
-  private static void begun(DataDirectory directory) throws StartException, IOException {
-    try {
-      directory.logBegun();
-    } catch (DataDirectory.RefusedException refused) {
-      throw new StartException("data directory refused", refused.getMessage());
-    }
-  }
-
-  private static Tokens tokens(ServerConfig config, SimpleTokens simple) throws StartException {
+  static Tokens tokens(ServerConfig config, SimpleTokens simple) throws StartException {
     String flag = config.auth().token();
     try {
       return TokenOptions.isJwt(flag) ? TokenOptions.jwt(flag, GoSyntax::duration, () -> System.currentTimeMillis() / 1_000) : simple;

@@ -18,6 +18,7 @@ public final class PeerNetwork implements AutoCloseable {
   private final EventLoops loops = EventLoops.single("peer-port").limitedBy(DescriptorBudget.ofThisProcess().peerPorts());
   private final ServerTls tls;
   private final InetAddress local;
+  private final EtcdProbe etcdProbe;
 
   /**
    * @param local address that connections to other members come from; null for any
@@ -25,6 +26,7 @@ public final class PeerNetwork implements AutoCloseable {
   PeerNetwork(ServerTls tls, InetAddress local) {
     this.tls = tls;
     this.local = local;
+    this.etcdProbe = new EtcdProbe(loops.group(), loops.clientChannel(), tls.outgoing(), local);
   }
 
   /**
@@ -61,7 +63,7 @@ public final class PeerNetwork implements AutoCloseable {
   }
 
   EtcdProbe etcdProbe() {
-    return new EtcdProbe(loops.group(), loops.clientChannel(), tls.outgoing(), local);
+    return etcdProbe;
   }
 
   ScheduledExecutorService loop() {

@@ -35,6 +35,7 @@ public final class ProgressPorts implements AutoCloseable {
 
   private final WorkProgress progress;
   private final List<HttpPort> ports = new ArrayList<>();
+  private final List<String> urls = new ArrayList<>();
   private Optional<EventLoops> loops = Optional.empty();
   private volatile RepairLog repairs = RepairLog.inMemory();
 
@@ -84,9 +85,14 @@ public final class ProgressPorts implements AutoCloseable {
   void listenIfFree(String url, PortTls tls) {
     try {
       listen(url, tls);
+      urls.add(url);
     } catch (BindException taken) {
       LOG.debug("cannot report the progress of the start", "error", taken.getMessage());
     }
+  }
+
+  boolean listensOn(String url) {
+    return urls.contains(url);
   }
 
   private void listen(String url, PortTls tls) throws BindException {
@@ -169,6 +175,7 @@ public final class ProgressPorts implements AutoCloseable {
   public void close() {
     ports.forEach(HttpPort::close);
     ports.clear();
+    urls.clear();
     loops.ifPresent(EventLoops::close);
     loops = Optional.empty();
   }

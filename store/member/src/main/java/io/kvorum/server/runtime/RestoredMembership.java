@@ -4,7 +4,6 @@ import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.PeerUrls;
 import io.kvorum.server.config.Discovery;
 import io.kvorum.server.config.ServerConfig;
-import java.io.IOException;
 import java.net.UnknownHostException;
 import java.util.Collections;
 import java.util.List;
@@ -20,15 +19,10 @@ import java.util.stream.Collectors;
 final class RestoredMembership {
   private RestoredMembership() {}
 
-  static void check(ServerConfig config, DataDirectory directory, Genesis genesis)
-      throws StartException, IOException {
-    try {
-      if (directory.isFreshlyRestored()
-          && contradicts(config.cluster(), genesis, PeerUrls.Resolver.SYSTEM)) {
-        throw new StartException("data directory refused", reason(config, genesis));
-      }
-    } catch (DataDirectory.RefusedException refused) {
-      throw new StartException("data directory refused", refused.getMessage());
+  /** Takes the genesis of a restored directory on which no member has run yet. */
+  static void check(ServerConfig config, Genesis genesis) throws StartException {
+    if (contradicts(config.cluster(), genesis, PeerUrls.Resolver.SYSTEM)) {
+      throw new StartException("data directory refused", reason(config, genesis));
     }
   }
 
@@ -76,8 +70,9 @@ final class RestoredMembership {
             ? "--initial-cluster names"
             : "the discovery flags expect")
         + " other members, so starting could split the cluster. Restore every member again with the"
-        + " complete --initial-cluster and its own --initial-advertise-peer-urls. If the restored"
-        + " membership is right, start with --initial-cluster="
+        + " complete --initial-cluster and its own --initial-advertise-peer-urls. To repair one"
+        + " member of a running cluster, replace it instead (docs/troubleshooting.md). If the"
+        + " restored membership is right, start with --initial-cluster="
         + restored;
   }
 }

@@ -1,18 +1,10 @@
 package io.kvorum.server.runtime;
 
 import io.kvorum.raft.node.RemovedException;
-import io.kvorum.server.base.WorkProgress;
 import io.kvorum.server.base.WorkProgress.Activity;
-import io.kvorum.server.bootstrap.InitialMembers;
-import io.kvorum.server.cluster.Bootstrap;
-import io.kvorum.server.cluster.BootstrapException;
-import io.kvorum.server.cluster.ClusterFlags;
 import io.kvorum.server.cluster.Genesis;
-import io.kvorum.server.cluster.GenesisFile;
 import io.kvorum.server.cluster.MemberIds;
-import io.kvorum.server.cluster.PeerUrls;
 import io.kvorum.server.config.CurrentConfig;
-import io.kvorum.server.config.Discovery;
 import io.kvorum.server.config.Parsed;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.config.StartupLogFields;
@@ -20,8 +12,8 @@ import io.kvorum.server.front.BindException;
 import io.kvorum.server.front.PortTls;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.maintenance.RepairLog;
-import io.kvorum.server.peer.GrpcPeerDirectory;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -36,14 +28,15 @@ import java.util.concurrent.TimeoutException;
  *
  * <ol>
  *   <li>the metrics URLs begin to report the progress ({@link ProgressPorts});
- *   <li>a data directory of etcd is converted ({@link EtcdConversion});
+ *   <li>the files of an unfinished first start are removed ({@link FirstStart}), and a data directory of etcd is converted ({@link EtcdConversion});
  *   <li>the data directory is opened and locked;
  *   <li>certificates are read, or made;
- *   <li>the genesis is read, or made from the flags and the other members, and made durable;
+ *   <li>a member that has never had a leader checks that its ports are free ({@link StartingPorts});
+ *   <li>the genesis is read, or made from the flags and the other members, and made durable ({@link GenesisLoader});
  *   <li>store, log and state machine are opened ({@link Member}), and what the log knows to be committed begins to be applied;
  *   <li>a founder that has never had a leader is refused if one of its peers is etcd ({@link EtcdPeerGuard});
  *   <li>with the feature gate InitialCorruptCheck, a member that has data compares it with the others';
- *   <li>the ports are bound: a taken one refuses the start before anything was said to anybody;
+ *   <li>the ports are bound: a taken one refuses the start before anything was said to anybody, and a first start that has failed so far is undone;
  *   <li>consensus and the connections to the other members begin;
  *   <li>the member's name and client URLs are published through the log; then it has all that the cluster had when it started, is ready and lets clients in, who have waited in front of
  *       its ports until now; after a conversion it first compares its hash with the other members;
@@ -118,10 +111,32 @@ public final class Server implements AutoCloseable {
   }
 
   private static Server start(CurrentConfig current, Optional<String> rootPassword, ProgressPorts starting, Optional<StoreDamagedException> earlier) throws StartException, IOException {
+    FirstStart firstStart = null;
+    Server server = null;
+    try {
+      firstStart = new FirstStart(current.get().dataDir(), WalLocation.of(current.get()));
+      firstStart.removeLeftovers();
+      server = compose(current, rootPassword, starting, firstStart, earlier);
+      return server;
+    } catch (BindException taken) {
+      throw new StartException("failed to start", taken.getMessage());
+    } catch (DataDirectory.RefusedException refused) {
+      throw new StartException("data directory refused", refused.getMessage());
+    } catch (AccessDeniedException denied) {
+      throw new StartException("data directory refused", "cannot access data directory: " + denied.getMessage() + ": permission denied");
+    } finally {
+      if (server == null && firstStart != null) {
+        firstStart.undo();
+      }
+    }
+  }
+
+  private static Server compose(CurrentConfig current, Optional<String> rootPassword, ProgressPorts starting, FirstStart firstStart, Optional<StoreDamagedException> earlier)
+      throws StartException, IOException, DataDirectory.RefusedException {
     ServerConfig config = current.get();
     List<String> metricsUrls = config.listen().metricsUrls();
     metricsUrls.stream().filter(url -> !ServerTls.isHttps(url)).forEach(url -> starting.listenIfFree(url, PortTls.NONE));
-    DataDirectory directory = open(config, starting.progress());
+    DataDirectory directory = open(config, starting);
     RepairLog repairs = RepairLog.open(directory.member().resolve("repairs"), System::currentTimeMillis);
     starting.show(repairs);
     ServerTls tls;
@@ -133,14 +148,19 @@ public final class Server implements AutoCloseable {
     }
     PeerNetwork network = network(config, tls);
     Member member = null;
+    ClientPorts ports = null;
+    StartingPorts early = new StartingPorts();
     try {
       metricsUrls.stream().filter(ServerTls::isHttps).forEach(url -> starting.listenIfFree(url, PortTls.only(tls.client())));
+      if (directory.awaitsFirstLeader()) {
+        early.open(config, network, starting::listensOn);
+      }
       directory.repairIdentity(repairs);
-      Genesis genesis = genesis(config, directory, network);
+      Genesis genesis = new GenesisLoader(config, directory, network, firstStart).load();
       if (config.cluster().forceNew() && !config.cluster().forceNewToken().isEmpty()) {
         genesis = ForcedCluster.newIdentity(genesis, config.cluster().forceNewToken(), directory);
       } else {
-        identify(directory, genesis);
+        directory.identify(MemberIds.hex(genesis.clusterId()), MemberIds.hex(genesis.memberId()));
       }
       LOG.info(
           "starting an etcd server", StartupLogFields.appendTo(config,
@@ -157,21 +177,24 @@ public final class Server implements AutoCloseable {
         member.refuseEtcdPeers();
       }
       member.compareContent(directory.isNew());
+      early.close();
       member.listen();
       WarmUp warmUp = new WarmUp(config, directory.warmUp());
       if (!config.warmUpTime().isZero()) {
         member.content().health().awaitWarmUp(warmUp::isFinished);
       }
       starting.close();
-      ClientPorts ports = ClientPorts.open(config, tls.client(), member.content());
+      ports = ClientPorts.open(config, tls.client(), member.content());
+      directory.logBegun();
       Server server = new Server(config, directory, member, ports, warmUp, rootPassword);
       server.begin();
       member.afterReplay(0, () -> starting.progress().leave(Activity.STARTING));
       return server;
-    } catch (BindException taken) {
-      closeAll(member, network, directory);
-      throw new StartException("failed to start", taken.getMessage());
-    } catch (StartException | IOException | RuntimeException e) {
+    } catch (StartException | IOException | DataDirectory.RefusedException | RuntimeException e) {
+      early.close();
+      if (ports != null) {
+        ports.close();
+      }
       closeAll(member, network, directory);
       throw e;
     }
@@ -182,9 +205,15 @@ public final class Server implements AutoCloseable {
     return new PeerNetwork(tls, fixedAddress ? PeerNetwork.localAddress(config.cluster().advertisePeerUrls()) : null);
   }
 
-  private static void requireNoEtcd(ServerConfig config, List<String> peerUrls) throws StartException {
-    try (PeerNetwork network = network(config, ServerTls.open(config))) {
+  /** Refuses a conversion after which this member could not start, while etcd can still use the directory. */
+  private static void requireStartable(ServerConfig config, ProgressPorts starting, List<String> peerUrls) throws StartException {
+    Member.tokens(config, null);
+    try (PeerNetwork network = network(config, ServerTls.open(config));
+        StartingPorts ports = new StartingPorts()) {
+      ports.open(config, network, starting::listensOn);
       EtcdPeerGuard.requireNone(network.etcdProbe(), peerUrls);
+    } catch (IOException taken) {
+      throw new StartException("failed to start", taken.getMessage());
     }
   }
 
@@ -196,81 +225,20 @@ public final class Server implements AutoCloseable {
     directory.close();
   }
 
-  private static DataDirectory open(ServerConfig config, WorkProgress progress) throws StartException, IOException {
-    try {
-      HaltingFailPoint failPoint = HaltingFailPoint.of(System.getenv(HaltingFailPoint.VARIABLE));
-      new EtcdConversion(config, urls -> requireNoEtcd(config, urls), path -> path.toFile().getUsableSpace(), failPoint, progress).runIfNeeded();
-      if (!config.cluster().existing()) {
-        StagedDirectory.requireNoUnfinished(config.dataDir());
-      }
-      DataDirectory directory = DataDirectory.open(config.dataDir(), config.walDir());
-      for (String name : directory.strangers()) {
-        LOG.warn("found invalid file under data directory", "filename", name, "data-dir", config.dataDir().toString());
-      }
-      for (String warning : directory.warnings()) {
-        LOG.warn("the data directory needs attention", "warning", warning);
-      }
-      return directory;
-    } catch (DataDirectory.RefusedException refused) {
-      throw new StartException("data directory refused", refused.getMessage());
-    } catch (java.nio.file.AccessDeniedException denied) {
-      throw new StartException("data directory refused", "cannot access data directory: " + denied.getMessage() + ": permission denied");
+  private static DataDirectory open(ServerConfig config, ProgressPorts starting) throws StartException, IOException, DataDirectory.RefusedException {
+    HaltingFailPoint failPoint = HaltingFailPoint.of(System.getenv(HaltingFailPoint.VARIABLE));
+    new EtcdConversion(config, urls -> requireStartable(config, starting, urls), path -> path.toFile().getUsableSpace(), failPoint, starting.progress()).runIfNeeded();
+    if (!config.cluster().existing()) {
+      StagedDirectory.requireNoUnfinished(config.dataDir());
     }
-  }
-
-  private static void identify(DataDirectory directory, Genesis genesis) throws StartException, IOException {
-    try {
-      directory.identify(MemberIds.hex(genesis.clusterId()), MemberIds.hex(genesis.memberId()));
-    } catch (DataDirectory.RefusedException refused) {
-      throw new StartException("data directory refused", refused.getMessage());
+    DataDirectory directory = DataDirectory.open(config.dataDir(), WalLocation.of(config));
+    for (String name : directory.strangers()) {
+      LOG.warn("found invalid file under data directory", "filename", name, "data-dir", config.dataDir().toString());
     }
-  }
-
-  private static Genesis genesis(ServerConfig config, DataDirectory directory, PeerNetwork network) throws StartException, IOException {
-    GenesisFile file = new GenesisFile(directory.member());
-    Genesis known = file.read();
-    if (known != null) {
-      LOG.info("server has already been initialized", "data-dir", config.dataDir().toString(), "dir-type", "member");
-      if (config.cluster().discovery() instanceof Discovery.Registry) {
-        LOG.warn("discovery token is ignored since cluster already initialized; valid logs are found", "wal-dir", directory.log().toString());
-      }
-      RestoredMembership.check(config, directory, known);
-      directory.guardAgainstEtcd();
-      return known;
+    for (String warning : directory.warnings()) {
+      LOG.warn("the data directory needs attention", "warning", warning);
     }
-    LOG.info("Initialize and start etcd server", "data-dir", config.dataDir().toString(), "dir-type", "empty");
-    try {
-      Genesis genesis = bootstrap(InitialMembers.flags(config), network);
-      directory.guardAgainstEtcd();
-      if (genesis.contacts().size() > 1) {
-        if (config.cluster().forceNew()) {
-          throw ForcedCluster.withoutData(config.dataDir());
-        }
-        LostDataGuard.markUnannounced(directory.member());
-      }
-      file.write(genesis);
-      return genesis;
-    } catch (BootstrapException refused) {
-      throw new StartException("failed to start", refused.getMessage());
-    } catch (InterruptedException stopped) {
-      Thread.currentThread().interrupt();
-      throw new StartException("failed to start", "stopped while waiting for the other members of the new cluster");
-    }
-  }
-
-  /** A member that joins through a Kvorum peer founds nothing, so for it etcd peers matter only as the reason why it could not join. */
-  private static Genesis bootstrap(ClusterFlags flags, PeerNetwork network) throws BootstrapException, StartException {
-    if (!flags.existing()) {
-      EtcdPeerGuard.requireNone(network.etcdProbe(), flags);
-    }
-    try {
-      return new Bootstrap(flags, new GrpcPeerDirectory(network.channels()), PeerUrls.Resolver.SYSTEM).run();
-    } catch (BootstrapException refused) {
-      if (flags.existing()) {
-        EtcdPeerGuard.requireNone(network.etcdProbe(), flags);
-      }
-      throw refused;
-    }
+    return directory;
   }
 
   private void begin() throws IOException {

@@ -151,7 +151,7 @@ class DataDirectoryTest {
 
   @Test
   void etcds_own_data_is_refused_untouched() throws Exception {
-    Files.createDirectories(root().resolve("member/wal"));
+    Files.createFile(Files.createDirectories(root().resolve("member/wal")).resolve("0000000000000000-0000000000000000.wal"));
     assertThatThrownBy(() -> DataDirectory.open(root(), null)).isInstanceOf(RefusedException.class).hasMessageContaining("holds data of etcd (member/wal)");
     assertThat(root().resolve("member/kvorum")).doesNotExist();
     assertThat(root().resolve("member/lock")).doesNotExist();
@@ -161,11 +161,11 @@ class DataDirectoryTest {
   void data_that_etcd_started_beside_is_refused_with_the_way_back() throws Exception {
     new LoneMember(root()).close();
     assertThat(root().resolve("member/.touch")).isDirectory();
-    Path snap = Files.createDirectory(root().resolve("member/snap"));
+    Path database = Files.writeString(Files.createDirectory(root().resolve("member/snap")).resolve("db"), "data");
     assertThatThrownBy(() -> DataDirectory.open(root(), null))
         .isInstanceOf(RefusedException.class)
         .hasMessageContainingAll("both Kvorum and etcd", "move member/snap out of the directory");
-    Files.delete(snap);
+    Files.delete(database);
     DataDirectory.open(root(), null).close();
   }
 
@@ -175,7 +175,7 @@ class DataDirectoryTest {
     new LoneMember(root(), "--wal-dir=" + log).close();
     DataDirectory.open(root(), log).close();
     Files.createFile(log.resolve("0000000000000000-0000000000000000.wal"));
-    assertThatThrownBy(() -> DataDirectory.open(root(), log)).isInstanceOf(RefusedException.class).hasMessageContaining("holds a WAL of etcd");
+    assertThatThrownBy(() -> DataDirectory.open(root(), log)).isInstanceOf(RefusedException.class).hasMessageContainingAll("both Kvorum and etcd", "move etcd's *.wal files in " + log);
   }
 
   @Test

@@ -123,7 +123,7 @@ final class EtcdConversionTest {
   }
 
   private void assertConverted() throws Exception {
-    try (DataDirectory directory = DataDirectory.open(config.dataDir(), config.walDir());
+    try (DataDirectory directory = DataDirectory.open(config.dataDir(), WalLocation.of(config));
         MvccStore store = VersionedStore.open(directory.store(), MvccOptions.DEFAULT);
         SegmentedLog log = SegmentedLog.open(directory.log(), LogOptions.defaults())) {
       Genesis genesis = new GenesisFile(directory.member()).read();
@@ -278,11 +278,13 @@ final class EtcdConversionTest {
   }
 
   @Test
-  void aLinkedWalDirectoryMustBeNamed() throws Exception {
+  void aLinkedWalDirectoryKeepsTheWal() throws Exception {
     create("");
     Path link = home.resolve("data/member/wal");
     Files.createSymbolicLink(link, Files.move(link, home.resolve("elsewhere")));
-    assertRefused("name it with --wal-dir");
+    convert(FailPoint.NONE);
+    assertConverted();
+    assertThat(DataDirectory.hasLog(home.resolve("elsewhere"))).isTrue();
   }
 
   @Test

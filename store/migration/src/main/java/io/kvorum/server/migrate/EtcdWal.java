@@ -197,6 +197,14 @@ public final class EtcdWal {
     return lastTerm > state.term() ? new HardState(lastTerm, 0, state.commit()) : state;
   }
 
+  /**
+   * Whether {@code etcdutl snapshot restore} wrote this WAL and no leader has added to it. It ends
+   * with a snapshot in term 1, and etcd's first leader has term 2.
+   */
+  public boolean isFreshlyRestored() {
+    return snapshot.term() == 1 && lastIndex() == snapshot.index();
+  }
+
   Snapshot snapshot() {
     return snapshot;
   }

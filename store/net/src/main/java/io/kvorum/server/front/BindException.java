@@ -8,7 +8,7 @@ import java.net.SocketAddress;
 public final class BindException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  BindException(SocketAddress address, Throwable cause) {
+  public BindException(SocketAddress address, Throwable cause) {
     super("listen " + (address instanceof InetSocketAddress tcp ? "tcp " + text(tcp) : "unix " + address) + ": bind: " + reason(cause), cause);
   }
 

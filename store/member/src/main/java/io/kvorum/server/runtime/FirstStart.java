@@ -1,0 +1,155 @@
+package io.kvorum.server.runtime;
+
+import io.kvorum.mvcc.RevisionLog;
+import io.kvorum.mvcc.segment.ReadOnlyRevisionLog;
+import io.kvorum.raft.FailPoint;
+import io.kvorum.raft.log.ReadOnlyLog;
+import io.kvorum.raft.log.SegmentedLog;
+import io.kvorum.server.logging.Log;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Removes the files of a first start that did not get as far as Raft, so that they cannot change
+ * the next start. A start that fails does this itself, and after a kill the next start does it.
+ *
+ * <p>The marker records the location of the WAL just before Raft starts ({@link
+ * DataDirectory#logBegun}). Files are only deleted if that record is missing, and if the WAL and
+ * the store show that the member is blank: it has no vote, no entry and no data.
+ */
+final class FirstStart {
+  private static final Log LOG = Log.of(FirstStart.class);
+
+  private static final Pattern STATE_FILES =
+      Pattern.compile("(genesis|peers|repairs|chains)(\\.copy)?(\\.tmp)?");
+  private static final Pattern MARKER_FILES = Pattern.compile("kvorum(\\.copy)?(\\.tmp)?");
+  private static final Pattern STORE_FILES = Pattern.compile("MANIFEST|.*\\.(seg|side|tmp)");
+
+  private final Path root;
+  private final Path member;
+  private final Path log;
+
+  /** The directories that did not exist before this start, the deepest first. */
+  private final List<Path> missing = new ArrayList<>();
+
+  /** Takes the data directory, and the WAL directory or null, before anything is written. */
+  FirstStart(Path root, Path walDirectory) {
+    this.root = root;
+    this.member = root.resolve("member");
+    this.log = walDirectory == null ? member.resolve("log") : walDirectory;
+    for (Path deepest : List.of(log, member.resolve("store"))) {
+      for (Path path = deepest.toAbsolutePath();
+          Files.notExists(path, LinkOption.NOFOLLOW_LINKS);
+          path = path.getParent()) {
+        missing.add(path);
+      }
+    }
+    missing.sort(Comparator.comparingInt(Path::getNameCount).reversed());
+  }
+
+  /** Removes what an earlier first start has left, and returns whether there was such a start. */
+  boolean removeLeftovers() throws IOException, DataDirectory.RefusedException {
+    if (!DataDirectory.isMember(root)
+        || DataDirectory.hasStarted(root)
+        || new ConversionFiles(root, null, FailPoint.NONE).isInterrupted()) {
+      return false;
+    }
+    try (FileChannel _ = DataDirectory.lock(root, member.resolve(DataDirectory.LOCK))) {
+      if (DataDirectory.hasStarted(root)) {
+        return false;
+      }
+      // In a restored directory, this file would tie the member to the --wal-dir of that start.
+      Files.deleteIfExists(member.resolve(WalDamage.STATE_COPY));
+      if (!isBlank()) {
+        return false;
+      }
+      deleteState();
+      new EtcdDirectoryGuard(root, log).remove();
+      delete(member, MARKER_FILES.asMatchPredicate());
+      delete(member, name -> name.startsWith(LostDataGuard.UNANNOUNCED));
+      return true;
+    }
+  }
+
+  /** Removes what this start has created, if it has failed as a first start. */
+  void undo() {
+    try {
+      if (removeLeftovers() || missing.contains(member.toAbsolutePath())) {
+        removeDirectories();
+      }
+    } catch (IOException | DataDirectory.RefusedException failed) {
+      LOG.debug("the next start cleans up after this one", "error", failed.toString());
+    }
+  }
+
+  private void removeDirectories() throws IOException, DataDirectory.RefusedException {
+    if (DataDirectory.isMember(root)) {
+      return;
+    }
+    Path lock = member.resolve(DataDirectory.LOCK);
+    if (Files.exists(lock)) {
+      try (FileChannel _ = DataDirectory.lock(root, lock)) {
+        delete(member, MARKER_FILES.asMatchPredicate().or(DataDirectory.LOCK::equals));
+      }
+    }
+    for (Path directory : missing) {
+      try {
+        Files.deleteIfExists(directory);
+      } catch (DirectoryNotEmptyException inUse) {
+        // It holds the certificates of --auto-tls, or the files of another program.
+      }
+    }
+  }
+
+  /** Whether the member began empty, and has since stored no vote, no entry and no data. */
+  boolean isBlank() throws IOException, DataDirectory.RefusedException {
+    boolean beganEmpty =
+        Files.exists(member.resolve(LostDataGuard.UNANNOUNCED)) || !DataDirectory.hasIdentity(root);
+    if (!beganEmpty || Files.exists(member.resolve(LostDataGuard.LOST_DATA))) {
+      return false;
+    }
+    try {
+      ReadOnlyLog wal = ReadOnlyLog.open(log);
+      RevisionLog.Manifest checkpoint = ReadOnlyRevisionLog.readCheckpoint(member.resolve("store"));
+      return wal.hardState().term() == 0
+          && wal.lastIndex() == 0
+          && wal.appliedIndex() == 0
+          && checkpoint.index() == 0
+          && checkpoint.revision() <= 1;
+    } catch (IOException unreadable) {
+      return false;
+    }
+  }
+
+  /** Deletes the genesis, the WAL and the store of a blank member. The caller holds the lock. */
+  void deleteState() throws IOException {
+    Files.deleteIfExists(member.resolve(WalDamage.STATE_COPY));
+    delete(log, SegmentedLog::isOwn);
+    delete(member.resolve("store"), STORE_FILES.asMatchPredicate());
+    delete(member, STATE_FILES.asMatchPredicate());
+  }
+
+  /** Deletes durably, so that a crash cannot change the order of the steps. */
+  private static void delete(Path directory, Predicate<String> name) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      return;
+    }
+    try (Stream<Path> files = Files.list(directory);
+        FileChannel channel = FileChannel.open(directory)) {
+      for (Path file : files.filter(file -> name.test(file.getFileName().toString())).toList()) {
+        Files.delete(file);
+      }
+      channel.force(true);
+    }
+  }
+}

@@ -1,0 +1,97 @@
+package io.kvorum.server.runtime;
+
+import io.kvorum.server.config.ServerConfig;
+import io.kvorum.server.config.Urls;
+import io.kvorum.server.front.BindException;
+import io.kvorum.server.front.DescriptorBudget;
+import io.kvorum.server.front.EventLoops;
+import io.kvorum.server.front.GrpcPort;
+import io.kvorum.server.front.HttpHandler;
+import io.kvorum.server.front.HttpResponse;
+import io.kvorum.server.peer.EtcdProbe;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
+import java.nio.channels.SocketChannel;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * The ports of a member during its first start. A busy port refuses the start before the member
+ * registers for discovery, converts a directory or stores a membership.
+ *
+ * <p>The peer ports listen and reject every request. Behind a proxy that accepts connections for a
+ * closed port, members would otherwise all wait for the timeouts of each other's {@link EtcdProbe}.
+ */
+final class StartingPorts implements AutoCloseable {
+  private static final int UNAVAILABLE = 503;
+  private static final int REQUEST_BYTES = 64 << 10;
+  private static final GrpcPort.Bounds BOUNDS =
+      new GrpcPort.Bounds(REQUEST_BYTES, REQUEST_BYTES, 100, 1_000, true, 0, 0, false);
+
+  private final List<GrpcPort> ports = new ArrayList<>();
+  private EventLoops loops;
+
+  /**
+   * Listens on the peer URLs, and checks that the other ports are free.
+   *
+   * @param held recognises the metrics URLs on which this process listens already
+   */
+  void open(ServerConfig config, PeerNetwork network, Predicate<String> held) throws IOException {
+    loops = EventLoops.single("starting").limitedBy(DescriptorBudget.ofThisProcess().peerPorts());
+    HttpHandler starting =
+        (request, responder) -> {
+          if (request.path().equals(EtcdProbe.PATH)) {
+            network.etcdProbe().peerIsListening();
+          }
+          responder.respond(HttpResponse.error(UNAVAILABLE, "this member is starting"));
+        };
+    ServerConfig.Listen listen = config.listen();
+    for (String url : ServerTls.addresses(listen.peerUrls())) {
+      var tls = ServerTls.of(url, listen.peerUrls(), network.tls().peer());
+      ports.add(
+          GrpcPort.open(Urls.bindAddress(url), loops, List.of(), List.of(), starting, tls, BOUNDS));
+    }
+    List<String> others =
+        Stream.of(
+                listen.reusePort() ? List.<String>of() : ServerTls.addresses(listen.clientUrls()),
+                listen.clientHttpUrls(),
+                listen.metricsUrls().stream().filter(held.negate()).toList())
+            .flatMap(List::stream)
+            .toList();
+    Set<InetSocketAddress> checked = new HashSet<>();
+    for (String url : others) {
+      if (Urls.bindAddress(url) instanceof InetSocketAddress address && address.getPort() != 0) {
+        requireFree(address, checked);
+      }
+    }
+  }
+
+  /** The socket does not listen, so that no client connects and is then cut off. */
+  private static void requireFree(InetSocketAddress address, Set<InetSocketAddress> checked)
+      throws BindException {
+    if (!checked.add(address)) {
+      throw new BindException(address, new IOException("in use"));
+    }
+    try (SocketChannel socket = SocketChannel.open()) {
+      socket.setOption(StandardSocketOptions.SO_REUSEADDR, true).bind(address);
+    } catch (IOException | IllegalArgumentException unusable) {
+      throw new BindException(address, unusable);
+    }
+  }
+
+  /** Releases the ports. It may be called again. */
+  @Override
+  public void close() {
+    ports.forEach(GrpcPort::close);
+    ports.clear();
+    if (loops != null) {
+      loops.close();
+      loops = null;
+    }
+  }
+}
