@@ -174,17 +174,17 @@ public final class Server implements AutoCloseable {
           "pid", ProcessHandle.current().pid()));
       member = Member.open(current, directory, genesis, network, starting.progress(), repairs, earlier);
       if (!directory.isNew()) {
-        member.refuseEtcdPeers();
+        member.etcdPeers.requireNone();
       }
-      member.compareContent(directory.isNew());
+      member.checks.compareAtStart(directory.isNew());
       early.close();
-      member.listen();
+      member.peerPorts.listen(config.listen().peerUrls(), network);
       WarmUp warmUp = new WarmUp(config, directory.warmUp());
       if (!config.warmUpTime().isZero()) {
-        member.content().health().awaitWarmUp(warmUp::isFinished);
+        member.content.health().awaitWarmUp(warmUp::isFinished);
       }
       starting.close();
-      ports = ClientPorts.open(config, tls.client(), member.content());
+      ports = ClientPorts.open(config, tls.client(), member.content);
       directory.logBegun();
       Server server = new Server(config, directory, member, ports, warmUp, rootPassword);
       server.begin();
@@ -248,8 +248,8 @@ public final class Server implements AutoCloseable {
         "local-member-id", MemberIds.hex(member.id()), "initial-advertise-peer-urls", config.cluster().advertisePeerUrls(),
         "listen-peer-urls", config.listen().peerUrls(), "advertise-client-urls", config.cluster().advertiseClientUrls(),
         "listen-client-urls", config.listen().clientUrls(), "listen-metrics-urls", config.listen().metricsUrls());
-    member.afterReplay(0, () -> member.publish(config.name(), config.cluster().advertiseClientUrls())
-        .thenCompose(published -> member.verifyConversion()).thenCompose(verified -> requireAuth()).thenRun(this::ready));
+    member.afterReplay(0, () -> member.announcer.publish(config.name(), config.cluster().advertiseClientUrls())
+        .thenCompose(published -> member.checks.verifyConversion()).thenCompose(verified -> requireAuth()).thenRun(this::ready));
     member.afterReplay(PATIENCE_ELECTIONS * (long) config.limits().electionMillis(), this::letInWithoutQuorum);
     warmUp.start();
   }
@@ -267,14 +267,14 @@ public final class Server implements AutoCloseable {
 
   private void letInWithoutQuorum() {
     boolean unprotected = rootPassword.isPresent() && !member.requiredAuth().isEnabled() && !member.services.standby.isStandby();
-    if (!member.content().entrance().isOpen() && member.wasPublished() && member.isVerified() && !unprotected) {
+    if (!member.content.entrance().isOpen() && member.announcer.wasPublished() && member.checks.verified.isDone() && !unprotected) {
       LOG.warn("not announced to the cluster yet; serving only requests that need no quorum", "local-member-id", MemberIds.hex(member.id()));
-      member.content().entrance().open();
+      member.content.entrance().open();
     }
   }
 
   private void ready() {
-    member.content().entrance().open();
+    member.content.entrance().open();
     ports.announceReady();
     serving.complete(null);
   }
@@ -290,7 +290,7 @@ public final class Server implements AutoCloseable {
 
   /** Completes with what ended this member by itself, else never. */
   public CompletableFuture<Throwable> failure() {
-    return member.failure();
+    return member.consensus.failure;
   }
 
   /** Whether that was the removal from the cluster. */
@@ -314,21 +314,21 @@ public final class Server implements AutoCloseable {
 
   /** How long a voluntary full collection may stop this member. Only an idle member that leads no other voter can afford more than an election timeout. */
   public long pauseLimitMillis(boolean idle) {
-    var status = member.status();
+    var status = member.consensus.status();
     boolean leadsOthers = status.isLeader() && status.membership().voters().size() > 1;
     return idle && !leadsOthers ? Long.MAX_VALUE : config.limits().electionMillis() - 2L * config.limits().heartbeatMillis();
   }
 
   /** A leader that goes away moves leadership first, so that the others need no election; an election timeout at most. */
   private void handOver() {
-    var status = member.status();
+    var status = member.consensus.status();
     if (!status.isLeader() || status.membership().voters().size() < 2) {
       LOG.info("skipped leadership transfer; local server is not leader or has no other voters", "local-member-id", MemberIds.hex(member.id()));
       return;
     }
     long started = System.nanoTime();
     try {
-      boolean moved = member.transferLeadership().get(config.limits().electionMillis() + TRANSFER_MARGIN_MILLIS, TimeUnit.MILLISECONDS);
+      boolean moved = member.consensus.node.transferLeadership(0).get(config.limits().electionMillis() + TRANSFER_MARGIN_MILLIS, TimeUnit.MILLISECONDS);
       long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - started);
       if (moved) {
         LOG.info("leadership transfer finished", "local-member-id", MemberIds.hex(member.id()), "took-ms", millis);

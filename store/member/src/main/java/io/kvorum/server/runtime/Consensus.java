@@ -1,0 +1,163 @@
+package io.kvorum.server.runtime;
+
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.raft.RaftStatus;
+import io.kvorum.raft.log.SegmentedLog;
+import io.kvorum.raft.node.RaftNode;
+import io.kvorum.raft.node.RemovedException;
+import io.kvorum.server.auth.SimpleTokens;
+import io.kvorum.server.base.Kernel;
+import io.kvorum.server.base.Limits;
+import io.kvorum.server.cluster.Genesis;
+import io.kvorum.server.cluster.Members;
+import io.kvorum.server.config.CurrentConfig;
+import io.kvorum.server.config.ServerConfig;
+import io.kvorum.server.peer.PeerIdentity;
+import io.kvorum.server.peer.PeerTransport;
+import io.kvorum.server.peer.RepairClient;
+import io.kvorum.server.peer.SnapshotReceiver;
+import io.kvorum.server.peer.SnapshotSender;
+import io.kvorum.server.propose.LogProposals;
+import io.kvorum.server.propose.ReadIndexReads;
+import io.kvorum.server.propose.SpaceQuota;
+import io.kvorum.server.propose.WalBacklog;
+import java.io.IOException;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+
+/** The replicated state, the Raft node that feeds it, and the paths of proposals and reads. */
+final class Consensus {
+  /** Completes with what has ended this member by itself. */
+  final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+
+  final Replica replica;
+  final PeerIdentity identity;
+  final LostDataGuard lostData;
+  final MemberSpace space;
+  final PeerTransport transport;
+  final RaftNode node;
+  final LogProposals proposals;
+  final ReadIndexReads reads;
+  final MemberContext context;
+  final SnapshotSender snapshots;
+  final SnapshotReceiver received;
+
+  Consensus(
+      CurrentConfig current,
+      Genesis genesis,
+      PeerNetwork network,
+      MemberResources opened,
+      SimpleTokens tokens,
+      Random random)
+      throws IOException, StartException {
+    ServerConfig config = current.get();
+    Limits limits = config.limits();
+    long id = genesis.memberId();
+    DataDirectory directory = opened.directory();
+    MvccStore store = opened.store();
+    SegmentedLog log = opened.log();
+    Threads threads = opened.threads();
+    replica =
+        Replica.open(
+            genesis,
+            store,
+            opened.ledger(),
+            tokens,
+            limits,
+            config.maintenance().warningApplyDuration(),
+            threads,
+            random,
+            opened.telemetry().listeners());
+    Members members = replica.members();
+    members.listen(view -> directory.noteFeatureLevel(view.featureLevel()));
+    PeerUrlsFile peerUrls = new PeerUrlsFile(directory.member());
+    members.listen(
+        view ->
+            peerUrls.update(
+                view.members().values().stream()
+                    .filter(peer -> peer.id() != id)
+                    .flatMap(peer -> peer.peerUrls().stream())
+                    .toList()));
+    current.listen(
+        () -> replica.meter().warnAfter(current.get().maintenance().warningApplyDuration()));
+
+    identity =
+        new PeerIdentity(
+            genesis.clusterId(), id, () -> peerUrls(id, config), genesis.initialState());
+    opened.storeRepairs().connect(new RepairClient(identity, network.channels()), members);
+    var _ = opened.storeRepairs().reopenNeeded().thenAccept(failure::complete);
+    lostData =
+        new LostDataGuard(directory.member(), members, log.lastIndex() > 0, failure::complete);
+    space = new MemberSpace(replica, log, directory.log(), this::status, limits.electionMillis());
+    transport =
+        new PeerTransport(
+            identity,
+            network.channels(),
+            network.loop(),
+            space.reporting(lostData),
+            () -> failure.complete(new RemovedException(id)));
+    node =
+        new RaftOpener(config, genesis, opened, replica, lostData).open(transport, space, random);
+    var _ = node.failure().thenAccept(lostData::raftFailed);
+
+    // Only the alarm stops other members from admitting writes that fill this disk, so it may be
+    // delayed only without them.
+    WalBacklog backlog =
+        new WalBacklog(
+            () -> members.view().members().size() == 1 && log.checkpointOverdue(),
+            System::nanoTime);
+    SpaceQuota quota =
+        new SpaceQuota(
+            backlog,
+            id,
+            store,
+            space.quorum::get,
+            replica.alarms(),
+            () -> current.get().limits().quotaBytes(),
+            replica.lessor()::keyCount);
+    proposals =
+        new LogProposals(
+            id,
+            node,
+            replica.calls(),
+            quota,
+            limits,
+            threads.timer(),
+            config.featureGates().get("PriorityRequest"),
+            space.shortage::refusal);
+    reads = new ReadIndexReads(node, space.shortage::refusal);
+    Kernel kernel =
+        new Kernel(
+            genesis.clusterId(),
+            id,
+            store,
+            node::status,
+            proposals,
+            reads,
+            () -> current.get().limits());
+    replica.kernel().set(kernel);
+    context = new MemberContext(current, kernel, node, replica, threads, opened.telemetry());
+    snapshots =
+        new SnapshotSender(
+            identity, transport, network.channels(), store, node, opened.failPoint());
+    received =
+        new SnapshotReceiver(
+            directory.member(),
+            store,
+            node,
+            opened.failPoint(),
+            opened.progress(),
+            space.shortage::snapshotRefused);
+  }
+
+  RaftStatus status() {
+    return node.status();
+  }
+
+  /** Returns the URLs that the cluster knows, which may have changed since the first start. */
+  private List<String> peerUrls(long id, ServerConfig config) {
+    var self = replica.members().view().member(id);
+    return self == null ? config.cluster().advertisePeerUrls() : self.peerUrls();
+  }
+}
