@@ -26,7 +26,7 @@ final class LoginInterceptor implements ClientInterceptor {
   private final Login login;
 
   LoginInterceptor(StoreOptions.User user) {
-    Credentials credentials = new Credentials.User(user.name(), user::readPassword);
+    Credentials credentials = new Credentials.User(user.name(), user.source());
     login = new Login(credentials, LOGIN_TIMEOUT_NANOS, System::nanoTime, Login.Listener.NONE);
   }
 

@@ -1,7 +1,8 @@
 package io.kvorum.discovery;
 
 import io.kvorum.client.Address;
-import io.kvorum.client.LimitedInput;
+import io.kvorum.client.Credentials;
+import io.kvorum.client.PasswordFile;
 import io.kvorum.client.Tls;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -44,7 +45,7 @@ public record StoreOptions(
    *
    * @param name the name of the user
    * @param password the password, which {@link #toString} omits; or null
-   * @param passwordFile a file whose first line is the password; or null
+   * @param passwordFile a file with the password; or null
    */
   public record User(String name, String password, Path passwordFile) {
     /** Rejects a user without a name, or without exactly one source for the password. */
@@ -58,19 +59,27 @@ public record StoreOptions(
       }
     }
 
-    String readPassword() throws IOException {
+    Credentials.Password source() {
       if (password != null) {
-        return password;
+        return () -> password;
       }
-      try {
-        return LimitedInput.readString(passwordFile, LimitedInput.TEXT_BYTES_MAX)
-            .lines()
-            .findFirst()
-            .orElse("");
-      } catch (IOException unreadable) {
-        throw new IOException(
-            "cannot read the password file " + passwordFile + ": " + unreadable, unreadable);
-      }
+      PasswordFile file = new PasswordFile(passwordFile);
+      return new Credentials.Password() {
+        @Override
+        public String read() throws IOException {
+          try {
+            return file.read();
+          } catch (IOException unreadable) {
+            throw new IOException(
+                "cannot read the password file " + passwordFile + ": " + unreadable, unreadable);
+          }
+        }
+
+        @Override
+        public List<String> alternatives() throws IOException {
+          return file.alternatives();
+        }
+      };
     }
 
     @Override

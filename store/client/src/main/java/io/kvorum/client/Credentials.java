@@ -1,6 +1,7 @@
 package io.kvorum.client;
 
 import java.io.IOException;
+import java.util.List;
 
 /**
  * The identity of a client, apart from its TLS certificate. Secrets never appear in {@code
@@ -51,5 +52,14 @@ public sealed interface Credentials {
      * @throws IOException if it cannot be read; the message names the source
      */
     String read() throws IOException;
+
+    /**
+     * Returns other readings of the source, which a login tries in order if the password is wrong.
+     *
+     * @throws IOException if the source cannot be read
+     */
+    default List<String> alternatives() throws IOException {
+      return List.of();
+    }
   }
 }

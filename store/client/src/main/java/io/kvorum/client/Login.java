@@ -7,6 +7,7 @@ import io.kvorum.protocol.etcdserverpb.AuthGrpc;
 import io.kvorum.protocol.etcdserverpb.AuthenticateRequest;
 import io.kvorum.protocol.etcdserverpb.AuthenticateResponse;
 import java.io.IOException;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -123,7 +124,7 @@ public final class Login {
     Credentials.User user = (Credentials.User) credentials;
     try {
       String password = user.password().read();
-      login(member, user.name(), password, running);
+      login(member, user.name(), password, user.password().alternatives(), running);
     } catch (IOException unreadable) {
       failed(running, "", Status.UNAUTHENTICATED.withDescription(unreadable.getMessage()));
     }
@@ -162,10 +163,23 @@ public final class Login {
   }
 
   private void login(
-      Channel member, String name, String password, CompletableFuture<String> running) {
+      Channel member,
+      String name,
+      String password,
+      List<String> alternatives,
+      CompletableFuture<String> running) {
     listener.begun();
-    once(member, name, password, timeoutNanos)
-        .whenComplete((granted, failure) -> ended(running, password, granted, failure));
+    CompletableFuture<String> attempt = once(member, name, password, timeoutNanos);
+    for (String alternative : alternatives) {
+      attempt =
+          attempt.exceptionallyCompose(
+              failure ->
+                  EtcdError.AUTHENTICATION_FAILED.is(Status.fromThrowable(failure))
+                      ? once(member, name, alternative, timeoutNanos)
+                      : CompletableFuture.failedFuture(failure));
+    }
+    var unused =
+        attempt.whenComplete((granted, failure) -> ended(running, password, granted, failure));
   }
 
   private void ended(

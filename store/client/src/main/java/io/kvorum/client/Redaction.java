@@ -19,6 +19,7 @@ public final class Redaction {
 
   private static final Pattern SECRET_NAME =
       Pattern.compile("(?i).*(password|jwt[-_]token|header|^-*token)");
+  private static final Pattern AUTH_TOKEN_NAME = Pattern.compile("(?i).*auth[-_]token");
   private static final Pattern USER_NAME = Pattern.compile("(?i).*user");
   private static final Pattern FLAG_NAME =
       Pattern.compile("-*(?:[a-z0-9-]*?(?:password|token)(?!-)|[a-z0-9_-]*)");
@@ -69,6 +70,10 @@ public final class Redaction {
     if (SECRET_NAME.matcher(name).matches()) {
       return MASK;
     }
+    if (AUTH_TOKEN_NAME.matcher(name).matches() && !value.matches("simple|jwt")) {
+      // Its name invites a token, and its options a shared secret in place of a file.
+      return value.startsWith("jwt,") ? "jwt," + MASK : MASK;
+    }
     if (USER_NAME.matcher(name).matches()) {
       return value.replaceFirst("(?s):.*", ":" + MASK);
     }
@@ -108,7 +113,10 @@ public final class Redaction {
             .filter(other -> other.startsWith("-"))
             .map(Redaction::flagName)
             .anyMatch(
-                name -> SECRET_NAME.matcher(name).matches() || USER_NAME.matcher(name).matches());
+                name ->
+                    SECRET_NAME.matcher(name).matches()
+                        || AUTH_TOKEN_NAME.matcher(name).matches()
+                        || USER_NAME.matcher(name).matches());
     return besideSecret ? MASK : value("", argument);
   }
 

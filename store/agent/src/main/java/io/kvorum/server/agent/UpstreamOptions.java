@@ -17,9 +17,9 @@ import io.kvorum.client.ConnectionLimits;
 import io.kvorum.client.ConnectionSettings;
 import io.kvorum.client.Credentials;
 import io.kvorum.client.GoValues;
+import io.kvorum.client.PasswordFile;
 import io.kvorum.client.Redaction;
 import io.kvorum.server.agent.upstream.UpstreamSettings;
-import io.kvorum.server.base.TextFile;
 import io.kvorum.server.config.TlsSettings;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -193,7 +193,7 @@ final class UpstreamOptions {
       throw new IOException("--user needs either --password or --password-file");
     }
     Credentials.Password source =
-        passwordFile == null ? () -> given : () -> TextFile.password(passwordFile);
+        passwordFile == null ? () -> given : new PasswordFile(passwordFile);
     source.read();
     return new Credentials.User(name, source);
   }

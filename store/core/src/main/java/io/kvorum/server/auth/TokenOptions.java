@@ -1,7 +1,9 @@
 package io.kvorum.server.auth;
 
 import io.kvorum.client.LimitedInput;
+import io.kvorum.client.Redaction;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.Key;
@@ -43,10 +45,10 @@ public final class TokenOptions {
       }
       int equals = part.indexOf('=');
       if (equals < 0) {
-        throw new IllegalArgumentException("auth: invalid auth options: " + part + " is not NAME=VALUE");
+        throw new IllegalArgumentException("auth: invalid auth options: each option after jwt must have the form NAME=VALUE");
       }
       if (options.put(part.substring(0, equals), part.substring(equals + 1)) != null) {
-        throw new IllegalArgumentException("auth: invalid auth options: " + part.substring(0, equals) + " is given twice");
+        throw new IllegalArgumentException("auth: invalid auth options: " + shown(part.substring(0, equals), "pub-key|priv-key|sign-method|ttl") + " is given twice");
       }
     }
     String method = options.get("sign-method");
@@ -54,11 +56,11 @@ public final class TokenOptions {
       throw new IllegalArgumentException("auth: sign-method is missing, set it to one of " + String.join(", ", METHODS));
     }
     if (!METHODS.contains(method)) {
-      throw new IllegalArgumentException("auth: invalid signing method " + method + ": sign-method must be one of " + String.join(", ", METHODS));
+      throw new IllegalArgumentException("auth: invalid signing method " + shown(method, "\\w{1,5}") + ": sign-method must be one of " + String.join(", ", METHODS));
     }
     Duration ttl = options.containsKey("ttl") ? ttl(options.get("ttl"), duration) : DEFAULT_TTL;
-    byte[] publicFile = read(options.get("pub-key"));
-    byte[] privateFile = read(options.get("priv-key"));
+    byte[] publicFile = read("pub-key", options.get("pub-key"));
+    byte[] privateFile = read("priv-key", options.get("priv-key"));
     if (publicFile == null && privateFile == null) {
       throw new IllegalArgumentException("auth: missing key data: set priv-key or pub-key to the file of a key");
     }
@@ -74,7 +76,7 @@ public final class TokenOptions {
     try {
       ttl = duration.apply(text);
     } catch (IllegalArgumentException | DateTimeException none) {
-      throw new IllegalArgumentException("auth: ttl=" + text + " is not a duration such as 10m", none);
+      throw new IllegalArgumentException("auth: ttl=" + shown(text, "\\w{1,5}") + " is not a duration such as 10m", none);
     }
     if (ttl.toSeconds() <= 0) {
       throw new IllegalArgumentException("auth: ttl=" + text + " is shorter than a second");
@@ -100,13 +102,22 @@ public final class TokenOptions {
     return new JwtTokens(method, signing, verifying, ttlSeconds, unixSeconds);
   }
 
-  private static byte[] read(String file) {
+  /** Masks a part of the flag unless it has a harmless form. A missing comma can put a secret anywhere. */
+  private static String shown(String part, String harmless) {
+    return part.matches(harmless) ? part : Redaction.MASK;
+  }
+
+  private static byte[] read(String option, String file) {
     if (file == null || file.isEmpty()) {
       return null;
     }
     try {
       return LimitedInput.read(Path.of(file), LimitedInput.PEM_BYTES_MAX);
     } catch (IOException missing) {
+      if (!Files.exists(Path.of(file))) {
+        // The value may be the key itself.
+        throw new IllegalArgumentException("auth: cannot read the file that " + option + " names, because it does not exist or its directory is not accessible");
+      }
       throw new IllegalArgumentException("auth: cannot read " + file + ": " + missing.getMessage(), missing);
     }
   }

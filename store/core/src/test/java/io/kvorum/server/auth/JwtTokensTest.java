@@ -180,6 +180,12 @@ class JwtTokensTest {
     assertThatThrownBy(() -> tokens(flag)).isInstanceOf(IllegalArgumentException.class).hasMessageStartingWith("auth: ");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"jwt,hidden", "jwt,hidden=,hidden=", "jwt,sign-method=HS256,priv-key=hidden", "jwt,sign-method=HS256 priv-key=hidden", "jwt,sign-method=HS256,ttl=5m priv-key=hidden"})
+  void a_secret_in_the_options_is_not_repeated(String flag) {
+    assertThatThrownBy(() -> tokens(flag)).hasMessageStartingWith("auth: ").hasMessageNotContaining("hidden");
+  }
+
   @Test
   void what_is_missing_or_wrong_is_named() {
     assertThatThrownBy(() -> tokens("jwt,priv-key=x")).hasMessageStartingWith("auth: sign-method is missing, set it to one of RS256, ");

@@ -3,6 +3,7 @@ package io.kvorum.server.standby;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Cluster;
 import io.kvorum.client.Credentials;
+import io.kvorum.client.PasswordFile;
 import io.kvorum.client.Tls;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.internal.Attributes;
@@ -17,7 +18,6 @@ import io.kvorum.protocol.v1.StandbyStatus;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.FeatureLevel;
-import io.kvorum.server.base.TextFile;
 import io.kvorum.server.cluster.ClusterView;
 import io.kvorum.server.config.StandbyConfig;
 import io.kvorum.server.lease.LeaseSource;
@@ -169,8 +169,7 @@ public final class StandbySupervisor implements AutoCloseable {
     Credentials credentials =
         flags
             .passwordFile()
-            .<Credentials>map(
-                file -> new Credentials.User(flags.user(), () -> TextFile.password(file)))
+            .<Credentials>map(file -> new Credentials.User(flags.user(), new PasswordFile(file)))
             .orElseGet(Credentials.Nobody::new);
     Tls tls =
         ClientTlsFiles.of(

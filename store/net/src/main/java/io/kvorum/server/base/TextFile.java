@@ -1,6 +1,7 @@
 package io.kvorum.server.base;
 
 import io.kvorum.client.LimitedInput;
+import io.kvorum.client.PasswordFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.Reader;
@@ -50,12 +51,7 @@ public final class TextFile {
    * @throws FileSystemException if the file is empty, as it is after a failed script
    */
   public static String password(Path file) throws IOException {
-    String password = read(file).strip();
-    if (password.isEmpty()) {
-      throw new FileSystemException(
-          file.toString(), null, "the file is empty; it must contain a password");
-    }
-    return password;
+    return new PasswordFile(file).read();
   }
 
   /**

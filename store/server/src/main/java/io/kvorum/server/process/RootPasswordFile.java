@@ -3,6 +3,7 @@ package io.kvorum.server.process;
 import io.kvorum.client.LimitedInput;
 import io.kvorum.server.auth.RequiredAuth;
 import io.kvorum.server.base.TextFile;
+import io.kvorum.server.logging.Log;
 import io.kvorum.server.runtime.StartException;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -18,6 +19,8 @@ import java.util.Optional;
  */
 final class RootPasswordFile {
   static final String VARIABLE = "KVORUM_AUTH_ROOT_PASSWORD_FILE";
+
+  private static final Log LOG = Log.of(RootPasswordFile.class);
 
   private RootPasswordFile() {}
 
@@ -35,6 +38,13 @@ final class RootPasswordFile {
       String password = TextFile.read(Path.of(file));
       if (password.isBlank() || !RequiredAuth.isUsable(password)) {
         throw refusal(file + " must contain a password of 1 to 72 bytes");
+      }
+      if (!password.equals(password.strip())) {
+        LOG.warn(
+            "root's password includes the newline or the spaces at the ends of its file."
+                + " --password-file logs in with this file, but a typed password does not. To"
+                + " remove them, write the file with printf %s and restart the member",
+            "path", file);
       }
       return Optional.of(password);
     } catch (NoSuchFileException missing) {

@@ -9,11 +9,10 @@ import io.kvorum.client.Cluster;
 import io.kvorum.client.ConnectionFlag;
 import io.kvorum.client.ConnectionSettings;
 import io.kvorum.client.Credentials;
+import io.kvorum.client.PasswordFile;
 import io.kvorum.client.SrvRecords;
-import io.kvorum.server.base.TextFile;
 import io.kvorum.server.tls.ClientTlsFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.List;
@@ -83,9 +82,10 @@ public final class ConnectionOptions {
         settings.credentials(ConnectionOptions::password));
   }
 
-  /** A regular file is read for each login, so that its password may change. A pipe cannot be. */
+  /** Reads the file at once, so that a wrong path is reported before a connection is made. */
   private static Credentials.Password password(Path file) throws IOException {
-    String first = TextFile.password(file);
-    return () -> Files.isRegularFile(file) ? TextFile.password(file) : first;
+    PasswordFile password = new PasswordFile(file);
+    password.read();
+    return password;
   }
 }

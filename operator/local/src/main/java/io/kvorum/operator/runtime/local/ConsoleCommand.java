@@ -10,6 +10,7 @@ import io.kvorum.client.ConnectionFlag;
 import io.kvorum.client.ConnectionSettings;
 import io.kvorum.client.Credentials;
 import io.kvorum.client.LimitedInput;
+import io.kvorum.client.PasswordFile;
 import io.kvorum.client.SrvRecords;
 import io.kvorum.operator.store.StoreAccess;
 import java.io.IOException;
@@ -174,15 +175,17 @@ public final class ConsoleCommand implements Callable<Integer> {
   }
 
   private static StoreAccess access(ConnectionSettings settings) throws IOException {
-    Credentials credentials =
-        settings.credentials(
-            file -> () -> read(file, LimitedInput.TEXT_BYTES_MAX).replaceFirst("\\r?\\n\\z", ""));
+    Credentials credentials = settings.credentials(PasswordFile::new);
     return new StoreAccess(
         settings.secureByDefault() ? Optional.of(tls(settings)) : Optional.empty(),
         credentials instanceof Credentials.User user
             ? Optional.of(new StoreAccess.Login(user.name(), user.password().read()))
             : Optional.empty(),
-        List.of(),
+        credentials instanceof Credentials.User user
+            ? user.password().alternatives().stream()
+                .map(other -> new StoreAccess.Login(user.name(), other))
+                .toList()
+            : List.of(),
         credentials instanceof Credentials.Bearer token ? Optional.of(token) : Optional.empty(),
         settings.limits());
   }

@@ -78,11 +78,19 @@ public final class Upstream implements AutoCloseable, MetricSource {
     }
     return new Credentials.User(
         user.name(),
-        () -> {
-          try {
-            return user.password().read();
-          } catch (IOException unreadable) {
-            throw new IOException("kvorum agent: cannot read the password: " + unreadable.getMessage(), unreadable);
+        new Credentials.Password() {
+          @Override
+          public String read() throws IOException {
+            try {
+              return user.password().read();
+            } catch (IOException unreadable) {
+              throw new IOException("kvorum agent: cannot read the password: " + unreadable.getMessage(), unreadable);
+            }
+          }
+
+          @Override
+          public List<String> alternatives() throws IOException {
+            return user.password().alternatives();
           }
         });
   }
