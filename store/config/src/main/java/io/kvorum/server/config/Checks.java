@@ -110,18 +110,25 @@ final class Checks {
         name, dataDir(name), values.text("wal-dir").isEmpty() ? null : Path.of(values.text("wal-dir")), listen,
         cluster(name, advertisePeer, advertiseClient, discovery), limits(),
         new ServerConfig.Grpc(
-            values.number("max-concurrent-streams"), values.duration("grpc-keepalive-min-time"),
+            values.numberOrDefault("max-concurrent-streams"), values.duration("grpc-keepalive-min-time"),
             values.duration("grpc-keepalive-interval"), values.duration("grpc-keepalive-timeout")),
         http(), security, maintenance, auth(), Map.copyOf(values.gates()), log, AuditSettings.of(values), TracingSettings.of(values), Options.of(table, values));
   }
 
-  /** A deprecated name and its replacement must not both be given. */
+  /** A deprecated name and its replacement must not both be given on the command line. */
   private void twins() throws ConfigException {
     for (Flag flag : table.all().values()) {
       if (flag.replacement() == null || !values.isGiven(flag.name())) {
         continue;
       }
       String now = flag.replacement();
+      boolean both = flag.isGate() ? FeatureGates.parse(values.text("feature-gates")).containsKey(now) : values.isGiven(now);
+      if (both && !values.onCommandLine().contains(flag.name())) {
+        // etcd 3.7 ignores the old name in a file or a variable, so templates for several versions can have both.
+        values.remove(flag.name());
+        notices.add(Notice.warn("ignoring " + flag.name() + ", because its replacement " + now + " is set too"));
+        continue;
+      }
       if (!flag.isGate() && values.isGiven(now)) {
         throw new ConfigException("cannot set --" + flag.name() + " and --" + now + " at the same time, please use --" + now + " only");
       }
@@ -272,9 +279,9 @@ final class Checks {
       throw new ConfigException("enabling feature gate LeaseCheckpointPersist requires enabling feature gate LeaseCheckpoint");
     }
     return new ServerConfig.Maintenance(
-        values.number("snapshot-count"), values.intNumber("max-wals"), mode.equals("revision"), retention(mode), values.number("quota-backend-bytes"),
+        values.numberOrDefault("snapshot-count"), values.intNumber("max-wals"), mode.equals("revision"), retention(mode), values.number("quota-backend-bytes"),
         values.duration("corrupt-check-time"), values.duration("compact-hash-check-time"),
-        values.duration("warning-apply-duration"), values.duration("warning-unary-request-duration"));
+        values.duration("warning-apply-duration"), values.durationOrDefault("warning-unary-request-duration"));
   }
 
   /** A bare number is revisions, or hours; else a duration, in nanoseconds. */
@@ -309,8 +316,9 @@ final class Checks {
       notices.add(Notice.warn("unknown value of --metrics, using basic", "metrics", metrics));
     }
     String token = values.text("auth-token");
-    if (!token.isEmpty() && !token.equals("simple") && !token.equals("jwt") && !token.startsWith("jwt,")) {
-      throw new ConfigException("auth: invalid auth options: --auth-token must be simple or jwt,sign-method=METHOD,priv-key=FILE,..., not " + GoSyntax.quote(token));
+    if (!token.isEmpty() && !token.matches("(?s)(simple|jwt)(,.*)?")) {
+      // The value is omitted, because the flag's name invites a token or a password.
+      throw new ConfigException("auth: invalid auth options: --auth-token must be simple or jwt,sign-method=METHOD,priv-key=FILE,...");
     }
     long cost = values.number("bcrypt-cost");
     if (isNoBcryptCost(cost)) {
@@ -331,7 +339,7 @@ final class Checks {
   private ServerConfig.Auth auth() {
     long cost = values.number("bcrypt-cost");
     return new ServerConfig.Auth(
-        values.text("auth-token"), values.number("auth-token-ttl"), isNoBcryptCost(cost) ? DEFAULT_BCRYPT_COST : (int) cost, values.bool("client-cert-auth"));
+        values.text("auth-token"), values.numberOrDefault("auth-token-ttl"), isNoBcryptCost(cost) ? DEFAULT_BCRYPT_COST : (int) cost, values.bool("client-cert-auth"));
   }
 
   private void deprecations() {
@@ -346,6 +354,12 @@ final class Checks {
       } else if (DEPRECATED.containsKey(name)) {
         notices.add(Notice.warn(DEPRECATED.get(name)));
       }
+      if (flag.effect() == Effect.NO_EFFECT) {
+        notices.add(IgnoredOptions.withoutEffect(name));
+      }
+    }
+    if (!values.text("force-new-cluster-token").isEmpty() && !values.bool("force-new-cluster")) {
+      notices.add(Notice.warn("ignoring force-new-cluster-token, because force-new-cluster is not set"));
     }
   }
 
@@ -373,6 +387,10 @@ final class Checks {
       String hint = name.contains(",") || name.contains("=") ? " (--name " + GoSyntax.quote(name) + " must not contain ',' or '=')" : Urls.clusterHint(text);
       throw new ConfigException("error setting up initial cluster: " + e.getMessage() + hint);
     }
+    // The list was read without the spaces around its names, but a block scalar leaves a newline in the member's own name.
+    if (!name.equals(name.strip()) && initial.containsKey(name.strip())) {
+      initial.put(name, initial.remove(name.strip()));
+    }
     Set<String> seen = new HashSet<>();
     for (List<String> urls : initial.values()) {
       for (String url : urls) {
@@ -386,14 +404,14 @@ final class Checks {
         advertisePeer, advertiseClient, initial, values.text("initial-cluster-state").equals("existing"),
         discovery instanceof Discovery.Registry registry ? registry.token() : values.text("initial-cluster-token"),
         values.bool("strict-reconfig-check"), learners, values.bool("force-new-cluster"), values.text("force-new-cluster-token"),
-        values.bool("drop-v2-keys"), values.bool("initial-election-tick-advance"), discovery);
+        !values.onCommandLine().contains("force-new-cluster"), values.bool("drop-v2-keys"), values.bool("initial-election-tick-advance"), discovery);
   }
 
   private Limits limits() {
     long quota = values.number("quota-backend-bytes");
     return new Limits(
         values.intNumber("max-request-bytes"), values.intNumber("max-txn-ops"), values.intNumber("heartbeat-interval"),
-        values.intNumber("election-timeout"), quota == 0 ? DEFAULT_QUOTA_BYTES : quota, values.duration("watch-progress-notify-interval").toMillis());
+        values.intNumber("election-timeout"), quota == 0 ? DEFAULT_QUOTA_BYTES : quota, values.durationOrDefault("watch-progress-notify-interval").toMillis());
   }
 
   private ServerConfig.Http http() {

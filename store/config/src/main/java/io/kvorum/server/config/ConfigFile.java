@@ -3,35 +3,56 @@ package io.kvorum.server.config;
 import io.kvorum.client.Redaction;
 import io.kvorum.server.config.FileSection.Entry;
 import io.kvorum.server.config.Parsed.Notice;
-import java.io.StringReader;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.StreamSupport;
-import org.yaml.snakeyaml.LoaderOptions;
-import org.yaml.snakeyaml.Yaml;
-import org.yaml.snakeyaml.constructor.SafeConstructor;
-import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.nodes.MappingNode;
+import org.yaml.snakeyaml.nodes.Node;
+import org.yaml.snakeyaml.nodes.ScalarNode;
+import org.yaml.snakeyaml.nodes.SequenceNode;
 
-/** etcd's YAML configuration file: keys are names of flags in any letter case, TLS settings stand in two sections, unknown keys are logged and ignored. */
+/**
+ * Reads etcd's YAML configuration file. Its keys are the names of flags, apart from a few sections.
+ * The type of the flag decides how a value is read. Unknown keys are logged and ignored.
+ */
 final class ConfigFile {
-  static final String UNKNOWN_KEY = "ignoring an unknown key of the configuration file; check its spelling and its section";
+  static final String UNKNOWN_KEY =
+      "ignoring an unknown key of the configuration file; check its spelling and its section";
 
-  static final int VALUES_MAX = 20_000;
+  private static final List<String> SECTIONS =
+      List.of(
+          "client-transport-security",
+          "peer-transport-security",
+          "socket-options",
+          "discovery-config");
+  private static final List<String> SECURITY_KEYS =
+      List.of(
+          "cert-file",
+          "key-file",
+          "client-cert-file",
+          "client-key-file",
+          "client-cert-auth",
+          "trusted-ca-file",
+          "auto-tls",
+          "allowed-cn",
+          "allowed-hostname",
+          "skip-client-san-verification");
+  private static final Map<String, String> CLIENT_NAMES =
+      Map.of("allowed-hostname", "client-cert-allowed-hostname");
+  private static final Map<String, String> PEER_NAMES =
+      Map.of(
+          "allowed-cn", "peer-cert-allowed-cn", "allowed-hostname", "peer-cert-allowed-hostname");
 
-  private static final Map<String, String> CLIENT_NAMES = Map.of("allowed-hostname", "client-cert-allowed-hostname");
-  private static final Map<String, String> PEER_NAMES = Map.of("allowed-cn", "peer-cert-allowed-cn", "allowed-hostname", "peer-cert-allowed-hostname");
+  /** Flags that etcd ignores in the file. Its sample has one with a value that the flag refuses. */
+  private static final Set<String> FLAGS_ALONE =
+      Set.of("discovery-fallback", "config-file", "version", "v2-deprecation");
 
-  /** Flags that are no keys of the file: etcd passes over them there, and its own sample names one with a value that the flag would refuse. */
-  private static final Set<String> FLAGS_ALONE = Set.of("discovery-fallback", "config-file", "version", "v2-deprecation");
-
-  /** YAML separates a value from its key by tabs too; this reader knows blanks alone. */
-  private static final Pattern TAB_BEFORE_VALUE = Pattern.compile("^( *[\\w-]+:) *\\t[ \\t]*", Pattern.MULTILINE);
+  /** Aliases can repeat a long text, so the length of the file does not limit that of a list. */
+  private static final int LIST_CHARS_MAX = 1 << 20;
 
   /** The keys below {@code discovery-config}, with the flags that they stand for. */
   private static final Map<String, String> DISCOVERY_NAMES =
@@ -51,158 +72,277 @@ final class ConfigFile {
           Map.entry("client.auth.password", "discovery-password"));
 
   private final FlagTable table;
+  private final FlagValues values;
   private final List<Notice> notices;
+  private final FileSection sections = new FileSection();
 
-  /**
-   * @param notices gets a warning for each unknown key
-   */
-  ConfigFile(FlagTable table, List<Notice> notices) {
+  /** Creates the reader of one file, which adds to {@code values} and to {@code notices}. */
+  ConfigFile(FlagTable table, FlagValues values, List<Notice> notices) {
     this.table = table;
+    this.values = values;
     this.notices = notices;
   }
 
-  /** Reads the text of a file into {@code values}. */
-  void read(String file, String yaml, FlagValues values) throws ConfigException {
+  void read(String file, String yaml) throws ConfigException {
     Optional<String> space = UnusualSpaces.inYaml(yaml);
     space.ifPresent(found -> notices.add(Notice.warn("in the configuration file, " + found)));
     String hint = space.map(found -> " (" + found + ")").orElse("");
-    Object root;
+    YamlDocument document;
     try {
-      root = load(file, TAB_BEFORE_VALUE.matcher(yaml).replaceAll("$1 "));
+      document = YamlDocument.parse(file, yaml);
     } catch (YAMLException e) {
-      throw new ConfigException("error converting YAML to JSON: yaml: " + reason(e) + hint);
+      throw new ConfigException(
+          "error converting YAML to JSON: yaml: " + YamlDocument.reason(e) + hint);
     }
-    if (root == null) {
+    if (document.hasMore()) {
+      notices.add(
+          Notice.warn(
+              "ignoring everything after the first YAML document of the configuration file; remove"
+                  + " the '---' or '...' between its keys"));
+    }
+    if (document.root().isEmpty()) {
+      notices.add(
+          Notice.warn("the configuration file is empty, so all options have their defaults"));
       return;
     }
-    if (!(root instanceof Map<?, ?> map)) {
+    if (!(document.root().get() instanceof MappingNode mapping)) {
       throw new ConfigException("error unmarshaling JSON: the file is not a mapping" + hint);
     }
-    for (Entry entry : FileSection.entries("", map)) {
-      switch (entry.key()) {
-        case "client-transport-security" -> security(entry, "", CLIENT_NAMES, values);
-        case "peer-transport-security" -> security(entry, "peer-", PEER_NAMES, values);
-        case "socket-options" -> {
-          for (Entry option : inside(entry)) {
-            set(values, "socket-" + option.key(), option);
-          }
+    for (Entry entry : entries("", mapping)) {
+      topLevel(entry);
+    }
+  }
+
+  private void topLevel(Entry entry) throws ConfigException {
+    switch (entry.key()) {
+      case "client-transport-security" -> security(entry, "", CLIENT_NAMES);
+      case "peer-transport-security" -> security(entry, "peer-", PEER_NAMES);
+      case "clienttlsinfo" -> revocationList(entry, "client-crl-file");
+      case "peertlsinfo" -> revocationList(entry, "peer-crl-file");
+      case "socket-options" -> {
+        for (Entry option : inside(entry)) {
+          set("socket-" + option.key(), option, List.of("reuse-port", "reuse-address"));
         }
-        case "discovery-config" -> discovery(entry, "", values);
-        case "experimental-snapshot-catch-up-entries" -> set(values, "experimental-snapshot-catchup-entries", entry);
-        default -> {
-          if (LegacyFlags.has(entry.key())) {
-            values.legacy().set(entry.key(), entry.content() instanceof List<?> list ? list.stream().map(ConfigFile::text).collect(Collectors.joining(",")) : text(entry.content()));
-          } else if (!FLAGS_ALONE.contains(entry.key())) {
-            set(values, entry.key(), entry);
-          }
-        }
+      }
+      case "discovery-config" -> discovery(entry, "");
+      case "experimental-snapshot-catch-up-entries" ->
+          set("experimental-snapshot-catchup-entries", entry, List.of());
+      case String key when LegacyFlags.has(key) -> legacy(entry);
+      case String key when FLAGS_ALONE.contains(key) ->
+          notices.add(IgnoredOptions.withoutEffect(key));
+      default -> {
+        List<String> known = new ArrayList<>(table.currentNames());
+        known.addAll(SECTIONS);
+        set(entry.key(), entry, known);
       }
     }
   }
 
-  /** Counts the values first, because each takes a hundred times the space of the shortest text. */
-  private static Object load(String file, String text) {
-    Yaml parser = new Yaml(new SafeConstructor(new LoaderOptions()));
-    if (StreamSupport.stream(parser.parse(new StringReader(text)).spliterator(), false).skip(VALUES_MAX).findAny().isPresent()) {
-      throw new YAMLException(file + " has more than the limit of " + VALUES_MAX + " keys and values");
+  private List<Entry> entries(String path, MappingNode mapping) throws ConfigException {
+    List<Entry> entries = sections.entries(path, mapping);
+    for (Entry entry : entries) {
+      if (entry.repeated()) {
+        notices.add(
+            Notice.warn(
+                "a key of the configuration file is repeated, and only one of its values counts",
+                "key",
+                shown(entry)));
+      }
     }
-    try {
-      return parser.load(text);
-    } catch (IllegalArgumentException | ClassCastException wrongType) {
-      // The library's message repeats the value.
-      throw new YAMLException("a value does not have the type that is written before it");
-    }
-  }
-
-  /** In etcd's form: the line, and what is wrong there. */
-  private static String reason(YAMLException broken) {
-    if (!(broken instanceof MarkedYAMLException marked) || marked.getProblemMark() == null) {
-      return Redaction.yamlProblem(broken.getMessage().lines().findFirst().orElse(""));
-    }
-    String problem = marked.getProblem().contains("\\t(TAB)") ? "found a tab character that violates indentation" : Redaction.yamlProblem(marked.getProblem());
-    return "line " + (marked.getProblemMark().getLine() + 1) + ": " + problem;
+    return entries;
   }
 
   /** A section that is no mapping is logged like an unknown key. */
-  private List<Entry> inside(Entry section) {
-    if (section.content() instanceof Map<?, ?> map) {
-      return FileSection.entries(section.path(), map);
+  private List<Entry> inside(Entry section) throws ConfigException {
+    if (section.content() instanceof MappingNode mapping) {
+      return entries(section.path(), mapping);
     }
-    if (section.content() != null) {
-      unknown(section);
+    if (!YamlScalar.isNull(section.content())) {
+      unknown(section, List.of());
     }
     return List.of();
   }
 
-  private void security(Entry section, String prefix, Map<String, String> names, FlagValues values) throws ConfigException {
-    if (section.content() != null && !(section.content() instanceof Map<?, ?>)) {
+  private void security(Entry section, String prefix, Map<String, String> names)
+      throws ConfigException {
+    if (!YamlScalar.isNull(section.content()) && !(section.content() instanceof MappingNode)) {
       throw new ConfigException("invalid " + section.key());
     }
     for (Entry entry : inside(section)) {
       String name = names.getOrDefault(entry.key(), prefix + entry.key());
       if (name.equals(TlsChecks.CLIENT_ALLOWED_CN)) {
-        values.setKey(name, joined(name, entry.content()));
-      } else if (!name.equals("skip-client-san-verification")) {
-        // That key is valid here, but a client port never compares addresses with certificates.
-        set(values, name, entry);
+        values.setList(name, list(name, entry.content()));
+      } else if (name.equals("skip-client-san-verification")) {
+        // A client port never compares addresses with certificates.
+        notices.add(IgnoredOptions.withoutEffect(entry.path()));
+      } else {
+        if (!SECURITY_KEYS.contains(entry.key()) && table.currentNames().contains(name)) {
+          notices.add(
+              Notice.warn(
+                  "this key of the configuration file takes effect, but etcd ignores it in this"
+                      + " section; move it to the top level",
+                  "key",
+                  entry.path(),
+                  "top-level-key",
+                  name));
+        }
+        set(name, entry, SECURITY_KEYS);
       }
     }
   }
 
-  private void discovery(Entry section, String prefix, FlagValues values) throws ConfigException {
+  /** etcd's file has no key for a CRL, but it accepts the names of the fields of its Go struct. */
+  private void revocationList(Entry section, String flag) throws ConfigException {
+    for (Entry entry : inside(section)) {
+      set(entry.key().equals("crlfile") ? flag : "", entry, List.of("crlfile"));
+    }
+  }
+
+  private void discovery(Entry section, String prefix) throws ConfigException {
+    List<String> known =
+        DISCOVERY_NAMES.keySet().stream()
+            .filter(key -> key.startsWith(prefix))
+            .map(key -> key.substring(prefix.length()).replaceFirst("\\..*", ""))
+            .toList();
     for (Entry entry : inside(section)) {
       String key = prefix + entry.key();
       switch (key) {
-        case "client", "client.secure", "client.auth" -> discovery(entry, key + ".", values);
-        case "client.secure.server-name" -> values.setKey(DiscoveryChecks.SERVER_NAME, text(entry.content()));
-        case "client.auth.token" -> values.setKey(DiscoveryChecks.LOGIN_TOKEN, text(entry.content()));
-        default -> set(values, DISCOVERY_NAMES.getOrDefault(key, ""), entry);
+        case "client", "client.secure", "client.auth" -> discovery(entry, key + ".");
+        case "client.secure.server-name" ->
+            values.setKey(DiscoveryChecks.SERVER_NAME, joined(key, entry.content()));
+        case "client.auth.token" ->
+            values.setKey(DiscoveryChecks.LOGIN_TOKEN, joined(key, entry.content()));
+        default -> set(DISCOVERY_NAMES.getOrDefault(key, ""), entry, known);
       }
     }
   }
 
-  /** Never with the value, which may be a secret, and which becomes part of the key if the space after the colon is missing. */
-  private void unknown(Entry entry) {
-    notices.add(Notice.warn(UNKNOWN_KEY, "key", entry.path().replaceFirst("(?s)[:= ].+", " " + Redaction.MASK)));
-  }
-
-  private static String text(Object content) {
-    return content == null || FileSection.isNested(content) ? "" : String.valueOf(content);
-  }
-
-  /** A value or a list of values, as the text of a flag. */
-  private static String joined(String name, Object content) throws ConfigException {
-    // By references a value may hold itself, or more than memory.
-    if (content instanceof Map<?, ?> map && !map.isEmpty() || content instanceof Collection<?> list && list.stream().anyMatch(FileSection::isNested)) {
-      throw new ConfigException("invalid value for " + name + ": it is one value, or a list of such");
-    }
-    return content instanceof Collection<?> list ? list.stream().map(String::valueOf).collect(Collectors.joining(",")) : text(content);
-  }
-
-  private void set(FlagValues values, String name, Entry entry) throws ConfigException {
-    Flag flag = table.get(name);
-    if (flag == null) {
-      unknown(entry);
-      return;
-    }
-    if (entry.content() == null || flag.kind() == Flag.Kind.IGNORED) {
-      return;
-    }
+  private void legacy(Entry entry) throws ConfigException {
     String text =
         switch (entry.content()) {
-          case Integer nanos when flag.kind() == Flag.Kind.DURATION -> nanos + "ns";
-          case Long nanos when flag.kind() == Flag.Kind.DURATION -> nanos + "ns";
-          case Double number when number == Math.rint(number) -> Long.toString(number.longValue());
-          default -> joined(name, entry.content());
+          case ScalarNode scalar -> YamlScalar.bool(scalar).orElse(YamlScalar.text(scalar));
+          case SequenceNode list
+              when list.getValue().stream().allMatch(ScalarNode.class::isInstance) ->
+              joined(entry.key(), list);
+          default -> "";
         };
-    // An empty string or list stands for the default, as an absent key does.
-    if (text.isEmpty() || text.equals("{}")) {
+    values.legacy().set(entry.key(), text);
+  }
+
+  private void unknown(Entry entry, Collection<String> known) {
+    Optional<String> meant =
+        entry.path().contains(".") && !known.contains(entry.key()) && table.get(entry.key()) != null
+            ? Optional.of("move it to the top level")
+            : Spelling.nearest(entry.key(), known).map(key -> "did you mean " + key + "?");
+    notices.add(
+        meant
+            .map(hint -> Notice.warn(UNKNOWN_KEY, "key", shown(entry), "hint", hint))
+            .orElse(Notice.warn(UNKNOWN_KEY, "key", shown(entry))));
+  }
+
+  /** A value, which may be a secret, becomes part of its key if the colon has no space after it. */
+  private static String shown(Entry entry) {
+    return entry.path().replaceFirst("(?s)[:= ].+", " " + Redaction.MASK);
+  }
+
+  /** Returns the items of a sequence, which may contain commas, or of a comma-separated text. */
+  private static List<String> list(String name, Node content) throws ConfigException {
+    if (content instanceof ScalarNode scalar) {
+      return List.of(YamlScalar.text(scalar).split(",", -1));
+    }
+    if (content instanceof MappingNode mapping && mapping.getValue().isEmpty()) {
+      return List.of();
+    }
+    if (!(content instanceof SequenceNode sequence)
+        || !sequence.getValue().stream().allMatch(ScalarNode.class::isInstance)) {
+      throw new ConfigException(
+          "invalid value for "
+              + name
+              + ": it must be one value or a list of values; check for a template placeholder or a"
+              + " missing quote");
+    }
+    List<String> items = new ArrayList<>();
+    int chars = 0;
+    for (Node item : sequence.getValue()) {
+      items.add(YamlScalar.text((ScalarNode) item));
+      chars += items.getLast().length();
+      if (chars > LIST_CHARS_MAX) {
+        throw new ConfigException(
+            "invalid value for "
+                + name
+                + ": the list has more than "
+                + LIST_CHARS_MAX
+                + " characters");
+      }
+    }
+    return items;
+  }
+
+  private static String joined(String name, Node content) throws ConfigException {
+    return content instanceof ScalarNode scalar
+        ? YamlScalar.text(scalar)
+        : String.join(",", list(name, content));
+  }
+
+  /** Returns the value as the text that the flag would get on the command line. */
+  private static String flagText(Flag flag, Node content) throws ConfigException {
+    if (!(content instanceof ScalarNode scalar)) {
+      return joined(flag.name(), content);
+    }
+    Optional<String> typed =
+        switch (flag.kind()) {
+          case BOOL -> YamlScalar.bool(scalar);
+          case INT, UINT, UINT32 -> YamlScalar.integer(scalar);
+          case DURATION -> YamlScalar.integer(scalar).map(nanos -> nanos + "ns");
+          default ->
+              flag.name().equals("auto-compaction-retention")
+                  ? YamlScalar.integer(scalar)
+                  : Optional.empty();
+        };
+    return typed.orElse(YamlScalar.text(scalar));
+  }
+
+  /**
+   * Sets the flag of this name.
+   *
+   * @param known the keys of the entry's section, for a suggestion if there is no such flag
+   */
+  private void set(String name, Entry entry, Collection<String> known) throws ConfigException {
+    Flag flag = table.get(name);
+    if (flag == null) {
+      unknown(entry, known);
+      return;
+    }
+    if (YamlScalar.isNull(entry.content())) {
+      return;
+    }
+    if (flag.kind() == Flag.Kind.IGNORED) {
+      notices.add(IgnoredOptions.withoutEffect(entry.path()));
+      return;
+    }
+    String text = flagText(flag, entry.content());
+    // An empty value stands for the default, but etcd derives its ids from an empty token too.
+    if (text.isEmpty() && !name.equals("initial-cluster-token")) {
       return;
     }
     try {
-      values.set(flag, text);
+      // In the file, etcd takes a validity of zero for the default.
+      values.set(
+          flag,
+          name.equals("self-signed-cert-validity") && text.equals("0")
+              ? flag.defaultValue()
+              : text);
     } catch (IllegalArgumentException e) {
-      throw new ConfigException("invalid value " + GoSyntax.quote(Redaction.value(flag.name(), text)) + " for " + flag.name() + ": " + e.getMessage());
+      throw new ConfigException(
+          "invalid value "
+              + GoSyntax.quote(Redaction.value(flag.name(), text))
+              + " for "
+              + flag.name()
+              + ": "
+              + e.getMessage());
+    }
+    if (flag.kind() == Flag.Kind.STRINGS) {
+      values.setList(name, list(name, entry.content()));
     }
   }
 }

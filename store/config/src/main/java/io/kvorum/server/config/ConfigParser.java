@@ -15,7 +15,7 @@ import java.util.Map;
 
 /**
  * From a command line and an environment to a checked configuration, in etcd's order: flags, then the configuration file or else the environment, then the
- * checks. Pure but for reading the configuration file, which is a parameter.
+ * checks. Pure but for reading the configuration file, which is a parameter, and for {@link FormerReading}.
  */
 public final class ConfigParser {
   /** Reads a configuration file. */
@@ -41,13 +41,13 @@ public final class ConfigParser {
     } catch (FlagParser.HelpException e) {
       return new Parsed.Print(0, Usage.flags(table), Usage.LINE);
     } catch (FlagParser.UsageException e) {
-      return new Parsed.Print(2, "", e.getMessage() + "\n" + Usage.LINE);
+      return new Parsed.Print(2, "", e.getMessage() + "\n" + Usage.SHORT);
     }
     List<Notice> notices = new ArrayList<>();
     LogSettings log = LogSettings.DEFAULT;
     try {
       if (!rest.isEmpty()) {
-        throw new ConfigException(GoSyntax.quote(Redaction.stray(rest.getFirst(), arguments)) + " is not a valid flag");
+        throw new ConfigException(GoSyntax.quote(Redaction.stray(rest.getFirst(), arguments)) + " is not a valid flag" + strayHint(arguments, rest));
       }
       if (values.bool("version")) {
         return new Parsed.Print(0, VersionText.text(), "");
@@ -58,6 +58,8 @@ public final class ConfigParser {
         values.legacy().refuseMissingFeatures();
         environment.apply(values, notices);
       } else {
+        values.onCommandLine().stream().filter(name -> !name.equals("config-file")).forEach(name -> notices.add(IgnoredOptions.besideFile("--" + name, name, file)));
+        environment.ignore(file, notices);
         values = fromFile(file, notices);
       }
       values.legacy().apply(table, values, notices);
@@ -72,6 +74,16 @@ public final class ConfigParser {
     }
   }
 
+  /** Explains an argument that was meant as the value of the flag before it. */
+  private String strayHint(List<String> arguments, List<String> rest) {
+    int before = arguments.size() - rest.size() - 1;
+    Flag flag = before < 0 || !arguments.get(before).startsWith("-") ? null : table.get(arguments.get(before).replaceFirst("^--?", ""));
+    if (flag == null || !flag.mayBeBare()) {
+      return "";
+    }
+    return flag.name().equals("config") ? " (did you mean --config-file?)" : " (write --" + flag.name() + "=VALUE, with an equals sign)";
+  }
+
   /** The configuration that these options make, without the lines that a start would log. */
   static ServerConfig config(FlagTable table, Options options) throws ConfigException {
     FlagValues values = new FlagValues(table, true);
@@ -82,7 +94,9 @@ public final class ConfigParser {
   private FlagValues fromFile(String file, List<Notice> notices) throws ConfigException {
     FlagValues values = new FlagValues(table, true);
     try {
-      new ConfigFile(table, notices).read(file, files.read(Path.of(file)), values);
+      String yaml = YamlDialect.normalize(files.read(Path.of(file)));
+      new ConfigFile(table, values, notices).read(file, yaml);
+      FormerReading.apply(yaml, table, values, notices);
     } catch (IOException e) {
       throw new ConfigException("open " + file + ": " + reason(e));
     }

@@ -69,13 +69,38 @@ final class Environment {
       if (!variable.getKey().startsWith(PREFIX)) {
         continue;
       }
-      String name = variable.getKey().substring(PREFIX.length()).toLowerCase(Locale.ROOT).replace('_', '-');
+      String name = flagName(variable.getKey());
       if (LegacyFlags.has(name)) {
         values.legacy().setIfAbsent(name, variable.getValue());
       } else {
-        // Nothing tells whether the value is a secret, as in ETCD_ROOT_PASSWORD or a misspelt name.
-        notices.add(Notice.warn("unrecognized environment variable", "environment-variable", variable.getKey() + "=" + Redaction.MASK));
+        notices.add(unrecognized(variable.getKey()));
       }
     }
+  }
+
+  /** Warns about each variable that has no effect, because the member uses this configuration file. */
+  void ignore(String file, List<Notice> notices) {
+    variables.forEach(
+        (key, value) -> {
+          if (!key.startsWith(PREFIX) || value.isEmpty() || (key.equals("ETCD_CONFIG_FILE") && value.equals(file))) {
+            return;
+          }
+          String name = flagName(key);
+          notices.add(table.get(name) != null || LegacyFlags.has(name) ? IgnoredOptions.besideFile(key, name, file) : unrecognized(key));
+        });
+  }
+
+  private static String flagName(String variable) {
+    return variable.substring(PREFIX.length()).toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+
+  /** Omits the value, which may be a secret, as in ETCD_ROOT_PASSWORD or under a misspelt name. */
+  private Notice unrecognized(String variable) {
+    String shown = variable + "=" + Redaction.MASK;
+    return Spelling.nearest(flagName(variable), table.currentNames())
+        .map(name -> table.get(name).environment())
+        .map(meant -> meant.equals(variable) ? "it is empty" : "did you mean " + meant + "?")
+        .map(hint -> Notice.warn("unrecognized environment variable", "environment-variable", shown, "hint", hint))
+        .orElse(Notice.warn("unrecognized environment variable", "environment-variable", shown));
   }
 }

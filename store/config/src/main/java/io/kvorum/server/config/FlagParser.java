@@ -53,8 +53,10 @@ final class FlagParser {
         if (name.equals("help") || name.equals("h")) {
           throw new HelpException();
         }
-        throw new UsageException("flag provided but not defined: -" + Redaction.flagName(name) + UnusualSpaces.inFlagName(name).map(hint -> " (" + hint + ")").orElse(""));
+        throw new UsageException("flag provided but not defined: -" + Redaction.flagName(name) + UnusualSpaces.inFlagName(name).map(hint -> " (" + hint + ")").orElse("")
+            + Spelling.nearest(name, table.currentNames()).map(meant -> "\nDid you mean --" + meant + "?").orElse(""));
       }
+      values.onCommandLine().add(name);
       if (value == null) {
         if (flag == null ? LegacyFlags.isBoolean(name) : flag.mayBeBare()) {
           value = "true";

@@ -59,6 +59,11 @@ public final class FlagTable {
     return flags.get(name);
   }
 
+  /** Returns the names that may be suggested in place of a mistyped one. */
+  List<String> currentNames() {
+    return flags.values().stream().filter(flag -> flag.section() != HIDDEN || (flag.effect() == ACTIVE && flag.replacement() == null)).map(Flag::name).toList();
+  }
+
   List<Flag> section(Section section) {
     List<Flag> found = new ArrayList<>();
     for (Flag flag : flags.values()) {

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -26,6 +27,8 @@ final class FlagValues {
   private final FlagTable table;
   private final Map<String, String> given = new LinkedHashMap<>();
   private final Map<String, String> keys = new HashMap<>();
+  private final Map<String, List<String>> lists = new HashMap<>();
+  private final Set<String> onCommandLine = new LinkedHashSet<>();
 
   private final LegacyFlags legacy = new LegacyFlags();
   private final boolean ofFile;
@@ -52,6 +55,15 @@ final class FlagValues {
 
   Set<String> names() {
     return given.keySet();
+  }
+
+  /** The names of the flags on the command line, including legacy ones. The parser adds them. */
+  Set<String> onCommandLine() {
+    return onCommandLine;
+  }
+
+  void remove(String name) {
+    given.remove(name);
   }
 
   boolean isGiven(String name) {
@@ -99,7 +111,9 @@ final class FlagValues {
       case FALLBACK -> oneOf(value, List.of("exit", "proxy"));
       case GATES -> FeatureGates.parse(value);
     }
-    given.put(flag.name(), value);
+    // As in etcd, a repeated --feature-gates adds to the earlier ones.
+    boolean adds = flag.kind() == Flag.Kind.GATES && !ofFile && isGiven(flag.name());
+    given.put(flag.name(), adds ? given.get(flag.name()) + "," + value : value);
   }
 
   private static void oneOf(String value, List<String> valid) {
@@ -121,6 +135,11 @@ final class FlagValues {
   /** Sets what only the configuration file has, and no flag. */
   void setKey(String name, String value) {
     keys.put(name, value);
+  }
+
+  /** Sets what {@link #strings} returns. In the configuration file, an item may contain a comma. */
+  void setList(String name, List<String> items) {
+    lists.put(name, items);
   }
 
   /** Empty when the configuration file does not have it. */
@@ -157,6 +176,16 @@ final class FlagValues {
     return (int) Math.max(Integer.MIN_VALUE, Math.min(Integer.MAX_VALUE, number(name)));
   }
 
+  /** For the flags of which etcd takes a zero for the default. */
+  long numberOrDefault(String name) {
+    return number(name) == 0 ? Long.parseLong(table.get(name).defaultValue()) : number(name);
+  }
+
+  /** For the flags of which etcd takes a zero for the default. */
+  Duration durationOrDefault(String name) {
+    return duration(name).isZero() ? GoSyntax.duration(table.get(name).defaultValue()) : duration(name);
+  }
+
   Duration duration(String name) {
     return GoSyntax.duration(text(name));
   }
@@ -170,7 +199,7 @@ final class FlagValues {
   /** Unique strings in order. */
   List<String> strings(String name) {
     List<String> found = new ArrayList<>();
-    for (String part : text(name).split(",")) {
+    for (String part : lists.getOrDefault(name, table.get(name) == null ? List.of() : List.of(text(name).split(",")))) {
       if (!part.isEmpty() && !found.contains(part)) {
         found.add(part);
       }

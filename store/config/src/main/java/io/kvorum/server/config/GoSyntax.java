@@ -20,6 +20,18 @@ public final class GoSyntax {
    * @throws IllegalArgumentException "parse error" or "value out of range"
    */
   static long integer(String text, BigInteger low, BigInteger high) {
+    BigInteger value = integer(text);
+    if (value.compareTo(low) < 0) {
+      throw new IllegalArgumentException(low.signum() == 0 ? "parse error" : "value out of range");
+    }
+    if (value.compareTo(high) > 0) {
+      throw new IllegalArgumentException("value out of range");
+    }
+    return value.longValue();
+  }
+
+  /** Parses a whole number of any size. */
+  static BigInteger integer(String text) {
     String digits = text.replace("_", "");
     boolean negative = digits.startsWith("-");
     if (negative || digits.startsWith("+")) {
@@ -32,7 +44,7 @@ public final class GoSyntax {
         case 'b' -> 2;
         default -> 8;
       };
-      digits = digits.substring(Character.isDigit(digits.charAt(1)) ? 1 : 2);
+      digits = digits.substring("xXbBoO".indexOf(digits.charAt(1)) < 0 ? 1 : 2);
     }
     BigInteger value;
     try {
@@ -43,14 +55,7 @@ public final class GoSyntax {
     } catch (NumberFormatException e) {
       throw new IllegalArgumentException("parse error");
     }
-    value = negative ? value.negate() : value;
-    if (value.compareTo(low) < 0) {
-      throw new IllegalArgumentException(low.signum() == 0 ? "parse error" : "value out of range");
-    }
-    if (value.compareTo(high) > 0) {
-      throw new IllegalArgumentException("value out of range");
-    }
-    return value.longValue();
+    return negative ? value.negate() : value;
   }
 
   /**

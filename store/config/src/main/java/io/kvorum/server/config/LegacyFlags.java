@@ -84,7 +84,7 @@ final class LegacyFlags {
             notices.add(Notice.warn("--log-output is deprecated. Use '--log-outputs' instead."));
           } else {
             notices.add(
-                Notice.info("ignoring a flag of etcd 3.4 or 3.5 that has no effect", "flag", name));
+                Notice.warn("ignoring a flag of etcd 3.4 or 3.5 that has no effect", "flag", name));
           }
         });
   }

@@ -24,7 +24,13 @@ public record Reload(ServerConfig config, List<Options.Change> changed, List<Opt
       return new Reload(fresh, changed, waiting);
     }
     try {
-      return new Reload(ConfigParser.config(table, running.options().with(changed)), changed, waiting);
+      ServerConfig next = ConfigParser.config(table, running.options().with(changed));
+      // The options lack the allowed common names of clients, which a restart after a repair needs.
+      return new Reload(
+          new ServerConfig(
+              next.name(), next.dataDir(), next.walDir(), next.listen(), next.cluster(), next.limits(), next.grpc(), next.http(), running.security(),
+              next.maintenance(), next.auth(), next.featureGates(), next.log(), next.audit(), next.tracing(), next.options()),
+          changed, waiting);
     } catch (ConfigException e) {
       throw new IllegalArgumentException(e.notice().keysAndValues().getLast().toString(), e);
     }

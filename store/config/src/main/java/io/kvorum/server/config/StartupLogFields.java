@@ -37,6 +37,10 @@ public final class StartupLogFields {
     FlagTable table = FlagTable.create();
     FlagValues values = new FlagValues(table, true);
     config.options().given().forEach((name, value) -> values.set(table.get(name), value));
+    if (config.cluster().token().isEmpty()) {
+      // The options omit empty values.
+      values.set(table.get("initial-cluster-token"), "");
+    }
     List<Object> line = new ArrayList<>(Arrays.asList(keysAndValues));
     for (String name : LOGGED) {
       line.add(name);
@@ -44,7 +48,8 @@ public final class StartupLogFields {
           switch (table.get(name).kind()) {
             case BOOL -> values.bool(name);
             case INT, UINT, UINT32 -> values.number(name);
-            case STRINGS, ORIGINS -> values.strings(name);
+            case STRINGS -> values.strings(name);
+            case ORIGINS -> config.http().cors();
             default -> values.text(name);
           });
     }

@@ -3,7 +3,6 @@ package io.kvorum.server.config;
 import io.kvorum.server.config.Parsed.Notice;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /** The TLS flags of both sides, their checks in etcd's words, and which URLs need them. */
 final class TlsChecks {
@@ -37,7 +36,7 @@ final class TlsChecks {
   }
 
   TlsSettings client(ServerConfig.Listen listen) throws ConfigException {
-    List<String> allowedNames = Stream.of(values.key(CLIENT_ALLOWED_CN).split(",")).filter(name -> !name.isEmpty()).toList();
+    List<String> allowedNames = values.strings(CLIENT_ALLOWED_CN);
     TlsSettings tls = settings("", allowedNames, values.strings("client-cert-allowed-hostname"), true);
     warnPlain(tls, listen.clientUrls());
     warnPlain(tls, listen.clientHttpUrls());

@@ -10,6 +10,7 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.TreeSet;
 
 /** URLs of members: a scheme, a host and a port, nothing else; or the path of a Unix socket. */
@@ -36,7 +37,11 @@ public final class Urls {
     return List.copyOf(urls);
   }
 
-  private static String one(String url) {
+  private static String one(String written) {
+    // Go puts the scheme in lower case, and escapes the spaces of a path.
+    int end = Math.max(0, written.indexOf(':'));
+    String lower = written.substring(0, end).toLowerCase(Locale.ROOT) + written.substring(end);
+    String url = lower.matches("unixs?:/.*") ? lower.replace(" ", "%20") : lower;
     URI uri;
     try {
       uri = new URI(url);
@@ -164,6 +169,10 @@ public final class Urls {
   static java.util.SortedMap<String, List<String>> cluster(String text) {
     java.util.SortedMap<String, List<String>> members = new java.util.TreeMap<>();
     for (String part : text.split(",")) {
+      // Loops in templates leave empty entries, which etcd skips.
+      if (part.isBlank() && !text.isBlank()) {
+        continue;
+      }
       int equals = part.indexOf('=');
       String name = equals < 0 ? part : part.substring(0, equals);
       members.computeIfAbsent(name.strip(), any -> new ArrayList<>()).add(equals < 0 ? "" : part.substring(equals + 1));

@@ -45,6 +45,14 @@ final class Usage {
           Create a new member's data directory from backups.
       """;
 
+  /** Follows an error, which the whole usage would push off the screen. */
+  static final String SHORT =
+      """
+      Usage:
+        kvorum [flags]   Start a member.
+        kvorum --help    List the flags and commands.
+      """;
+
   private Usage() {}
 
   static String flags(FlagTable table) {

@@ -7,12 +7,15 @@ import io.kvorum.raft.EntryType;
 import io.kvorum.raft.SnapshotMeta;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.server.apply.Machine;
+import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.GenesisFile;
 import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.cluster.Members;
+import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.logging.Log;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -29,6 +32,7 @@ import java.util.List;
  */
 final class ForcedCluster {
   private static final Log LOG = Log.of(ForcedCluster.class);
+  private static final String MARKER = "forced";
   private static final long READ_BYTES = 1 << 20;
 
   private ForcedCluster() {}
@@ -40,11 +44,20 @@ final class ForcedCluster {
         "--force-new-cluster cannot be used, because " + dataDirectory + " holds no data. Check --data-dir and its volume, or use the flag on a member that has the data");
   }
 
-  /** Whether this token has already made a new cluster that has gained members since. Flags that were left in a unit file must not drop those. */
-  static boolean isDone(String token, Genesis genesis, MvccStore.Checkpoint checkpoint, SegmentedLog log) throws IOException {
-    MachineState state = MachineState.parseFrom(checkpoint.machineState());
-    if (token.isEmpty() || state.getClusterId() != genesis.clusterId()) {
+  /**
+   * Whether this start drops the other members. A setting that was left behind must not drop those that were added after it was used, because they would
+   * continue as a second cluster. The cluster id shows that a token was used. Without a token, the file {@code forced} shows it, until a start without the setting.
+   */
+  static boolean isDue(ServerConfig.Cluster options, Genesis genesis, Path memberDirectory, MvccStore.Checkpoint checkpoint, SegmentedLog log) throws IOException {
+    Path marker = memberDirectory.resolve(MARKER);
+    if (!options.forceNew()) {
+      Files.deleteIfExists(marker);
       return false;
+    }
+    MachineState state = MachineState.parseFrom(checkpoint.machineState());
+    boolean used = options.forceNewToken().isEmpty() ? options.forceNewOnce() && Files.exists(marker) : state.getClusterId() == genesis.clusterId();
+    if (!used) {
+      return true;
     }
     boolean grown = state.getMembersCount() > 1;
     for (long next = Math.max(checkpoint.index() + 1, log.firstIndex()); !grown && next <= log.lastIndex(); ) {
@@ -52,10 +65,18 @@ final class ForcedCluster {
       grown = entries.stream().anyMatch(entry -> entry.type() == EntryType.MEMBERSHIP);
       next += entries.size();
     }
-    if (grown) {
+    if (grown && options.forceNewToken().isEmpty()) {
+      LOG.warn("ignored force-new-cluster, because an earlier start has used it and members were added since; remove it from the configuration, or set a new"
+          + " force-new-cluster-token to drop the other members again");
+    } else if (grown) {
       LOG.warn("ignored --force-new-cluster, because its token has been used already; remove both flags, or choose another token to drop the other members again");
     }
-    return grown;
+    return !grown;
+  }
+
+  /** Records durably that the cluster was forced, before any member can be added. */
+  static void markUsed(Path memberDirectory) throws IOException {
+    PrivateFiles.replace(memberDirectory.resolve(MARKER), new byte[0]);
   }
 
   /**

@@ -14,6 +14,7 @@ import io.kvorum.server.cluster.Members;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.peer.PeerTransport;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Random;
 import java.util.Set;
@@ -69,10 +70,9 @@ record RaftOpener(
     SegmentedLog log = opened.log();
     Members members = replica.members();
     long checkpointTerm = opened.store().checkpoint().term();
+    Path directory = opened.directory().member();
     boolean force =
-        config.cluster().forceNew()
-            && !ForcedCluster.isDone(
-                config.cluster().forceNewToken(), genesis, opened.store().checkpoint(), log);
+        ForcedCluster.isDue(config.cluster(), genesis, directory, opened.store().checkpoint(), log);
     lostData.checkStart(force);
     if (force) {
       var history = HistoryId.forNewHistory(new SecureRandom());
@@ -81,6 +81,7 @@ record RaftOpener(
               genesis.memberId(), replica.machine(), members, log, checkpointTerm, history);
       log.acceptLostEntries();
       lostData.forced();
+      ForcedCluster.markUsed(directory);
       return alone;
     }
     long checkpoint = replica.machine().appliedIndex();

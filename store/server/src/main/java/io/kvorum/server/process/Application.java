@@ -1,14 +1,10 @@
 package io.kvorum.server.process;
 
-import io.kvorum.server.base.TextFile;
-import io.kvorum.server.config.ConfigParser;
 import io.kvorum.server.config.CurrentConfig;
-import io.kvorum.server.config.FlagTable;
-import io.kvorum.server.config.Parsed;
 import io.quarkus.runtime.QuarkusApplication;
 import jakarta.inject.Inject;
 import java.util.List;
-import java.util.function.Supplier;
+import java.util.Optional;
 
 /** What the container runs once the command line is known to be good. */
 public final class Application implements QuarkusApplication {
@@ -21,8 +17,7 @@ public final class Application implements QuarkusApplication {
 
   @Override
   public int run(String... args) throws Exception {
-    ConfigParser parser = new ConfigParser(FlagTable.create(), TextFile::read);
-    Supplier<Parsed> source = () -> parser.parse(List.of(args), System.getenv());
-    return source.get() instanceof Parsed.Serve serve ? process.run(new CurrentConfig(serve.config(), source)) : 1;
+    Optional<CurrentConfig> config = ConfigSource.open(List.of(args));
+    return config.isPresent() ? process.run(config.get()) : 1;
   }
 }

@@ -1,5 +1,6 @@
 package io.kvorum.server.process;
 
+import io.kvorum.server.config.Spelling;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -129,7 +130,7 @@ final class CommandList {
             : all().stream()
                 .map(Entry::name)
                 .filter(name -> isNear(typed, name))
-                .min(Comparator.comparingInt(name -> distance(typed, name)))
+                .min(Comparator.comparingInt(name -> Spelling.distance(typed, name)))
                 .orElse(null);
     return refusal
         + (meant == null
@@ -139,28 +140,6 @@ final class CommandList {
 
   private static boolean isNear(String typed, String name) {
     return (typed.length() > TYPOS_MAX && name.startsWith(typed))
-        || distance(typed, name) <= Math.min(TYPOS_MAX, name.length() / 2);
-  }
-
-  /** Counts inserted, deleted, replaced and swapped letters. */
-  private static int distance(String from, String to) {
-    int[][] edits = new int[from.length() + 1][to.length() + 1];
-    for (int i = 0; i <= from.length(); i++) {
-      for (int j = 0; j <= to.length(); j++) {
-        if (i == 0 || j == 0) {
-          edits[i][j] = i + j;
-          continue;
-        }
-        int replaced = edits[i - 1][j - 1] + (from.charAt(i - 1) == to.charAt(j - 1) ? 0 : 1);
-        edits[i][j] = Math.min(replaced, Math.min(edits[i - 1][j], edits[i][j - 1]) + 1);
-        if (i > 1
-            && j > 1
-            && from.charAt(i - 1) == to.charAt(j - 2)
-            && from.charAt(i - 2) == to.charAt(j - 1)) {
-          edits[i][j] = Math.min(edits[i][j], edits[i - 2][j - 2] + 1);
-        }
-      }
-    }
-    return edits[from.length()][to.length()];
+        || Spelling.distance(typed, name) <= Math.min(TYPOS_MAX, name.length() / 2);
   }
 }

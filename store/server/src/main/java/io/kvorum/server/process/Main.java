@@ -1,7 +1,6 @@
 package io.kvorum.server.process;
 
 import io.kvorum.client.SrvRecords;
-import io.kvorum.server.base.TextFile;
 import io.kvorum.server.cli.CommandContext;
 import io.kvorum.server.config.ArgumentBytes;
 import io.kvorum.server.config.ConfigParser;
@@ -68,7 +67,8 @@ public final class Main {
       refuse(binary);
     }
     arguments = ImageCommand.withDefaults(arguments, System.getenv(), ImageCommand::hasDataInWorkingDirectory);
-    switch (new ConfigParser(FlagTable.create(), TextFile::read).parse(arguments, System.getenv())) {
+    ConfigSource source = new ConfigSource();
+    switch (new ConfigParser(FlagTable.create(), source).parse(arguments, System.getenv())) {
       case Parsed.Print print when print.isHelp() && !name.equals("etcd") -> {
         write(FileDescriptor.out, CommandList.help(name) + "\nThe flags of a member follow.\n" + print.out());
         System.exit(0);
@@ -87,7 +87,7 @@ public final class Main {
       case Parsed.Serve serve -> {
         install(serve.config().log());
         serve.notices().forEach(Main::log);
-        Quarkus.run(Application.class, arguments.toArray(String[]::new));
+        Quarkus.run(Application.class, source.arguments(arguments));
       }
     }
   }

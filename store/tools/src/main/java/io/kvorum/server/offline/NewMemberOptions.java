@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
 
 /** Who a member is whose data directory is made: the options of {@code etcdutl snapshot restore}, read and checked as the server does. */
 final class NewMemberOptions {
-  @Option(names = "--name", paramLabel = "NAME", defaultValue = "default", description = "this member's name (default: ${DEFAULT-VALUE})")
+  @Option(names = "--name", paramLabel = "NAME", description = "this member's name (default: default)")
   private String name;
 
   @Option(names = "--data-dir", paramLabel = "DIR", description = "the directory to create (default: NAME.etcd)")
@@ -33,14 +33,29 @@ final class NewMemberOptions {
   @Option(names = "--initial-advertise-peer-urls", paramLabel = "URLS", description = "this member's peer URLs (default: http://localhost:2380)")
   private String peerUrls;
 
+  @Option(names = "--config-file", paramLabel = "FILE", description = "the member's configuration file, which supplies its name, directories, peer URLs, members and token")
+  private String configFile;
+
   /** @throws IllegalArgumentException with the server's refusal */
   ServerConfig config() {
     List<String> flags = new ArrayList<>();
-    flags.add("--name=" + name);
+    if (configFile != null) {
+      // The last value of a flag counts, so the options of the command override these.
+      ServerConfig ofFile = parse(List.of("--config-file=" + configFile));
+      for (String key : List.of("name", "data-dir", "wal-dir", "initial-cluster", "initial-advertise-peer-urls")) {
+        add(flags, "--" + key, ofFile.options().given().get(key));
+      }
+      add(flags, "--initial-cluster-token", ofFile.cluster().token());
+    }
+    add(flags, "--name", name);
     add(flags, "--data-dir", dataDir);
     add(flags, "--initial-cluster", initialCluster);
     add(flags, "--initial-cluster-token", token);
     add(flags, "--initial-advertise-peer-urls", peerUrls);
+    return parse(flags);
+  }
+
+  private static ServerConfig parse(List<String> flags) {
     return switch (new ConfigParser(FlagTable.create(), TextFile::read).parse(flags, Map.of())) {
       case Parsed.Serve serve -> serve.config();
       case Parsed.Refused refused -> throw new IllegalArgumentException(refused.reason());

@@ -92,6 +92,7 @@ public final class RestoreCommand extends RepositoryCommand {
       throw new IllegalArgumentException("--bump-revision must not be negative");
     }
     ServerConfig config = member.config();
+    walDir = walDir == null ? config.walDir() : walDir;
     try {
       Genesis genesis = NewMemberOptions.genesis(config);
       JsonObject done = done(config.dataDir(), genesis);
