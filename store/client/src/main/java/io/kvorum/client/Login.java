@@ -178,8 +178,7 @@ public final class Login {
                       ? once(member, name, alternative, timeoutNanos)
                       : CompletableFuture.failedFuture(failure));
     }
-    var unused =
-        attempt.whenComplete((granted, failure) -> ended(running, password, granted, failure));
+    attempt.whenComplete((granted, failure) -> ended(running, password, granted, failure));
   }
 
   private void ended(

@@ -26,7 +26,7 @@ public final class Spelling {
             name ->
                 (typed.length() > TYPOS_MAX && name.startsWith(typed))
                     || distance(typed, name) <= Math.min(TYPOS_MAX, name.length() / 3))
-        .min(Comparator.comparing((String name) -> distance(typed, name)).thenComparing(n -> n));
+        .min(Comparator.comparingInt((String name) -> distance(typed, name)).thenComparing(n -> n));
   }
 
   /** Counts inserted, deleted, replaced and swapped letters. */

@@ -11,9 +11,9 @@ import org.yaml.snakeyaml.tokens.ScalarToken;
 import org.yaml.snakeyaml.tokens.Token;
 
 /**
- * Rewrites what SnakeYAML refuses, although YAML, JSON or etcd's parser allows it: tabs between
- * tokens, as in JSON that is indented with tabs, and a backslash before a tab, a slash or a single
- * quote. Line numbers and values stay the same.
+ * Rewrites what SnakeYAML refuses, although YAML, JSON or etcd's parser allows it: tabs around keys
+ * and values, and a backslash before a tab, a slash or a single quote. Line numbers and values stay
+ * the same.
  *
  * <p>A copy of the text without those characters is scanned to find out where the values are.
  */
