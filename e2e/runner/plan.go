@@ -151,9 +151,9 @@ func newPlan(s settings) plan {
 			{name: "lint-prose", run: "../checks/prose.sh && python3 -B ../checks/prose/lint_test.py", requires: []requirement{gcc, python}},
 		}},
 		{"harness", unit, "the test tools and mvnw pass their own tests", []step{
-			{name: "harness", run: goTest + "./runner ./operator/... ./histories/... ./disasters/ledger ./local ./mvnw\n" +
+			{name: "harness", run: goTest + "./runner ./operator/... ./histories/... ./disasters/ledger ./bench/... ./local ./mvnw\n" +
 				goTest + `./local/command -server "$PEERS_BIN/etcd"` + "\n" +
-				"for tool in docs bench; do python3 -B -m unittest discover -s $tool -p '*_test.py'; done",
+				"python3 -B -m unittest discover -s docs -p '*_test.py'",
 				needs: []string{"go-programs", "etcd"}, requires: []requirement{python, ip}, cores: 0.4},
 		}},
 		{"apps", extended, "Patroni, CoreDNS and the npm and Rust clients work unmodified", onlyLong(s, []step{

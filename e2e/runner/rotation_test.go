@@ -54,8 +54,8 @@ func TestEveryGroupOfScenariosHasAStep(t *testing.T) {
 
 func TestEveryGoTestAndProgramHasAStep(t *testing.T) {
 	commands := commandsOf(newPlan(settings{long: true}))
-	// Scripts of the plan run these packages, or they are tools and benchmarks.
-	exempt := regexp.MustCompile(`^(roll|backup|clients/(clientv3|discovery)|app|apiload|fairness|large|registry|usage|(peers|k8s)/.*)$`)
+	// Scripts of the plan run these packages, or they are tools.
+	exempt := regexp.MustCompile(`^(roll|backup|clients/(clientv3|discovery)|app|(peers|k8s)/.*)$`)
 	for _, file := range trackedFiles(t) {
 		dir, inE2E := strings.CutPrefix(path.Dir(file), "e2e/")
 		if !inE2E || exempt.MatchString(dir) {
