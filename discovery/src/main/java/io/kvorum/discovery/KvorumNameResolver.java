@@ -5,6 +5,7 @@ import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
 import io.grpc.Status;
 import io.grpc.SynchronizationContext.ScheduledHandle;
+import io.kvorum.client.Calls;
 import io.kvorum.client.Followed;
 import io.kvorum.client.Route;
 import java.net.InetAddress;
@@ -166,7 +167,7 @@ public final class KvorumNameResolver extends NameResolver {
       if (!loaded) {
         sendError(
             "cannot look up %s in the store: %s %s"
-                .formatted(target.service(), reason.getCode(), reason.getDescription()));
+                .formatted(target.service(), reason.getCode(), Calls.reason(reason)));
       }
     }
 

@@ -3,6 +3,7 @@ package io.kvorum.discovery;
 import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
+import io.kvorum.client.Calls;
 import io.kvorum.client.Followed;
 import io.kvorum.client.FollowedInstances;
 import io.kvorum.client.Route;
@@ -156,7 +157,7 @@ public final class ServiceDirectory implements AutoCloseable {
   /** Why {@link #instances} may be out of date: the store's last refusal, empty while it is followed. */
   public Optional<String> trouble() {
     Status now = trouble;
-    return now == null ? Optional.empty() : Optional.of(now.getCode() + " " + now.getDescription());
+    return now == null ? Optional.empty() : Optional.of(now.getCode() + " " + Calls.reason(now));
   }
 
   /**

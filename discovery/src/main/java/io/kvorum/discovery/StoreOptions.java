@@ -217,7 +217,7 @@ public record StoreOptions(
     return new Tls(
         Optional.ofNullable(caFile).map(Tls.Pem::in),
         Optional.ofNullable(clientCertificate)
-            .map(c -> new Tls.Identity(Tls.Pem.in(c.certFile()), new PrivateKeyFile(c.keyFile()))),
+            .map(c -> new Tls.Identity(Tls.Pem.in(c.certFile()), Tls.Pem.in(c.keyFile()))),
         false);
   }
 

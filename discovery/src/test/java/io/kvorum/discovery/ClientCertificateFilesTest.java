@@ -23,13 +23,12 @@ class ClientCertificateFilesTest {
             .withClientCertificate(certificate, key);
     try (ServiceDirectory directory = ServiceDirectory.open("services/x", options)) {
       Await.until("the key is reported", () -> directory.trouble().isPresent());
-      assertThat(directory.trouble().orElseThrow()).contains(key + " contains no unencrypted");
+      assertThat(directory.trouble().orElseThrow()).contains(key + ": failed to find any PEM data");
 
-      // gRPC rejects this one, with an unchecked exception.
       Files.writeString(key, "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n");
       Await.until(
           "the invalid key is reported",
-          () -> directory.trouble().orElse("").contains("not contain valid private key"));
+          () -> directory.trouble().orElse("").contains(key + ": failed to parse private key"));
     } finally {
       store.shutdownNow();
     }

@@ -1,5 +1,6 @@
 package io.kvorum.operator.process;
 
+import io.kvorum.client.x509.LenientTls;
 import io.kvorum.operator.runtime.OperatorVersion;
 import io.quarkus.runtime.Quarkus;
 import io.quarkus.runtime.annotations.QuarkusMain;
@@ -27,6 +28,7 @@ public final class Main {
     Security.setProperty(POSITIVE, SECOND);
     Security.setProperty(NEGATIVE, SECOND);
     System.setProperty(POSITIVE, SECOND);
+    LenientTls.install();
     Quarkus.run(args);
   }
 }

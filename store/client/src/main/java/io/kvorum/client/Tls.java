@@ -1,20 +1,18 @@
 package io.kvorum.client;
 
 import io.grpc.ChannelCredentials;
-import io.grpc.TlsChannelCredentials;
+import io.kvorum.client.x509.CertifiedKey;
+import io.kvorum.client.x509.PemFile;
 import io.kvorum.client.x509.ServerTrust;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.CertificateFactory;
-import java.util.Base64;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509KeyManager;
 
 /**
  * The TLS settings of a client. The PEM data is read again for each connection, so renewed files
@@ -28,18 +26,15 @@ public record Tls(Optional<Pem> authorities, Optional<Identity> identity, boolea
   /** Trusts the JDK's CAs and presents no client certificate. */
   public static final Tls DEFAULT = new Tls(Optional.empty(), Optional.empty(), false);
 
-  private static final Pattern CERTIFICATE =
-      Pattern.compile("-----BEGIN CERTIFICATE-----([^-]*)-----END CERTIFICATE-----");
-
   /** Text in PEM form. */
   @FunctionalInterface
   public interface Pem {
     /** Returns the current content. */
     byte[] read() throws IOException;
 
-    /** Returns a source that reads a file. */
+    /** Returns a source that reads a file. Errors about its content name the file. */
     static Pem in(Path file) {
-      return () -> LimitedInput.read(file, LimitedInput.PEM_BYTES_MAX);
+      return new FileSource(file);
     }
 
     /** Returns a source with fixed content. */
@@ -48,11 +43,32 @@ public record Tls(Optional<Pem> authorities, Optional<Identity> identity, boolea
     }
   }
 
+  private record FileSource(Path file) implements Pem {
+    @Override
+    public byte[] read() throws IOException {
+      return LimitedInput.read(file, LimitedInput.PEM_BYTES_MAX);
+    }
+
+    PemFile parse() throws IOException {
+      try {
+        return new PemFile(file.toString(), read());
+      } catch (NoSuchFileException missing) {
+        throw new IOException("cannot read " + file + ": no such file", missing);
+      } catch (AccessDeniedException denied) {
+        throw new IOException("cannot read " + file + ": permission denied", denied);
+      } catch (LimitedInput.TooLargeException tooLarge) {
+        throw tooLarge;
+      } catch (IOException failed) {
+        throw new IOException("cannot read " + file + ": " + failed.getMessage(), failed);
+      }
+    }
+  }
+
   /**
    * A client certificate and its private key.
    *
    * @param certificate the certificate, followed by any intermediate CAs
-   * @param key the private key in PKCS #8 format
+   * @param key the private key in the format PKCS #8, PKCS #1 or SEC 1
    */
   public record Identity(Pem certificate, Pem key) {}
 
@@ -61,50 +77,30 @@ public record Tls(Optional<Pem> authorities, Optional<Identity> identity, boolea
     if (anyServer) {
       return new InsecureTrustManager();
     }
-    return (authorities.isPresent() ? trust(authorities.get().read()) : trustOfRuntime())[0];
+    try {
+      return authorities.isPresent()
+          ? ServerTrust.trusting(parse(authorities.get(), "the CA bundle").certificates())
+          : ServerTrust.of(null)[0];
+    } catch (GeneralSecurityException unusable) {
+      throw new IOException("cannot load the trusted CAs: " + unusable.getMessage(), unusable);
+    }
+  }
+
+  /** Returns the client certificate, if any, for a client that sets up its own TLS context. */
+  public Optional<X509KeyManager> keyManager() throws IOException {
+    if (identity.isEmpty()) {
+      return Optional.empty();
+    }
+    PemFile certificate = parse(identity.get().certificate(), "the client certificate");
+    PemFile key = parse(identity.get().key(), "the client key");
+    return Optional.of(CertifiedKey.read(certificate, key).keyManager());
   }
 
   ChannelCredentials credentials() throws IOException {
-    TlsChannelCredentials.Builder builder = TlsChannelCredentials.newBuilder();
-    builder.trustManager(trustManager());
-    if (identity.isPresent()) {
-      builder.keyManager(
-          new ByteArrayInputStream(identity.get().certificate().read()),
-          new ByteArrayInputStream(identity.get().key().read()));
-    }
-    return builder.build();
+    return JdkTlsCredentials.of(trustManager(), keyManager());
   }
 
-  private static TrustManager[] trustOfRuntime() throws IOException {
-    try {
-      return ServerTrust.of(null);
-    } catch (GeneralSecurityException unreadable) {
-      throw new IOException("cannot read the JDK's CAs: " + unreadable.getMessage(), unreadable);
-    }
-  }
-
-  /**
-   * Trusts every certificate in the PEM data. gRPC's own loader keeps only one certificate per
-   * subject, but a renewed CA has the same subject as its predecessor.
-   */
-  private static TrustManager[] trust(byte[] pem) throws IOException {
-    try {
-      KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
-      store.load(null, null);
-      CertificateFactory factory = CertificateFactory.getInstance("X.509");
-      Matcher found = CERTIFICATE.matcher(BomDecoder.decode(pem));
-      while (found.find()) {
-        byte[] der = Base64.getMimeDecoder().decode(found.group(1));
-        store.setCertificateEntry(
-            "authority-" + store.size(),
-            factory.generateCertificate(new ByteArrayInputStream(der)));
-      }
-      if (store.size() == 0) {
-        throw new IOException("the CA bundle contains no certificate in PEM form");
-      }
-      return ServerTrust.of(store);
-    } catch (GeneralSecurityException | IllegalArgumentException unreadable) {
-      throw new IOException("cannot read the CA bundle: " + unreadable.getMessage(), unreadable);
-    }
+  private static PemFile parse(Pem source, String role) throws IOException {
+    return source instanceof FileSource file ? file.parse() : new PemFile(role, source.read());
   }
 }

@@ -17,6 +17,7 @@ class ArchitectureTest {
         .onlyDependOnClassesThat()
         .resideInAnyPackage(
             "java..",
+            "javax.crypto",
             "javax.naming..",
             "javax.net.ssl..",
             "javax.security.auth.x500",

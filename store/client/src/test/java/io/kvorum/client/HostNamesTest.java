@@ -33,6 +33,8 @@ class HostNamesTest {
   @CsvSource({
     "a_b,A_B.,true",
     "*.Test,a_b.test,true",
+    "a.test.,a.test.,true",
+    "a.test.,a.test,false",
     "a-b,a_b,false",
     "*,a_b,false",
     "*.test,a_b.c.test,false",

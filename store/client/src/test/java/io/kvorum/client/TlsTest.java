@@ -69,7 +69,7 @@ class TlsTest {
     for (String text : new String[] {"", "-----BEGIN CERTIFICATE-----"}) {
       assertThatThrownBy(() -> trusting(Tls.Pem.of(text)).credentials())
           .isInstanceOf(IOException.class)
-          .hasMessage("the CA bundle contains no certificate in PEM form");
+          .hasMessage("the CA bundle: failed to find any PEM data in certificate input");
     }
   }
 }

@@ -12,7 +12,7 @@ import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpClientRequest;
 import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.RequestOptions;
-import io.vertx.core.net.PemKeyCertOptions;
+import io.vertx.core.net.KeyCertOptions;
 import io.vertx.core.net.TrustOptions;
 import java.io.IOException;
 import java.net.HttpURLConnection;
@@ -33,19 +33,10 @@ final class MetricsClient implements AutoCloseable {
     this.tls = tls;
     HttpClientOptions options =
         new HttpClientOptions().setMaxPoolSize(1).setConnectTimeout((int) TIMEOUT.toMillis());
-    tls.ifPresent(
-        files -> {
-          if (!files.certificate().isEmpty()) {
-            options.setKeyCertOptions(
-                new PemKeyCertOptions()
-                    .setCertValue(Buffer.buffer(files.certificate()))
-                    .setKeyValue(Buffer.buffer(files.key())));
-          }
-        });
     try {
-      options.setTrustOptions(
-          TrustOptions.wrap(
-              tls.map(StoreAccess.Tls::forClient).orElse(Tls.DEFAULT).trustManager()));
+      Tls files = tls.map(StoreAccess.Tls::forClient).orElse(Tls.DEFAULT);
+      options.setTrustOptions(TrustOptions.wrap(files.trustManager()));
+      files.keyManager().map(KeyCertOptions::wrap).ifPresent(options::setKeyCertOptions);
     } catch (IOException unusable) {
       trustFailure = Optional.of(unusable);
     }

@@ -60,7 +60,7 @@ class MetricsHostNameTest {
       await(client.fetch("https://app_etcd_1:" + port).otherwiseEmpty());
       for (String other : List.of("app_etcd_2", "etcd")) {
         assertThatThrownBy(() -> await(client.fetch("https://" + other + ":" + port)))
-            .hasStackTraceContaining("DNS name matching " + other);
+            .hasStackTraceContaining(", not " + other);
       }
       assertThat(await(client.fetch("https://app_etcd_1:" + port))).isEqualTo("up 1");
     } finally {

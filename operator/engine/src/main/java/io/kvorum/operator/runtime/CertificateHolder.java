@@ -3,6 +3,7 @@ package io.kvorum.operator.runtime;
 import io.fabric8.kubernetes.api.model.OwnerReference;
 import io.kvorum.client.x509.CertificateChains;
 import io.kvorum.client.x509.CertificateChains.Purpose;
+import io.kvorum.client.x509.SubjectNames;
 import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.api.TlsSpec;
 import io.kvorum.operator.certificates.Bundle;
@@ -13,10 +14,8 @@ import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Names.Plane;
 import io.kvorum.operator.desired.Secrets;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateParsingException;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,8 +37,6 @@ record CertificateHolder(
     Leaf leaf,
     List<String> hosts,
     List<Purpose> purposes) {
-  private static final Integer DNS_NAME = 2;
-
   /** Returns the members, and on the client plane also the operator. */
   static List<CertificateHolder> all(
       KvorumCluster cluster,
@@ -114,17 +111,6 @@ record CertificateHolder(
 
   static boolean covers(String certificate, String host) {
     Bundle chain = Bundle.parse(certificate);
-    String wildcard = "*" + host.substring(host.indexOf('.'));
-    try {
-      Collection<List<?>> names =
-          chain.isEmpty() ? null : chain.certificates().getFirst().getSubjectAlternativeNames();
-      return names != null
-          && names.stream()
-              .filter(name -> DNS_NAME.equals(name.get(0)))
-              .map(name -> name.get(1).toString())
-              .anyMatch(name -> name.equalsIgnoreCase(host) || name.equalsIgnoreCase(wildcard));
-    } catch (CertificateParsingException malformed) {
-      return false;
-    }
+    return !chain.isEmpty() && SubjectNames.of(chain.certificates().getFirst()).matches(host);
   }
 }

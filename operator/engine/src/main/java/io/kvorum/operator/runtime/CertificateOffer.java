@@ -1,10 +1,14 @@
 package io.kvorum.operator.runtime;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.fabric8.kubernetes.api.model.Secret;
+import io.kvorum.client.x509.CertifiedKey;
+import io.kvorum.client.x509.PemFile;
 import io.kvorum.operator.certificates.Bundle;
 import io.kvorum.operator.certificates.KeyPairPem;
-import io.kvorum.operator.certificates.PrivateKeys;
 import io.kvorum.operator.desired.Secrets;
+import java.io.IOException;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -34,9 +38,15 @@ sealed interface CertificateOffer {
       return new Ready(given, cas);
     }
     Bundle chain = Bundle.parse(given.certificate());
-    return PrivateKeys.of(chain.certificates().getFirst(), given.key())
-        .<CertificateOffer>map(key -> new Ready(new KeyPairPem(chain.pem(), key), cas))
-        .orElseGet(() -> unusable(name, "tls.key is not the unencrypted key of tls.crt"));
+    try {
+      PemFile certificate = new PemFile(Secrets.CERTIFICATE, given.certificate().getBytes(UTF_8));
+      PemFile keyFile = new PemFile(Secrets.KEY, given.key().getBytes(UTF_8));
+      // The clients of earlier releases read only PKCS #8.
+      byte[] key = CertifiedKey.read(certificate, keyFile).key().getEncoded();
+      return new Ready(new KeyPairPem(chain.pem(), PemFile.encode("PRIVATE KEY", key)), cas);
+    } catch (IOException unusable) {
+      return unusable(name, unusable.getMessage());
+    }
   }
 
   static CertificateOffer unusable(String secret, String why) {

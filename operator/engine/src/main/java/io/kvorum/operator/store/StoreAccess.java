@@ -4,6 +4,7 @@ import io.kvorum.client.ConnectionLimits;
 import io.kvorum.client.Credentials;
 import io.kvorum.client.Tls.Identity;
 import io.kvorum.client.Tls.Pem;
+import io.kvorum.client.x509.LenientTls;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -50,7 +51,7 @@ public record StoreAccess(Optional<Tls> tls, Optional<Login> login, List<Login> 
    *
    * @param trusted the authorities that members' certificates come from
    * @param certificate own chain, empty without client authentication
-   * @param key PKCS#8 key of the own certificate, empty without one
+   * @param key private key of the own certificate, empty without one
    */
   public record Tls(String trusted, String certificate, String key, Trust trust) {
     /** Trusts the given authorities. */
@@ -60,6 +61,7 @@ public record StoreAccess(Optional<Tls> tls, Optional<Login> login, List<Login> 
 
     /** Returns these files in the client library's form. */
     public io.kvorum.client.Tls forClient() {
+      LenientTls.install();
       Optional<Identity> own = certificate.isEmpty() ? Optional.empty() : Optional.of(new Identity(Pem.of(certificate), Pem.of(key)));
       return new io.kvorum.client.Tls(trust == Trust.GIVEN_CAS ? Optional.of(Pem.of(trusted)) : Optional.empty(), own, trust == Trust.ANY_SERVER);
     }

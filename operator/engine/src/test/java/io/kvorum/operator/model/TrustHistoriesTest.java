@@ -245,7 +245,7 @@ class TrustHistoriesTest {
             "ca.crt has no certificate", () -> api.put("a", other, "", Map.of()),
             "tls.crt has no certificate",
                 () -> api.put("a", new KeyPairPem("text", other.key()), otherCa, Map.of()),
-            "tls.key is not",
+            "tls.key: tls: private key does not match",
                 () ->
                     api.put(
                         "a",

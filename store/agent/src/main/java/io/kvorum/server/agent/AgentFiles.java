@@ -4,20 +4,16 @@ import com.google.protobuf.ByteString;
 import io.kvorum.client.Address;
 import io.kvorum.client.Credentials;
 import io.kvorum.client.LimitedInput;
+import io.kvorum.client.x509.PemFile;
 import io.kvorum.server.agent.saved.SavedFile;
 import io.kvorum.server.agent.saved.SavedState;
 import io.kvorum.server.agent.upstream.UpstreamSettings;
 import io.kvorum.server.logging.Log;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.security.cert.CertificateFactory;
-import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -137,12 +133,14 @@ final class AgentFiles implements AutoCloseable {
     if (file.isEmpty()) {
       return "";
     }
-    try (InputStream in =
-        new ByteArrayInputStream(LimitedInput.read(Path.of(file), LimitedInput.PEM_BYTES_MAX))) {
-      X509Certificate own =
-          (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in);
-      return own.getSubjectX500Principal().getName();
-    } catch (IOException | GeneralSecurityException unreadable) {
+    try {
+      byte[] content = LimitedInput.read(Path.of(file), LimitedInput.PEM_BYTES_MAX);
+      return new PemFile(file, content)
+          .certificates()
+          .getFirst()
+          .getSubjectX500Principal()
+          .getName();
+    } catch (IOException unreadable) {
       // Connecting reports the error, if the agent needs the certificate.
       return file;
     }

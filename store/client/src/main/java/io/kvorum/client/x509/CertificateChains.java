@@ -1,18 +1,26 @@
 package io.kvorum.client.x509;
 
 import java.security.GeneralSecurityException;
+import java.security.PublicKey;
 import java.security.cert.CertPathValidator;
+import java.security.cert.CertPathValidatorException;
+import java.security.cert.CertPathValidatorException.BasicReason;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.PKIXParameters;
 import java.security.cert.TrustAnchor;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.ECKey;
+import java.security.interfaces.EdECKey;
+import java.security.interfaces.RSAKey;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Date;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -24,7 +32,8 @@ import java.util.stream.Stream;
  *       that were sent. Each must be valid, be a CA, and allow a path of this length, also the
  *       trusted one.
  *   <li>A chain that reaches a trusted CA must satisfy the name constraints and the extended key
- *       usages of all its CAs. The JDK checks its algorithms, policies and critical extensions.
+ *       usages of all its CAs. Below the trusted CA, every critical extension must be known. The
+ *       JDK decides on algorithms and policy constraints.
  *   <li>If a chain fails, the search continues, because a renewed or cross-signed CA may give
  *       another.
  * </ol>
@@ -38,6 +47,30 @@ public final class CertificateChains {
   private static final int KEY_CERT_SIGN = 5;
   private static final String ANY_PURPOSE = "2.5.29.37.0";
   private static final int NAME_CHARS_MAX = 200;
+  private static final int RSA_BITS_MIN = 1024;
+
+  private static final String KEY_USAGE = "2.5.29.15";
+  private static final String POLICY_MAPPINGS = "2.5.29.33";
+  private static final String POLICY_CONSTRAINTS = "2.5.29.36";
+  private static final String EXTENDED_KEY_USAGE = "2.5.29.37";
+
+  /** The extensions that may be critical. */
+  static final Set<String> KNOWN_EXTENSIONS =
+      Set.of(
+          KEY_USAGE,
+          "2.5.29.17", // subject alternative names
+          "2.5.29.19", // basic constraints
+          "2.5.29.30", // name constraints
+          "2.5.29.31", // CRL distribution points
+          "2.5.29.32", // certificate policies
+          POLICY_MAPPINGS,
+          POLICY_CONSTRAINTS,
+          EXTENDED_KEY_USAGE,
+          "2.5.29.54"); // inhibit any policy
+
+  /** The signature algorithms that Go accepts, by the JDK's names. */
+  private static final Pattern CURRENT_SIGNATURES =
+      Pattern.compile("SHA(256|384|512)with(RSA|ECDSA)|RSASSA-PSS|Ed25519");
 
   /** The extended key usage that a certificate must allow. */
   public enum Purpose {
@@ -109,15 +142,22 @@ public final class CertificateChains {
         if (++signatureChecks > SIGNATURE_CHECKS_MAX) {
           throw new CertificateException("x509: too many possible issuers of " + name(certificate));
         }
+        Keys.whyUnusable(issuer.getPublicKey())
+            .ifPresent(
+                why -> refuse(new CertificateException("x509: " + name(issuer) + ": " + why)));
         if (hasSigned(issuer, certificate) && reachesTrustThrough(issuer)) {
           return true;
         }
       }
     } catch (CertificateException refusal) {
-      firstRefusal = firstRefusal == null ? refusal : firstRefusal;
+      refuse(refusal);
     }
     chain.remove(chain.size() - 1);
     return false;
+  }
+
+  private void refuse(CertificateException refusal) {
+    firstRefusal = firstRefusal == null ? refusal : firstRefusal;
   }
 
   /** The certificates whose subject is the issuer of the child. */
@@ -135,8 +175,7 @@ public final class CertificateChains {
     if (authority.getVersion() < 3 && trusted.contains(authority)) {
       return;
     }
-    boolean[] usage = authority.getKeyUsage();
-    if (authority.getBasicConstraints() < 0 || (usage != null && !usage[KEY_CERT_SIGN])) {
+    if (authority.getBasicConstraints() < 0 || !maySignCertificates(authority)) {
       throw new CertificateException(
           "x509: certificate is not authorized to sign other certificates: " + name(authority));
     }
@@ -149,7 +188,18 @@ public final class CertificateChains {
     }
   }
 
+  /** A key usage without any bit restricts nothing, and a malformed one allows nothing. */
+  private static boolean maySignCertificates(X509Certificate authority) {
+    boolean[] usage = authority.getKeyUsage();
+    return usage == null
+        ? authority.getExtensionValue(KEY_USAGE) == null
+        : usage[KEY_CERT_SIGN] || IntStream.range(0, usage.length).noneMatch(bit -> usage[bit]);
+  }
+
   private void checkCompleteChain() throws CertificateException {
+    for (X509Certificate issued : chain.subList(0, chain.size() - 1)) {
+      checkCriticalExtensions(issued);
+    }
     int validated = 0;
     for (int i = 0; i < chain.size(); i++) {
       X509Certificate certificate = chain.get(i);
@@ -163,6 +213,36 @@ public final class CertificateChains {
         validated = i;
       }
     }
+  }
+
+  private static void checkCriticalExtensions(X509Certificate certificate)
+      throws CertificateException {
+    Set<String> critical = certificate.getCriticalExtensionOIDs();
+    for (String extension : critical == null ? Set.<String>of() : critical) {
+      if (!KNOWN_EXTENSIONS.contains(extension)) {
+        throw new CertificateException(
+            "x509: unhandled critical extension " + quoted(extension) + ": " + name(certificate));
+      }
+    }
+  }
+
+  /** Whether a verified chain has a key or a signature, such as SHA-1, that Go would refuse. */
+  static boolean hasLegacyAlgorithms(List<X509Certificate> chain) {
+    return !chain.stream().map(X509Certificate::getPublicKey).allMatch(CertificateChains::isCurrent)
+        || !chain.subList(0, chain.size() - 1).stream()
+            .map(X509Certificate::getSigAlgName)
+            .allMatch(CURRENT_SIGNATURES.asMatchPredicate());
+  }
+
+  private static boolean isCurrent(PublicKey key) {
+    return key instanceof RSAKey rsa
+        ? rsa.getModulus().bitLength() >= RSA_BITS_MIN
+        : key instanceof EdECKey || (key instanceof ECKey && Keys.whyUnusable(key).isEmpty());
+  }
+
+  private static boolean restrictsPolicies(X509Certificate certificate) {
+    return certificate.getExtensionValue(POLICY_CONSTRAINTS) != null
+        || certificate.getExtensionValue(POLICY_MAPPINGS) != null;
   }
 
   private static void checkNames(X509Certificate authority, X509Certificate issued)
@@ -182,16 +262,29 @@ public final class CertificateChains {
     }
   }
 
+  /**
+   * Asks the JDK, which also refuses much that Go accepts, such as key identifiers that differ. Its
+   * refusal counts if an algorithm is disabled in this JVM, and always if the chain has something
+   * that only the JDK checks.
+   */
   private void validate(List<X509Certificate> path, X509Certificate anchor)
       throws CertificateException {
     try {
       PKIXParameters parameters = new PKIXParameters(Set.of(new TrustAnchor(anchor, null)));
       parameters.setRevocationEnabled(false);
+      parameters.setPolicyQualifiersRejected(false);
       parameters.setDate(Date.from(now));
       CertPathValidator.getInstance("PKIX")
           .validate(CertificateFactory.getInstance("X.509").generateCertPath(path), parameters);
     } catch (GeneralSecurityException e) {
-      throw new CertificateException("x509: " + e.getMessage() + ": " + name(path.get(0)), e);
+      boolean disabled =
+          e instanceof CertPathValidatorException refusal
+              && refusal.getReason() == BasicReason.ALGORITHM_CONSTRAINED;
+      if (disabled
+          || hasLegacyAlgorithms(chain)
+          || path.stream().anyMatch(CertificateChains::restrictsPolicies)) {
+        throw new CertificateException("x509: " + e.getMessage() + ": " + name(path.get(0)), e);
+      }
     }
   }
 
@@ -225,7 +318,11 @@ public final class CertificateChains {
       throws CertificateException {
     try {
       List<String> purposes = certificate.getExtendedKeyUsage();
+      if (purposes == null && certificate.getExtensionValue(EXTENDED_KEY_USAGE) != null) {
+        throw new CertificateParsingException("the extension is malformed");
+      }
       if (purposes != null
+          && !purposes.isEmpty()
           && !purposes.contains(ANY_PURPOSE)
           && !purposes.contains(purpose.identifier)) {
         throw new CertificateException(

@@ -36,6 +36,11 @@ public final class Der {
     public List<Element> inside() {
       return elements(content);
     }
+
+    /** Returns the element with its tag and length. */
+    public byte[] encoded() {
+      return element(tag, content);
+    }
   }
 
   /** Returns the context-specific tag with this number. */
@@ -88,6 +93,25 @@ public final class Der {
       base128(out, numbers[i]);
     }
     return element(OBJECT_IDENTIFIER, out.toByteArray());
+  }
+
+  /** Decodes the content of an object identifier. */
+  static String dotted(byte[] content) {
+    StringBuilder text = new StringBuilder();
+    BigInteger number = BigInteger.ZERO;
+    for (byte group : content) {
+      number = number.shiftLeft(7).or(BigInteger.valueOf(group & SEVEN_BITS));
+      if ((group & LONG_FORM) == 0) {
+        if (text.isEmpty()) {
+          int first = number.min(BigInteger.valueOf(80)).intValue() / 40;
+          text.append(first);
+          number = number.subtract(BigInteger.valueOf(first * 40L));
+        }
+        text.append('.').append(number);
+        number = BigInteger.ZERO;
+      }
+    }
+    return text.toString();
   }
 
   private static void base128(ByteArrayOutputStream out, long number) {

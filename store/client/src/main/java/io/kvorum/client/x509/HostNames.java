@@ -42,7 +42,8 @@ public final class HostNames {
 
   /**
    * Whether one of a certificate's DNS names covers the host. Case and a final dot of the host do
-   * not matter. A wildcard stands for exactly one label, the leftmost.
+   * not matter. A name with a final dot covers only a host with one. A wildcard stands for exactly
+   * one label, the leftmost.
    */
   public static boolean matches(List<String> certificateNames, String host) {
     String wanted = withoutFinalDot(host).toLowerCase(Locale.ROOT);
@@ -50,7 +51,8 @@ public final class HostNames {
     String wildcard = dot > 0 ? "*" + wanted.substring(dot) : wanted;
     return certificateNames.stream()
         .map(name -> name.toLowerCase(Locale.ROOT))
-        .anyMatch(name -> name.equals(wanted) || name.equals(wildcard));
+        .anyMatch(
+            name -> name.equals(wanted) || name.equals(wildcard) || name.equalsIgnoreCase(host));
   }
 
   /** Makes a client send the host as SNI, unless it is an IP address. */

@@ -41,7 +41,7 @@ final class NameConstraints {
 
   private NameConstraints(X509Certificate authority) throws CertificateException {
     boolean critical = authority.getCriticalExtensionOIDs().contains(EXTENSION);
-    for (Der.Element subtrees : extension(authority, EXTENSION)) {
+    for (Der.Element subtrees : CertificateFields.extension(authority, EXTENSION)) {
       for (Der.Element subtree : subtrees.inside()) {
         Der.Element base = subtree.inside().get(0);
         if (KINDS.contains(base.tag())) {
@@ -77,7 +77,8 @@ final class NameConstraints {
 
   private void checkNames(X509Certificate issued)
       throws CertificateException, UnknownHostException {
-    List<Der.Element> names = new ArrayList<>(extension(issued, ALTERNATIVE_NAMES));
+    List<Der.Element> names =
+        new ArrayList<>(CertificateFields.extension(issued, ALTERNATIVE_NAMES));
     X500Principal subject = issued.getSubjectX500Principal();
     if (!subject.getName().isEmpty()) {
       names.add(new Der.Element(DIRECTORY, subject.getEncoded()));
@@ -98,11 +99,6 @@ final class NameConstraints {
 
   private static List<Der.Element> ofKind(List<Der.Element> bases, Der.Element name) {
     return bases.stream().filter(base -> base.tag() == name.tag()).toList();
-  }
-
-  private static List<Der.Element> extension(X509Certificate certificate, String identifier) {
-    byte[] wrapped = certificate.getExtensionValue(identifier);
-    return wrapped == null ? List.of() : Der.elements(wrapped).get(0).inside().get(0).inside();
   }
 
   /** A wildcard name is excluded as soon as one of the hosts that it stands for is. */

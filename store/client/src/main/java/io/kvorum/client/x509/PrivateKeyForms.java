@@ -7,7 +7,7 @@ import java.util.List;
 public final class PrivateKeyForms {
   private static final byte[] VERSION = {0x02, 0x01, 0x00};
   private static final byte[] NULL = {0x05, 0x00};
-  private static final String RSA = "1.2.840.113549.1.1.1";
+  static final String RSA = "1.2.840.113549.1.1.1";
   private static final String EC = "1.2.840.10045.2.1";
   private static final int CURVE_FIELD = 0;
   private static final int PUBLIC_FIELD = 1;

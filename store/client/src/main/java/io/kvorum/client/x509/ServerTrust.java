@@ -1,5 +1,6 @@
 package io.kvorum.client.x509;
 
+import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -7,11 +8,9 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
@@ -20,8 +19,11 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * Verifies servers as the JDK does, host name included, and then by {@link CertificateChains}. The
- * JDK alone ignores the name constraints, the path length and the validity of a trusted CA.
+ * Verifies servers as members do: by {@link CertificateChains} and {@link SubjectNames}.
+ *
+ * <p>Two kinds of certificates that Go refuses are accepted if the JDK's own checks pass too,
+ * because earlier releases accepted them: those with a legacy algorithm, and those whose name
+ * matches only by the JDK's rules, such as a common name.
  */
 public final class ServerTrust extends X509ExtendedTrustManager {
   /** How long a session may be resumed, and so how long the timer that ends it holds it. */
@@ -29,8 +31,6 @@ public final class ServerTrust extends X509ExtendedTrustManager {
 
   /** Covers a timer that fires late. */
   private static final Duration EXPIRY_MARGIN = Duration.ofSeconds(2);
-
-  private static final Integer DNS_NAME = 2;
 
   private final X509ExtendedTrustManager jdk;
 
@@ -51,36 +51,56 @@ public final class ServerTrust extends X509ExtendedTrustManager {
     };
   }
 
-  /**
-   * Lets the JDK verify only the chain, and matches the name as Go does. Returns false, without any
-   * check, if the JDK can match the name itself.
-   */
-  private boolean verifyIfNameIsRejectedByJava(X509Certificate[] chain, String type, String peer)
-      throws CertificateException {
-    String host = peer == null ? "" : HostNames.withoutPort(peer);
-    if (!HostNames.isRejectedByJava(host)) {
-      return false;
+  /** Returns the trust manager of a TLS client that trusts all of these CAs. */
+  public static TrustManager trusting(List<X509Certificate> authorities)
+      throws GeneralSecurityException, IOException {
+    KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
+    store.load(null, null);
+    for (X509Certificate authority : authorities) {
+      store.setCertificateEntry("authority-" + store.size(), authority);
     }
-    jdk.checkServerTrusted(chain, type);
-    List<String> names =
-        Stream.ofNullable(chain[0].getSubjectAlternativeNames())
-            .flatMap(Collection::stream)
-            .filter(name -> DNS_NAME.equals(name.get(0)))
-            .map(name -> String.valueOf(name.get(1)))
-            .toList();
-    if (!HostNames.matches(names, host)) {
-      throw new CertificateException(
-          "No subject alternative DNS name matching " + host + " found.");
-    }
-    return true;
+    return of(store)[0];
   }
 
-  private List<X509Certificate> verify(X509Certificate[] chain) throws CertificateException {
-    return CertificateChains.verify(
-        List.of(chain),
-        List.of(jdk.getAcceptedIssuers()),
-        CertificateChains.Purpose.SERVER,
-        Instant.now());
+  private interface JdkCheck {
+    void run() throws CertificateException;
+  }
+
+  private static void verifyName(X509Certificate leaf, String peer, JdkCheck byJdk)
+      throws CertificateException {
+    if (peer == null) {
+      byJdk.run();
+      return;
+    }
+    String host = HostNames.withoutPort(peer);
+    String refusal = SubjectNames.of(leaf).refusal(host);
+    if (refusal == null) {
+      return;
+    }
+    // HTTP clients turn off the JDK's check for such a name, so the JDK would accept any.
+    if (HostNames.isRejectedByJava(host)) {
+      throw new CertificateException(refusal);
+    }
+    try {
+      byJdk.run();
+    } catch (CertificateException alsoRefused) {
+      // Callers print the innermost cause, so the JDK's is left out.
+      throw new CertificateException(refusal);
+    }
+  }
+
+  private List<X509Certificate> verify(X509Certificate[] chain, String type)
+      throws CertificateException {
+    List<X509Certificate> verified =
+        CertificateChains.verify(
+            List.of(chain),
+            List.of(jdk.getAcceptedIssuers()),
+            CertificateChains.Purpose.SERVER,
+            Instant.now());
+    if (CertificateChains.hasLegacyAlgorithms(verified)) {
+      jdk.checkServerTrusted(chain, type);
+    }
+    return verified;
   }
 
   /**
@@ -105,26 +125,24 @@ public final class ServerTrust extends X509ExtendedTrustManager {
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
       throws CertificateException {
-    if (!verifyIfNameIsRejectedByJava(chain, type, engine.getPeerHost())) {
-      jdk.checkServerTrusted(chain, type, engine);
-    }
-    limitResumption(engine.getHandshakeSession(), verify(chain));
+    List<X509Certificate> verified = verify(chain, type);
+    verifyName(chain[0], engine.getPeerHost(), () -> jdk.checkServerTrusted(chain, type, engine));
+    limitResumption(engine.getHandshakeSession(), verified);
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
       throws CertificateException {
     SSLSession session = socket instanceof SSLSocket tls ? tls.getHandshakeSession() : null;
-    if (session == null || !verifyIfNameIsRejectedByJava(chain, type, session.getPeerHost())) {
-      jdk.checkServerTrusted(chain, type, socket);
-    }
-    limitResumption(session, verify(chain));
+    List<X509Certificate> verified = verify(chain, type);
+    String peer = session == null ? null : session.getPeerHost();
+    verifyName(chain[0], peer, () -> jdk.checkServerTrusted(chain, type, socket));
+    limitResumption(session, verified);
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
-    jdk.checkServerTrusted(chain, type);
-    verify(chain);
+    verify(chain, type);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.kvorum.server.admin;
 
+import io.kvorum.client.x509.CertifiedKey;
 import io.kvorum.protocol.v1.Certificate;
 import io.kvorum.protocol.v1.Certificate.Role;
 import io.kvorum.server.tls.TlsException;
@@ -76,7 +77,7 @@ public final class Certificates {
     return changed;
   }
 
-  private static List<X509Certificate> chain(TlsMaterial.Identity identity) {
+  private static List<X509Certificate> chain(CertifiedKey identity) {
     return identity == null ? List.of() : identity.chain();
   }
 

@@ -14,6 +14,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.inprocess.InProcessSocketAddress;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.Headers;
+import io.kvorum.client.x509.SubjectNames;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.LinearizableReads;
 import java.nio.charset.StandardCharsets;
@@ -24,9 +25,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
-import javax.naming.InvalidNameException;
-import javax.naming.ldap.LdapName;
-import javax.naming.ldap.Rdn;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
@@ -196,7 +194,8 @@ public final class AccessInterceptor implements ServerInterceptor {
       if (!(session.getPeerCertificates()[0] instanceof X509Certificate certificate)) {
         return null;
       }
-      return commonName(certificate.getSubjectX500Principal().getName());
+      String name = SubjectNames.commonName(certificate);
+      return name.isEmpty() ? null : name;
     } catch (SSLPeerUnverifiedException none) {
       return null;
     }
@@ -204,16 +203,7 @@ public final class AccessInterceptor implements ServerInterceptor {
 
   /** Null when the subject has none. */
   public static String commonName(String subject) {
-    try {
-      List<Rdn> parts = new LdapName(subject).getRdns();
-      for (int i = parts.size() - 1; i >= 0; i--) {
-        if (parts.get(i).getType().equalsIgnoreCase("CN") && !parts.get(i).getValue().toString().isEmpty()) {
-          return parts.get(i).getValue().toString();
-        }
-      }
-      return null;
-    } catch (InvalidNameException broken) {
-      return null;
-    }
+    String name = SubjectNames.commonName(subject);
+    return name.isEmpty() ? null : name;
   }
 }

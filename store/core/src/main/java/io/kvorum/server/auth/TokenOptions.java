@@ -2,18 +2,23 @@ package io.kvorum.server.auth;
 
 import io.kvorum.client.LimitedInput;
 import io.kvorum.client.Redaction;
+import io.kvorum.client.x509.Keys;
+import io.kvorum.client.x509.PemFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.InvalidKeyException;
 import java.security.Key;
 import java.security.PrivateKey;
 import java.security.PublicKey;
+import java.security.interfaces.EdECKey;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import javax.crypto.spec.SecretKeySpec;
@@ -65,8 +70,8 @@ public final class TokenOptions {
       throw new IllegalArgumentException("auth: missing key data: set priv-key or pub-key to the file of a key");
     }
     try {
-      return tokens(method, publicFile, privateFile, ttl.toSeconds(), unixSeconds);
-    } catch (GeneralSecurityException broken) {
+      return tokens(method, options, publicFile, privateFile, ttl.toSeconds(), unixSeconds);
+    } catch (GeneralSecurityException | IOException broken) {
       throw new IllegalArgumentException("auth: unusable key: " + broken.getMessage(), broken);
     }
   }
@@ -84,8 +89,8 @@ public final class TokenOptions {
     return ttl;
   }
 
-  private static JwtTokens tokens(String method, byte[] publicFile, byte[] privateFile, long ttlSeconds, LongSupplier unixSeconds)
-      throws GeneralSecurityException {
+  private static JwtTokens tokens(String method, Map<String, String> options, byte[] publicFile, byte[] privateFile, long ttlSeconds, LongSupplier unixSeconds)
+      throws GeneralSecurityException, IOException {
     if (method.startsWith("HS")) {
       if (privateFile == null) {
         throw new IllegalArgumentException("auth: missing key data: " + method + " needs priv-key, a file with the shared secret");
@@ -93,10 +98,11 @@ public final class TokenOptions {
       Key secret = new SecretKeySpec(privateFile, "HmacSHA" + method.substring(2));
       return new JwtTokens(method, secret, secret, ttlSeconds, unixSeconds);
     }
-    String family = method.startsWith("ES") ? "EC" : method.equals("EdDSA") ? "Ed25519" : "RSA";
-    PrivateKey signing = privateFile == null ? null : PemKeys.privateKey(privateFile, family);
-    PublicKey verifying = publicFile == null ? PemKeys.publicKeyOf(signing, privateFile) : PemKeys.publicKey(publicFile, family);
-    if (publicFile != null && signing != null && !PemKeys.belong(signing, verifying)) {
+    PrivateKey signing = privateFile == null ? null : new PemFile(options.get("priv-key"), privateFile).privateKey();
+    checkAlgorithm(signing, method, options.get("priv-key"));
+    PublicKey verifying = publicFile == null ? Keys.publicKeyOf(signing) : new PemFile(options.get("pub-key"), publicFile).publicKey();
+    checkAlgorithm(verifying, method, options.get("pub-key"));
+    if (publicFile != null && signing != null && !Keys.match(signing, verifying)) {
       throw new IllegalArgumentException("auth: public and private keys don't match");
     }
     return new JwtTokens(method, signing, verifying, ttlSeconds, unixSeconds);
@@ -105,6 +111,18 @@ public final class TokenOptions {
   /** Masks a part of the flag unless it has a harmless form. A missing comma can put a secret anywhere. */
   private static String shown(String part, String harmless) {
     return part.matches(harmless) ? part : Redaction.MASK;
+  }
+
+  private static void checkAlgorithm(Key key, String method, String file) throws InvalidKeyException {
+    if (key == null) {
+      return;
+    }
+    String needed = method.startsWith("ES") ? "EC" : method.equals("EdDSA") ? "Ed25519" : "RSA";
+    String actual = key instanceof EdECKey edwards ? edwards.getParams().getName() : key.getAlgorithm();
+    Optional<String> problem = actual.equals(needed) ? Keys.whyUnusable(key) : Optional.of(method + " needs an " + needed + " key, but this is an " + actual + " key");
+    if (problem.isPresent()) {
+      throw new InvalidKeyException(file + ": " + problem.get());
+    }
   }
 
   private static byte[] read(String option, String file) {

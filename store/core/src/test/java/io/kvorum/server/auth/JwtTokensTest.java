@@ -128,7 +128,7 @@ class JwtTokensTest {
   @ValueSource(strings = {"ENCRYPTED PRIVATE KEY-----\n", "RSA PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-128-CBC,00\n\n"})
   void encrypted_keys_are_refused_in_plain_words(String begin) throws IOException {
     Path secret = Files.writeString(directory.resolve("priv"), "-----BEGIN " + begin + "AAAA\n-----END " + begin.substring(0, begin.indexOf("-----")) + "-----\n");
-    assertThatThrownBy(() -> tokens("jwt,priv-key=" + secret + ",sign-method=RS256")).hasMessage("auth: unusable key: encrypted private keys are not supported");
+    assertThatThrownBy(() -> tokens("jwt,priv-key=" + secret + ",sign-method=RS256")).hasMessage("auth: unusable key: " + secret + ": encrypted private keys are not supported");
   }
 
   @Test

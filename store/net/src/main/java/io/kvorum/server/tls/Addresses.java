@@ -16,12 +16,6 @@ final class Addresses {
     return InetAddress.ofLiteral(address).getAddress();
   }
 
-  static boolean same(String left, String right) {
-    InetAddress one = parse(left);
-    InetAddress other = parse(right);
-    return one != null && one.equals(other);
-  }
-
   private static InetAddress parse(String text) {
     try {
       return InetAddress.ofLiteral(text);

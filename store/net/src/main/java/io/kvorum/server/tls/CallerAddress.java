@@ -1,5 +1,6 @@
 package io.kvorum.server.tls;
 
+import io.kvorum.client.x509.SubjectNames;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Locale;
@@ -30,7 +31,7 @@ final class CallerAddress {
 
   /** Whether it passes without asking anybody. */
   static boolean needsNoLookup(SubjectNames names, InetAddress caller) {
-    return names.isEmpty() || names.matchesAddress(caller.getHostAddress());
+    return names.isEmpty() || names.matches(caller.getHostAddress());
   }
 
   private static boolean resolvesTo(String host, InetAddress caller) {

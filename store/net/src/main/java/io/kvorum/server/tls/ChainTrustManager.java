@@ -2,6 +2,7 @@ package io.kvorum.server.tls;
 
 import io.kvorum.client.x509.CertificateChains;
 import io.kvorum.client.x509.HostNames;
+import io.kvorum.client.x509.SubjectNames;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;

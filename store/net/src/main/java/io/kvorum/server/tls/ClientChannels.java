@@ -6,12 +6,15 @@ import io.grpc.netty.NettySslContextChannelCredentials;
 import io.kvorum.client.Address;
 import io.kvorum.client.Tls;
 import io.kvorum.client.x509.HostNames;
+import io.kvorum.client.x509.LenientTls;
+import io.kvorum.client.x509.ServerTrust;
 import io.netty.handler.ssl.DelegatingSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.security.GeneralSecurityException;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
+import javax.net.ssl.TrustManager;
 
 /**
  * Channels that send every host name as SNI, by which a proxy may choose its backend. The JDK
@@ -23,15 +26,14 @@ public final class ClientChannels {
 
   /** As {@link Address#connect(Tls)}. */
   public static ManagedChannelBuilder<?> builder(Address address, Tls tls) throws IOException {
+    if (address.secure()) {
+      LenientTls.install();
+    }
     if (!address.secure() || address.isSocket()) {
       return address.connect(tls);
     }
-    SslContextBuilder context = GrpcSslContexts.forClient().trustManager(tls.trustManager());
-    if (tls.identity().isPresent()) {
-      context.keyManager(
-          new ByteArrayInputStream(tls.identity().get().certificate().read()),
-          new ByteArrayInputStream(tls.identity().get().key().read()));
-    }
+    SslContextBuilder context = GrpcSslContexts.forClient().trustManager(trustManager(tls));
+    tls.keyManager().ifPresent(context::keyManager);
     return address.connect(
         NettySslContextChannelCredentials.create(
             new DelegatingSslContext(context.build()) {
@@ -40,6 +42,17 @@ public final class ClientChannels {
                 withServerName(engine);
               }
             }));
+  }
+
+  private static TrustManager trustManager(Tls tls) throws IOException {
+    if (tls.anyServer() || tls.authorities().isPresent()) {
+      return tls.trustManager();
+    }
+    try {
+      return ServerTrust.trusting(SystemAuthorities.read(System.getenv()));
+    } catch (GeneralSecurityException e) {
+      throw new IOException("cannot load this system's CAs: " + e.getMessage(), e);
+    }
   }
 
   static SSLEngine withServerName(SSLEngine engine) {

@@ -1,5 +1,6 @@
 package io.kvorum.server.tls;
 
+import io.kvorum.client.x509.LenientTls;
 import io.kvorum.server.config.TlsSettings;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ClientAuth;
@@ -8,7 +9,6 @@ import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 import java.util.List;
@@ -16,8 +16,6 @@ import java.util.Set;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
-import javax.net.ssl.TrustManagerFactory;
-import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
  * Makes the engine's contexts from settings and what the files hold. A context never changes: another one is made when the files have. Put together from the runtime's parts,
@@ -32,8 +30,11 @@ final class Contexts {
   private static final String IGNORED_EXTENSIONS = "jdk.tls.server.disableExtensions";
 
   static {
+    LenientTls.install();
+
     // The JDK ends a handshake whose SNI has an underscore. A port has one certificate and needs no SNI. The JDK reads this property at its first handshake as a server.
-    System.setProperty(IGNORED_EXTENSIONS, "server_name," + System.getProperty(IGNORED_EXTENSIONS, ""));
+    // It also ends one whose TLS 1.2 ticket holds a certificate that only LenientTls parses, so TLS 1.2 resumes sessions by their IDs.
+    System.setProperty(IGNORED_EXTENSIONS, "server_name,session_ticket," + System.getProperty(IGNORED_EXTENSIONS, ""));
 
     // Netty's class reads the runtime's authorities, some 150 certificates, when it is first used, and drops them again; a tenth of a second of a start.
     String known = System.getProperty(TRUST_STORE);
@@ -60,12 +61,12 @@ final class Contexts {
    */
   static SslContext server(TlsSettings settings, TlsMaterial material, SessionExpiry expiry, List<String> protocols) throws TlsException {
     boolean verifies = settings.clientCertAuth() || !settings.trustedCaFile().isEmpty();
-    return context(settings, false, new OwnKey(material.own()), verifies ? trust(settings, material, expiry) : null, protocols, verifies ? ClientAuth.REQUIRE : ClientAuth.NONE);
+    return context(settings, false, material.own().keyManager(), verifies ? trust(settings, material, expiry) : null, protocols, verifies ? ClientAuth.REQUIRE : ClientAuth.NONE);
   }
 
   /** For connections to other members. With a made certificate on the other side there is nothing to verify, as in etcd. */
   static SslContext client(TlsSettings settings, TlsMaterial material, SessionExpiry expiry) throws TlsException {
-    OwnKey key = material.outgoing() == null ? null : new OwnKey(material.outgoing());
+    KeyManager key = material.outgoing() == null ? null : material.outgoing().keyManager();
     TrustManager trust = settings.auto() ? InsecureTrustManagerFactory.INSTANCE.getTrustManagers()[0] : trust(settings, material, expiry);
     return context(settings, true, key, trust, List.of(HTTP2), ClientAuth.NONE);
   }
@@ -74,7 +75,7 @@ final class Contexts {
    * @param key null for none
    * @param trust null when the other side is not asked for a certificate
    */
-  private static SslContext context(TlsSettings settings, boolean client, OwnKey key, TrustManager trust, List<String> protocols, ClientAuth clientAuth) throws TlsException {
+  private static SslContext context(TlsSettings settings, boolean client, KeyManager key, TrustManager trust, List<String> protocols, ClientAuth clientAuth) throws TlsException {
     try {
       SSLContext context = SSLContext.getInstance("TLS");
       context.init(key == null ? null : new KeyManager[] {key}, trust == null ? new TrustManager[0] : new TrustManager[] {trust}, null);
@@ -101,15 +102,13 @@ final class Contexts {
   }
 
   private static TrustManager trust(TlsSettings settings, TlsMaterial material, SessionExpiry expiry) throws TlsException {
-    List<X509Certificate> authorities = material.authorities().isEmpty() ? authoritiesOfRuntime() : material.authorities();
+    List<X509Certificate> authorities = material.authorities().isEmpty() ? authoritiesOfSystem() : material.authorities();
     return new ChainTrustManager(authorities, settings.allowedNames(), settings.allowedHostnames(), InstantSource.system(), expiry);
   }
 
-  private static List<X509Certificate> authoritiesOfRuntime() throws TlsException {
+  private static List<X509Certificate> authoritiesOfSystem() throws TlsException {
     try {
-      TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
-      factory.init((KeyStore) null);
-      return List.of(((X509ExtendedTrustManager) factory.getTrustManagers()[0]).getAcceptedIssuers());
+      return SystemAuthorities.read(System.getenv());
     } catch (GeneralSecurityException e) {
       throw new TlsException("cannot load this system's CAs: " + e.getMessage(), e);
     }

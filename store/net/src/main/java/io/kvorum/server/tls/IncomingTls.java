@@ -1,17 +1,19 @@
 package io.kvorum.server.tls;
 
 import io.kvorum.client.x509.CertificateChains;
+import io.kvorum.client.x509.SubjectNames;
 import io.kvorum.server.config.TlsSettings;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.SslHandler;
+import java.math.BigInteger;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
-import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -123,12 +125,11 @@ public final class IncomingTls {
     } catch (CertificateException expired) {
       return CompletableFuture.completedFuture(HandshakeErrors.ofIncoming(expired));
     }
-    for (X509CRL list : files.look().revocations()) {
-      for (X509Certificate certificate : chain) {
-        // By serial number alone, as etcd: the list of one CA is given for all that this port trusts.
-        if (list.getRevokedCertificate(certificate.getSerialNumber()) != null) {
-          return CompletableFuture.completedFuture("transport: certificate serial " + certificate.getSerialNumber().toString(16) + " revoked");
-        }
+    Set<BigInteger> revoked = files.look().revocations();
+    for (X509Certificate certificate : chain) {
+      // By serial number alone, as etcd: the list of one CA is given for all that this port trusts.
+      if (revoked.contains(certificate.getSerialNumber())) {
+        return CompletableFuture.completedFuture("transport: certificate serial " + certificate.getSerialNumber().toString(16) + " revoked");
       }
     }
     if (settings.skipSanVerification() || !(caller instanceof InetSocketAddress address)) {

@@ -1,5 +1,6 @@
 package io.kvorum.server.tls;
 
+import io.kvorum.client.x509.SubjectNames;
 import io.kvorum.server.logging.Log;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;

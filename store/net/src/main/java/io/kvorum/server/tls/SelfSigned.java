@@ -1,6 +1,7 @@
 package io.kvorum.server.tls;
 
 import io.kvorum.client.x509.Der;
+import io.kvorum.client.x509.PemFile;
 import io.kvorum.server.config.TlsSettings;
 import io.kvorum.server.logging.Log;
 import java.io.IOException;
@@ -83,8 +84,8 @@ public final class SelfSigned {
     byte[] made = certificate(pair, new BigInteger(SERIAL_BITS, random), hosts, now, end);
     LOG.warn("automatically generate certificates", "certificate-validity-bound-not-after", end.toString(), "path", cert.getParent().toString());
     // The key first: a certificate stands for a complete pair.
-    write(key, Pem.block("PRIVATE KEY", pair.getPrivate().getEncoded()));
-    write(cert, Pem.block("CERTIFICATE", made));
+    write(key, PemFile.encode("PRIVATE KEY", pair.getPrivate().getEncoded()));
+    write(cert, PemFile.encode("CERTIFICATE", made));
   }
 
   /** X.509 version 3 (RFC 5280). */

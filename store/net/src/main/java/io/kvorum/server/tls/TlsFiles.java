@@ -1,13 +1,14 @@
 package io.kvorum.server.tls;
 
+import io.kvorum.client.x509.CertifiedKey;
 import io.kvorum.server.config.TlsSettings;
 import io.kvorum.server.logging.Log;
-import io.kvorum.server.tls.TlsMaterial.Identity;
-import java.security.cert.X509CRL;
+import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 
 /**
  * The files of one side. Looked at before each handshake; when one has changed, all are taken anew, or, if they do not fit each other (a rotation half done),
@@ -111,17 +112,17 @@ public final class TlsFiles {
   }
 
   private TlsMaterial read() throws TlsException {
-    Identity own = identity(cert, key);
-    Identity outgoing = clientCert == null ? own : identity(clientCert, clientKey);
-    List<X509Certificate> trusted = authorities == null ? List.of() : Pem.certificates(authorities.name(), authorities.content());
-    List<X509CRL> lists = revoked == null ? List.of() : Pem.revocations(revoked.name(), revoked.content());
-    return new TlsMaterial(own, outgoing, trusted, lists);
+    try {
+      CertifiedKey own = identity(cert, key);
+      CertifiedKey outgoing = clientCert == null ? own : identity(clientCert, clientKey);
+      List<X509Certificate> trusted = authorities == null ? List.of() : authorities.parse().certificates();
+      return new TlsMaterial(own, outgoing, trusted, revoked == null ? Set.of() : revoked.parse().revokedSerials());
+    } catch (IOException unusable) {
+      throw new TlsException(unusable.getMessage(), unusable);
+    }
   }
 
-  private static Identity identity(WatchedFile cert, WatchedFile key) throws TlsException {
-    if (cert == null || key == null) {
-      return null;
-    }
-    return new Identity(Pem.certificates(cert.name(), cert.content()), Pem.privateKey(key.name(), key.content())).checked(key.name());
+  private static CertifiedKey identity(WatchedFile cert, WatchedFile key) throws IOException {
+    return cert == null || key == null ? null : CertifiedKey.read(cert.parse(), key.parse());
   }
 }

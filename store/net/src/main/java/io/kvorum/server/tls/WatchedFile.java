@@ -1,6 +1,7 @@
 package io.kvorum.server.tls;
 
 import io.kvorum.client.LimitedInput;
+import io.kvorum.client.x509.PemFile;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -69,7 +70,7 @@ final class WatchedFile {
     return path.toString();
   }
 
-  byte[] content() {
-    return content;
+  PemFile parse() {
+    return new PemFile(name(), content);
   }
 }

@@ -3,6 +3,9 @@ package io.kvorum.server.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.client.x509.CertifiedKey;
+import io.kvorum.client.x509.PemFile;
+import io.kvorum.client.x509.SubjectNames;
 import io.kvorum.server.config.TlsSettings;
 import io.kvorum.server.logging.LogCapture;
 import java.io.IOException;
@@ -86,7 +89,7 @@ class TlsFilesTest {
         new TlsSettings(
             file("cert").toString(), file("key").toString(), "", "", file("ca").toString(), file("crl").toString(), true, List.of(), List.of(), false, false, 1, List.of(), "TLS1.2", "");
     TlsMaterial plain = TlsFiles.open(settings).look();
-    String crl = Pem.block("X509 CRL", Files.readAllBytes(file("crl")));
+    String crl = PemFile.encode("X509 CRL", Files.readAllBytes(file("crl")));
     for (Charset encoding : List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE)) {
       own.write(file("cert"), file("key"));
       Authority.write(file("ca"), Authority.pem(authority.certificate));
@@ -117,7 +120,7 @@ class TlsFilesTest {
     assertThatThrownBy(() -> TlsFiles.open(settings()))
         .hasMessage(file("key") + ": failed to parse private key")
         .satisfies(e -> assertThat(e.toString()).doesNotContain(secret.substring(0, 40)));
-    assertThat(new TlsMaterial.Identity(List.of(own.certificate()), own.key()).toString()).isEqualTo("CN=one");
+    assertThat(new CertifiedKey(List.of(own.certificate()), own.key()).toString()).isEqualTo("CN=one");
   }
 
   @Test

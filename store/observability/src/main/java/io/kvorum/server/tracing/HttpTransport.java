@@ -9,7 +9,6 @@ import io.netty.handler.codec.DateFormatter;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
-import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -60,11 +59,7 @@ final class HttpTransport implements Transport {
   private static SSLContext context(Tls tls) throws IOException {
     SslContextBuilder context =
         SslContextBuilder.forClient().sslProvider(SslProvider.JDK).trustManager(tls.trustManager());
-    if (tls.identity().isPresent()) {
-      context.keyManager(
-          new ByteArrayInputStream(tls.identity().get().certificate().read()),
-          new ByteArrayInputStream(tls.identity().get().key().read()));
-    }
+    tls.keyManager().ifPresent(context::keyManager);
     return ((JdkSslContext) context.build()).context();
   }
 

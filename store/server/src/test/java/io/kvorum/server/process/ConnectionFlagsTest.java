@@ -233,7 +233,7 @@ class ConnectionFlagsTest {
         CommandRun run = CommandRun.of(Map.of(), arguments)) {
       run.await(run::err, flag);
       assertThat(run.err())
-          .contains("certification path")
+          .contains("signed by unknown authority")
           .doesNotContain("io exception", "Pipeline");
     }
   }

@@ -115,9 +115,9 @@ class UnusualHostNamesTest {
       Tls tls = ClientTlsFiles.of(temp.resolve("ca"), null, null, false);
       read("app_etcd_0:" + port, tls);
       assertThatThrownBy(() -> read("common_name:" + port, tls))
-          .hasStackTraceContaining("DNS name matching common_name");
+          .hasStackTraceContaining("not common_name");
       assertThatThrownBy(() -> read("app_etcd_0:" + port, Tls.DEFAULT))
-          .hasStackTraceContaining("PKIX");
+          .hasStackTraceContaining("signed by unknown authority");
       assertThatThrownBy(() -> read("no_such_host:" + port, tls))
           .hasMessageContaining("Unable to resolve host no_such_host");
     }

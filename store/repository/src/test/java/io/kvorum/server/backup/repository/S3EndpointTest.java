@@ -51,8 +51,9 @@ class S3EndpointTest {
       delete(host, true, Optional.of(ca));
       delete(host, false, Optional.of(ca));
       assertThatThrownBy(() -> delete(host.replace("_1", "_2"), true, Optional.of(ca)))
-          .hasMessageContaining("DNS name matching app_s3_2");
-      assertThatThrownBy(() -> delete(host, true, Optional.empty())).hasMessageContaining("PKIX");
+          .hasMessageContaining("not app_s3_2");
+      assertThatThrownBy(() -> delete(host, true, Optional.empty()))
+          .hasMessageContaining("signed by unknown authority");
       assertThat(requests).containsExactly(host + "/bucket/k", host + "/bucket/k");
     } finally {
       server.stop(0);

@@ -96,7 +96,7 @@ class TokenTrustTest {
     deleteOnS3(trusting(authority));
     assertThat(storage.headers("X-Amz-Security-Token")).containsExactly("session");
     assertThatThrownBy(() -> deleteOnS3(trusting(new Authority("other"))))
-        .hasMessageContaining("certification path");
+        .hasMessageContaining("signed by unknown authority");
   }
 
   @Test
@@ -104,7 +104,7 @@ class TokenTrustTest {
     deleteOnAzure(trusting(authority));
     assertThat(storage.headers("Authorization")).containsExactly("Bearer access");
     assertThatThrownBy(() -> deleteOnAzure(trusting(new Authority("other"))))
-        .hasMessageContaining("certification path");
+        .hasMessageContaining("signed by unknown authority");
   }
 
   @Test

@@ -1,4 +1,4 @@
-package io.kvorum.server.tls;
+package io.kvorum.client.x509;
 
 import java.net.Socket;
 import java.security.Principal;
@@ -7,19 +7,22 @@ import java.security.cert.X509Certificate;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 
-/** One certificate with its key, without a key store: those encrypt and decrypt at every load. */
+/**
+ * Presents one certificate, whatever CAs the other side names, as etcd and etcdctl do. It needs no
+ * key store, which would encrypt and decrypt the key at every load.
+ */
 final class OwnKey extends X509ExtendedKeyManager {
   private static final String ALIAS = "own";
 
-  private final TlsMaterial.Identity identity;
+  private final CertifiedKey identity;
   private final String algorithm;
 
-  OwnKey(TlsMaterial.Identity identity) {
+  OwnKey(CertifiedKey identity) {
     this.identity = identity;
-    this.algorithm = identity.chain().getFirst().getPublicKey().getAlgorithm();
+    this.algorithm = identity.chain().get(0).getPublicKey().getAlgorithm();
   }
 
-  /** The runtime's names of kinds: RSA, RSASSA-PSS, EC, EdDSA, and for TLS 1.2 some with the way of exchange, as EC_EC. */
+  /** Key types are RSA, RSASSA-PSS, EC and EdDSA. In TLS 1.2, some have a suffix, as in EC_EC. */
   private String alias(String... keyTypes) {
     for (String type : keyTypes) {
       if (type.equals(algorithm) || type.startsWith(algorithm + "_")) {
