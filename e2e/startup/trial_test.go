@@ -24,20 +24,20 @@ const (
 
 // A trial is one server with one input, in a directory of its own. That is also the working directory of its processes.
 type trial struct {
-	*testing.T
+	testing.TB
 	program   string
 	dir       string
 	processes []*process
 }
 
-func newTrial(t *testing.T, program string) *trial {
+func newTrial(t testing.TB, program string) *trial {
 	// The name of t.TempDir has the test's name, which may be too long for a Unix socket.
 	dir, err := os.MkdirTemp("", "startup")
 	must(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	program, err = filepath.Abs(program)
 	must(t, err)
-	return &trial{T: t, program: program, dir: dir}
+	return &trial{TB: t, program: program, dir: dir}
 }
 
 // kvorumOnly is the trial of a test that has no counterpart in etcd.

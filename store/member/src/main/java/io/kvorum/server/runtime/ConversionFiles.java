@@ -211,7 +211,7 @@ final class ConversionFiles {
   }
 
   /** The shell command that gives the directories back to etcd, and deletes nothing. */
-  String rollbackCommand() {
+  String rollbackCommand() throws IOException {
     Path kept = root.resolve("member.kvorum");
     List<String> steps = new ArrayList<>();
     if (separateLog) {
@@ -220,9 +220,21 @@ final class ConversionFiles {
       steps.add("find " + quote(log) + "/ -maxdepth 1 -type f -exec mv {} " + own + " ';'");
       steps.add("mv " + quote(log.resolve(SET_ASIDE)) + "/* " + quote(log));
     }
+    boolean logInside = separateLog && log.startsWith(member);
+    if (MountPoints.contains(member) || (logInside && MountPoints.contains(log))) {
+      // A mount point cannot be renamed, so the files move within member.
+      String own = quote(member.resolve(kept.getFileName()));
+      String spared = logInside ? " ! -name " + quote(member.relativize(log).getName(0)) : "";
+      steps.add("mkdir " + own);
+      steps.add(
+          "find %s/ -mindepth 1 -maxdepth 1 ! -name %s ! -name %s ! -name lost+found%s -exec mv {} %s ';'"
+              .formatted(quote(member), SET_ASIDE, kept.getFileName(), spared, own));
+      steps.add("mv " + quote(member.resolve(SET_ASIDE)) + "/* " + quote(member));
+      return String.join(" && ", steps);
+    }
     steps.add("mv -T " + quote(member) + " " + quote(kept));
     steps.add("mv -T " + quote(kept.resolve(SET_ASIDE)) + " " + quote(member));
-    if (separateLog && log.startsWith(member)) {
+    if (logInside) {
       steps.add("mv -T " + quote(kept.resolve(member.relativize(log))) + " " + quote(log));
     }
     return String.join(" && ", steps);

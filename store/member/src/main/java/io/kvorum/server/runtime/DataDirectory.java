@@ -136,6 +136,10 @@ public final class DataDirectory implements AutoCloseable {
     Path member = root.resolve("member");
     check(member);
     Path log = Optional.ofNullable(walDirectory != null ? walDirectory : logOf(member)).orElse(member.resolve("log"));
+    if (walDirectory == null && log.endsWith("member/wal") && hasLog(member.resolve("wal"))) {
+      // In a copy, the marker still names the WAL of the original.
+      log = member.resolve("wal");
+    }
     // A copy of a directory may lack the empty lock file. The marker then stands in, so that there is a channel to close.
     Path lock = Stream.of(LOCK, MARKER, MARKER + ".copy").map(member::resolve).filter(Files::exists).findFirst().orElseThrow();
     return new DataDirectory(root, log, lock(root, lock, true), false, List.of());
