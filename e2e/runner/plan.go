@@ -127,7 +127,7 @@ func newPlan(s settings) plan {
 			differential(s, 1), differential(s, 3),
 		}},
 		{"startup", compatibility, "configuration files, certificates, data directories and probes mean the same as to etcd", []step{
-			startup("startup", "-short -skip ^TestLong"), startup("startup-all", `-results "$WORK/results.md"`),
+			startup("startup", "-short -skip ^TestLong"), startup("startup-all", `-results "$WORK/results.md"`, root),
 		}},
 		{"etcdctl", compatibility, "every etcdctl command works", []step{
 			{name: "etcdctl", run: `QUICK=` + pick(s, "1", "") + ` ./with-cluster.sh ENDPOINTS "$SERVER" 3 clients/etcdctl.sh`, needs: builtWithEtcd,
@@ -358,9 +358,9 @@ func differential(s settings, members int) step {
 		run: fmt.Sprintf(`go run ./differential -server "$SERVER" -etcd "$PEERS_BIN/etcd" -seed "$SEED" -members %d -requests "${REQUESTS:-%s}"`, members, requests)}
 }
 
-func startup(name, flags string) step {
+func startup(name, flags string, more ...requirement) step {
 	return step{name: name, run: goTest + `./startup -parallel 2 -server "$SERVER" -peers "$PEERS_BIN" ` + flags, needs: builtWithEtcd,
-		requires: []requirement{openssl}, cores: 1.5, jvm: quick}
+		requires: append([]requirement{openssl}, more...), cores: 1.5, jvm: quick}
 }
 
 func upgrade(release string) step {
