@@ -1,9 +1,9 @@
 package io.kvorum.operator.process;
 
 import io.kvorum.operator.api.ImageSpec;
-import io.kvorum.operator.backup.RestoreSources;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.dns.ClusterDns;
+import io.kvorum.operator.observe.RestoreSources;
 import io.kvorum.operator.webhook.Admission.FailurePolicy;
 import java.util.Arrays;
 import java.util.List;

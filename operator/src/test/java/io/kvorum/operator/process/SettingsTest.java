@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.fabric8.kubernetes.api.model.Pod;
-import io.kvorum.operator.backup.RestoreSources;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.dns.ClusterDns;
 import io.kvorum.operator.inject.Injection;
 import io.kvorum.operator.inject.Pods;
+import io.kvorum.operator.observe.RestoreSources;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

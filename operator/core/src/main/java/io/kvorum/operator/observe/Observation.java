@@ -2,7 +2,6 @@ package io.kvorum.operator.observe;
 
 import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.api.KvorumOperation;
-import io.kvorum.operator.backup.RestoreSources;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumCluster;

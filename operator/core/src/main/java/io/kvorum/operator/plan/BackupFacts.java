@@ -7,6 +7,7 @@ import io.kvorum.operator.backup.BackupOwnership;
 import io.kvorum.operator.backup.Chains;
 import io.kvorum.operator.backup.JobResult;
 import io.kvorum.operator.backup.Provenance;
+import io.kvorum.operator.backup.RestoreSourceCheck;
 import io.kvorum.operator.backup.Turns;
 import io.kvorum.operator.crd.BackupSpec;
 import io.kvorum.operator.crd.KvorumBackup;
@@ -59,7 +60,7 @@ public final class BackupFacts {
   /** Returns why the installation forbids a restore of this cluster from the named backup, or from a location if the name is empty. */
   public static Optional<String> restoreRefusal(Situation situation, String backupRef) {
     Observation.Backups backups = situation.observation().backups();
-    return backups.restoreSources().refusal(situation.cluster().getMetadata().getName(), backupRef, backups.all());
+    return RestoreSourceCheck.refusal(backups.restoreSources(), situation.cluster().getMetadata().getName(), backupRef, backups.all());
   }
 
   /** What a restore could begin with, in words. */

@@ -79,7 +79,7 @@ final class S3Clients {
             .overrideConfiguration(
                 configuration ->
                     configuration.retryStrategy(retries).apiCallAttemptTimeout(attempt).apiCallTimeout(call).defaultProfileFile(noProfiles()).defaultProfileName("default")
-                        .addExecutionInterceptor(new GoogleGenerations())
+                        .addExecutionInterceptor(new S3GoogleGenerations())
                         // Responses pass the interceptors in reverse order.
                         .addExecutionInterceptor(new S3ResponseLimit()))
             // Without it, the SDK gives a lock extension only a CRC32, which MinIO before 2025 refuses.

@@ -112,7 +112,7 @@ final class S3Store implements Bucket {
       throw failed("list versions", "", e);
     }
     // Only S3 lists the newest version first.
-    return found.stream().anyMatch(version -> GoogleGenerations.isGeneration(version.id()))
+    return found.stream().anyMatch(version -> S3GoogleGenerations.isGeneration(version.id()))
         ? found.stream().sorted(Comparator.comparing(version -> version.object().modified())).toList()
         : found.reversed();
   }

@@ -1,19 +1,17 @@
 package io.kvorum.operator.backup;
 
 import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.observe.RestoreSources;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Which data the clusters of this installation may be restored from. */
-public enum RestoreSources {
-  ANY,
-
-  /** Only a KvorumBackup of a cluster with the same name. */
-  OWN;
-
+/** Checks the source of a restore against what the installation allows. */
+public final class RestoreSourceCheck {
   private static final String RULE =
       "; the operator's setting restores.allowedSources allows only a cluster's own KvorumBackups";
+
+  private RestoreSourceCheck() {}
 
   /**
    * Returns why the cluster may not be restored from this source, if it may not.
@@ -21,8 +19,9 @@ public enum RestoreSources {
    * @param backupRef empty for a location or an etcd snapshot, whose origin nothing proves
    * @param backups all of the namespace
    */
-  public Optional<String> refusal(String cluster, String backupRef, List<KvorumBackup> backups) {
-    if (this == ANY) {
+  public static Optional<String> refusal(
+      RestoreSources allowed, String cluster, String backupRef, List<KvorumBackup> backups) {
+    if (allowed == RestoreSources.ANY) {
       return Optional.empty();
     }
     if (backupRef.isEmpty()) {

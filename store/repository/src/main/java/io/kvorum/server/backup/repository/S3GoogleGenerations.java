@@ -22,7 +22,7 @@ import software.amazon.awssdk.services.s3.model.ListObjectVersionsRequest;
  * <p>Each value from a list of Google's gets a prefix, and only such values are sent back under
  * Google's names. Other servers are therefore not affected.
  */
-final class GoogleGenerations implements ExecutionInterceptor {
+final class S3GoogleGenerations implements ExecutionInterceptor {
   private static final String PREFIX = "google:";
 
   /** Google's elements, and those of S3. */
@@ -65,7 +65,7 @@ final class GoogleGenerations implements ExecutionInterceptor {
   public Optional<InputStream> modifyHttpResponseContent(
       Context.ModifyHttpResponse context, ExecutionAttributes attributes) {
     return context.request() instanceof ListObjectVersionsRequest
-        ? context.responseBody().map(GoogleGenerations::translate)
+        ? context.responseBody().map(S3GoogleGenerations::translate)
         : context.responseBody();
   }
 
