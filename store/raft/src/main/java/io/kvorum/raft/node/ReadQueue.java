@@ -118,11 +118,6 @@ final class ReadQueue {
     round = new ArrayDeque<>();
   }
 
-  /** Whether a read waits for anything but its index to be applied. */
-  boolean isAsking() {
-    return !round.isEmpty() || !waiting.isEmpty();
-  }
-
   /** Everything up to {@code applied} is applied and published. */
   void applied(long applied) {
     while (!confirmed.isEmpty() && confirmed.peek().index <= applied) {
