@@ -14,6 +14,7 @@ import io.kvorum.operator.desired.BackupStorage;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
+import io.kvorum.operator.event.TransitionTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -66,10 +67,8 @@ final class Pass {
     status.reason("").message("");
   }
 
-  /** A transition time changes when the status does and not before. */
   void condition(String kind, Condition.Status holds, String why, String text) {
-    String since = status.conditions().stream().filter(one -> one.type().equals(kind) && one.status() == holds)
-        .map(Condition::lastTransitionTime).findFirst().orElse(Api.time(at));
+    String since = TransitionTime.of(status.conditions().stream().filter(one -> one.type().equals(kind)).findFirst(), holds, at);
     List<Condition> all = new ArrayList<>(status.conditions());
     all.removeIf(one -> one.type().equals(kind));
     all.add(new Condition(kind, holds, why, cut(text), since, status.observedGeneration()));

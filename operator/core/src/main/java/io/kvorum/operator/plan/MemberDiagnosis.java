@@ -201,8 +201,6 @@ public final class MemberDiagnosis {
   }
 
   static Optional<Condition> storedReachable(MemberView member) {
-    return member.status().conditions().stream()
-        .filter(condition -> condition.type().equals(REACHABLE))
-        .findFirst();
+    return member.condition(REACHABLE);
   }
 }

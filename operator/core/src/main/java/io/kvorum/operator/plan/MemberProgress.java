@@ -5,6 +5,7 @@ import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.api.Condition.Status;
 import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.event.Text;
+import io.kvorum.operator.event.TransitionTime;
 import io.kvorum.operator.observe.LongWork.Advance;
 import java.time.Duration;
 import java.time.Instant;
@@ -75,7 +76,7 @@ public final class MemberProgress {
 
   private static Condition condition(Situation situation, MemberView member, Instant last) {
     Optional<Advance> advance = observed(situation, member);
-    Optional<Condition> before = stored(member);
+    Optional<Condition> before = member.condition(CONDITION);
     String text =
         advance
             .map(found -> found.activity() + ", " + found.detail())
@@ -87,7 +88,7 @@ public final class MemberProgress {
           Status.TRUE,
           advance.orElseThrow().activity(),
           text,
-          since(before, Status.TRUE, situation),
+          TransitionTime.of(before, Status.TRUE, situation.at()),
           null);
     }
     boolean finished = text.isEmpty() || (advance.isEmpty() && situation.healthy(member));
@@ -121,7 +122,7 @@ public final class MemberProgress {
             status,
             advancing ? "MembersAdvance" : STALLED,
             Text.bytes(text, MESSAGE_BYTES),
-            since(situation.status().condition(CONDITION), status, situation),
+            TransitionTime.of(situation.status().condition(CONDITION), status, situation.at()),
             situation.cluster().getMetadata().getGeneration()));
   }
 
@@ -141,19 +142,13 @@ public final class MemberProgress {
                         : ", no progress since " + found.lastTransitionTime()));
   }
 
-  private static String since(Optional<Condition> before, Status status, Situation situation) {
-    return before
-        .filter(found -> found.status() == status)
-        .map(Condition::lastTransitionTime)
-        .orElse(Api.time(situation.at()));
-  }
-
   private static Optional<Instant> lastAdvance(Situation situation, MemberView member) {
     return observed(situation, member)
         .map(Advance::at)
         .or(
             () ->
-                stored(member)
+                member
+                    .condition(CONDITION)
                     .flatMap(
                         found ->
                             found.status() == Status.TRUE
@@ -163,11 +158,5 @@ public final class MemberProgress {
 
   private static Optional<Advance> observed(Situation situation, MemberView member) {
     return Optional.ofNullable(situation.observation().work().progress().get(member.name()));
-  }
-
-  private static Optional<Condition> stored(MemberView member) {
-    return member.status().conditions().stream()
-        .filter(found -> found.type().equals(CONDITION))
-        .findFirst();
   }
 }

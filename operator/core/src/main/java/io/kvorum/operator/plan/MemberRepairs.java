@@ -4,6 +4,7 @@ import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.api.Condition.Status;
 import io.kvorum.operator.event.EventReason;
+import io.kvorum.operator.event.TransitionTime;
 import io.kvorum.operator.observe.RepairReport;
 import io.kvorum.operator.observe.RepairReport.Damage;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
@@ -47,7 +48,7 @@ public final class MemberRepairs {
   }
 
   private static Optional<Condition> intact(Situation situation, MemberView member) {
-    Optional<Condition> before = stored(member, INTACT);
+    Optional<Condition> before = member.condition(INTACT);
     Optional<Damage> damage =
         member.answer().isPresent()
             ? member.answer().get().repairs().unrepaired()
@@ -63,16 +64,13 @@ public final class MemberRepairs {
             status,
             damage.map(found -> found.isWaiting() ? WAITING : REPAIRING).orElse(NO_DAMAGE),
             damage.map(found -> member.name() + " " + found.describe()).orElse(""),
-            before
-                .filter(old -> old.status() == status)
-                .map(Condition::lastTransitionTime)
-                .orElse(Api.time(situation.at())),
+            TransitionTime.of(before, status, situation.at()),
             null));
   }
 
   private static Optional<Condition> repaired(MemberView member) {
     if (member.answer().isEmpty()) {
-      return stored(member, REPAIRED);
+      return member.condition(REPAIRED);
     }
     RepairReport report = member.answer().get().repairs();
     return report
@@ -118,7 +116,7 @@ public final class MemberRepairs {
   }
 
   private static boolean hasChangedWithin(Situation situation, MemberView voter, Duration time) {
-    Optional<Condition> ready = stored(voter, "Ready");
+    Optional<Condition> ready = voter.condition("Ready");
     return ready
             .filter(before -> (before.status() == Status.TRUE) != situation.healthy(voter))
             .isPresent()
@@ -138,7 +136,8 @@ public final class MemberRepairs {
   /** Emits one Event for each new repair, and one when a repair begins to wait. */
   static void addEvents(Situation situation, MemberView member, Draft draft) {
     Instant announced =
-        stored(member, REPAIRED)
+        member
+            .condition(REPAIRED)
             .flatMap(before -> Api.time(before.lastTransitionTime()))
             .orElse(Instant.MIN);
     report(member).finished().stream()
@@ -160,7 +159,8 @@ public final class MemberRepairs {
     return now.filter(found -> found.reason().equals(reason))
         .filter(
             found ->
-                stored(member, found.type())
+                member
+                    .condition(found.type())
                     .filter(before -> before.reason().equals(reason))
                     .isEmpty())
         .map(Condition::message);
@@ -182,11 +182,5 @@ public final class MemberRepairs {
         findings.isEmpty() || reason.equals(REPAIRED) ? Status.TRUE : Status.FALSE,
         reason,
         findings.stream().map(Condition::message).collect(Collectors.joining("; ")));
-  }
-
-  private static Optional<Condition> stored(MemberView member, String type) {
-    return member.status().conditions().stream()
-        .filter(found -> found.type().equals(type))
-        .findFirst();
   }
 }

@@ -1,6 +1,7 @@
 package io.kvorum.operator.plan;
 
 import io.kvorum.operator.api.Api;
+import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.api.KvorumMemberSpec;
 import io.kvorum.operator.api.KvorumMemberStatus;
@@ -36,6 +37,11 @@ public record MemberView(
   /** What was last written of it. */
   public KvorumMemberStatus status() {
     return object.getStatus() == null ? KvorumMemberStatus.EMPTY : object.getStatus();
+  }
+
+  /** Returns a condition of its stored status. */
+  public Optional<Condition> condition(String type) {
+    return status().conditions().stream().filter(found -> found.type().equals(type)).findFirst();
   }
 
   /** Its id in the cluster, 0 before the cluster has accepted it. */

@@ -1,12 +1,12 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.api.ImageSpec;
 import io.kvorum.operator.api.UpdateSpec;
 import io.kvorum.operator.desired.Revision;
 import io.kvorum.operator.desired.RevisionRecord;
+import io.kvorum.operator.event.TransitionTime;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.Trial;
 import java.time.Duration;
@@ -202,11 +202,8 @@ public record RevisionTrials(
   private static Condition condition(Situation situation, Trial trial) {
     String reason = trial.forced() ? "Forced" : trial.member().isEmpty() ? "NotTried" : "OnTrial";
     String since =
-        situation
-            .status()
-            .condition(CONDITION)
-            .map(Condition::lastTransitionTime)
-            .orElse(Api.time(situation.at()));
+        TransitionTime.of(
+            situation.status().condition(CONDITION), Condition.Status.FALSE, situation.at());
     var metadata = situation.cluster().getMetadata();
     String message =
         trial.forced()

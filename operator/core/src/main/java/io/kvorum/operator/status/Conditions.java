@@ -7,6 +7,7 @@ import io.kvorum.operator.api.KvorumMemberStatus;
 import io.kvorum.operator.api.KvorumMemberStatusBuilder;
 import io.kvorum.operator.event.Explanation;
 import io.kvorum.operator.event.Text;
+import io.kvorum.operator.event.TransitionTime;
 import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.observe.Observation.Certificates;
 import io.kvorum.operator.observe.TrustProgress;
@@ -456,8 +457,7 @@ final class Conditions {
   }
 
   private static Condition carried(List<Condition> old, String type, Status status, String reason, String message, Situation situation) {
-    String since = old.stream().filter(condition -> condition.type().equals(type) && condition.status() == status)
-        .map(Condition::lastTransitionTime).findFirst().orElse(Api.time(situation.at()));
+    String since = TransitionTime.of(old.stream().filter(condition -> condition.type().equals(type)).findFirst(), status, situation.at());
     return new Condition(type, status, reason, Text.bytes(message, MESSAGE), since, situation.cluster().getMetadata().getGeneration());
   }
 }

@@ -5,6 +5,7 @@ import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.api.KvorumClusterStatusBuilder;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.event.TransitionTime;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -49,12 +50,6 @@ public record StatusAuthor(String identity, String leaseNamespace, boolean publi
 
   /** Returns the status with this author. */
   public KvorumClusterStatus sign(KvorumClusterStatus status, KvorumCluster stored, Instant now) {
-    String since =
-        stored
-            .known()
-            .condition(CONDITION)
-            .map(Condition::lastTransitionTime)
-            .orElse(Api.time(now));
     String message =
         "this status is current while the operator "
             + identity
@@ -67,7 +62,7 @@ public record StatusAuthor(String identity, String leaseNamespace, boolean publi
             Condition.Status.TRUE,
             publicLease ? PUBLIC : PRIVATE,
             message,
-            since,
+            TransitionTime.of(stored.known().condition(CONDITION), Condition.Status.TRUE, now),
             stored.getMetadata().getGeneration());
     return KvorumClusterStatusBuilder.builder(status)
         .conditions(Stream.concat(status.conditions().stream(), Stream.of(managed)).toList())

@@ -9,6 +9,7 @@ import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.Explanation;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.event.Text;
+import io.kvorum.operator.event.TransitionTime;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -175,18 +176,12 @@ public final class UserStatus {
   }
 
   private static Condition condition(KvorumUser user, String type, Finding finding, Instant now) {
-    String since =
-        user.known()
-            .condition(type)
-            .filter(before -> before.status() == finding.status())
-            .map(Condition::lastTransitionTime)
-            .orElseGet(() -> Api.time(now));
     return new Condition(
         type,
         finding.status(),
         Api.word(finding.reason()),
         Text.bytes(Text.shown(finding.message()), MESSAGE_BYTES),
-        since,
+        TransitionTime.of(user.known().condition(type), finding.status(), now),
         user.getMetadata().getGeneration());
   }
 }

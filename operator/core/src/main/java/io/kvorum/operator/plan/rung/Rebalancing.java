@@ -10,6 +10,7 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.Text;
+import io.kvorum.operator.event.TransitionTime;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.plan.ActionParameters.Destination;
 import io.kvorum.operator.plan.Draft;
@@ -305,18 +306,13 @@ public final class Rebalancing implements Rung {
   private static Optional<Condition> condition(
       Situation situation, MoveState state, String message) {
     Status status = state.isUnderWay() ? Status.TRUE : Status.FALSE;
-    String since =
-        stored(situation)
-            .filter(before -> before.status() == status)
-            .map(Condition::lastTransitionTime)
-            .orElse(Api.time(situation.at()));
     return Optional.of(
         new Condition(
             MoveState.CONDITION,
             status,
             Api.word(state),
             Text.bytes(message, MESSAGE_BYTES),
-            since,
+            TransitionTime.of(stored(situation), status, situation.at()),
             situation.cluster().getMetadata().getGeneration()));
   }
 }

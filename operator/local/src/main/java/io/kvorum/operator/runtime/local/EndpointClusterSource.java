@@ -19,6 +19,7 @@ import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.event.Explanation;
+import io.kvorum.operator.event.TransitionTime;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.observe.StoreState.ListedMember;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
@@ -287,13 +288,11 @@ final class EndpointClusterSource implements ClusterSource, AutoCloseable {
 
   private Condition condition(String type, boolean holds, String reason, String message) {
     Condition.Status status = holds ? Condition.Status.TRUE : Condition.Status.FALSE;
-    String since =
+    Optional<Condition> stored =
         clusters.stream()
             .flatMap(before -> before.getStatus().condition(type).stream())
-            .filter(before -> before.status() == status)
-            .map(Condition::lastTransitionTime)
-            .findFirst()
-            .orElse(Api.time(clock.instant()));
+            .findFirst();
+    String since = TransitionTime.of(stored, status, clock.instant());
     return new Condition(type, status, reason, message, since, null);
   }
 
