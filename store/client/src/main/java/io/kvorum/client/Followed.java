@@ -1,12 +1,10 @@
 package io.kvorum.client;
 
 import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
 import io.grpc.Channel;
-import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
-import io.grpc.stub.ClientCallStreamObserver;
-import io.grpc.stub.ClientResponseObserver;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
@@ -116,7 +114,7 @@ public final class Followed {
   private int attempt;
 
   private PageSize pageSize = PageSize.growingTo(PAGE_KEYS);
-  private ClientCallStreamObserver<WatchRequest> stream;
+  private OpenStream<WatchRequest, WatchResponse> stream;
   private SynchronizationContext.ScheduledHandle calm;
   private boolean closed;
 
@@ -274,50 +272,23 @@ public final class Followed {
     revision = of;
     cluster = page.getHeader().getClusterId();
     listener.reached(of);
-    watch();
+    if (!closed) {
+      watch();
+    }
   }
 
-  /**
-   * Uses the root context, because the watch would otherwise be cancelled with the current call.
-   */
   private void watch() {
-    Context.ROOT.run(this::openWatch);
-  }
-
-  private void openWatch() {
-    int mine = ++attempt;
+    attempt++;
     Channel channel = route.channel();
-    WatchGrpc.newStub(Headers.withLeader(history.track(channel)))
-        .withMaxInboundMessageSize(EVENTS_BYTES_MAX)
-        .watch(
-            new ClientResponseObserver<WatchRequest, WatchResponse>() {
-              private ClientCallStreamObserver<WatchRequest> own;
-
-              @Override
-              public void beforeStart(ClientCallStreamObserver<WatchRequest> requests) {
-                // Responses must not pile up in the synchronization context while it is busy.
-                requests.disableAutoRequestWithInitial(1);
-                stream = requests;
-                own = requests;
-              }
-
-              @Override
-              public void onNext(WatchResponse response) {
-                inTurn(mine, () -> take(channel, response));
-                inTurn(mine, () -> own.request(1));
-              }
-
-              @Override
-              public void onError(Throwable broken) {
-                inTurn(mine, () -> failed(channel, Status.fromThrowable(broken)));
-              }
-
-              @Override
-              public void onCompleted() {
-                Status ended = Status.UNAVAILABLE.withDescription("the watch has ended");
-                inTurn(mine, () -> failed(channel, ended));
-              }
-            });
+    stream =
+        new OpenStream<>(
+            history.track(channel),
+            WatchGrpc.getWatchMethod(),
+            CallOptions.DEFAULT.withMaxInboundMessageSize(EVENTS_BYTES_MAX),
+            "the watch has ended",
+            context,
+            response -> take(channel, response),
+            reason -> failed(channel, reason));
     WatchCreateRequest create =
         WatchCreateRequest.newBuilder()
             .setKey(from)
@@ -326,7 +297,7 @@ public final class Followed {
             .setProgressNotify(true)
             .setFragment(!history.id().isEmpty())
             .build();
-    stream.onNext(WatchRequest.newBuilder().setCreateRequest(create).build());
+    stream.send(WatchRequest.newBuilder().setCreateRequest(create).build());
   }
 
   private void take(Channel channel, WatchResponse response) {
@@ -427,7 +398,7 @@ public final class Followed {
       calm = null;
     }
     if (stream != null) {
-      stream.cancel("no longer needed", null);
+      stream.cancel();
       stream = null;
     }
   }

@@ -1,6 +1,7 @@
 package io.kvorum.client.registration;
 
 import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -9,6 +10,7 @@ import io.kvorum.client.Calls;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.LeasedKey;
 import io.kvorum.client.Login;
+import io.kvorum.client.OpenStream;
 import io.kvorum.client.Route;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
@@ -169,6 +171,8 @@ final class ClusterEntryStore implements EntryStore {
         new OpenStream<>(
             route.channel(),
             WatchGrpc.getWatchMethod(),
+            CallOptions.DEFAULT,
+            "the member ended the stream",
             context,
             response -> deliver(response, listener),
             status -> listener.ended());

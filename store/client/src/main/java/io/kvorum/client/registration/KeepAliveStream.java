@@ -1,8 +1,10 @@
 package io.kvorum.client.registration;
 
+import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
+import io.kvorum.client.OpenStream;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveResponse;
@@ -39,6 +41,8 @@ final class KeepAliveStream {
               new OpenStream<>(
                   channel,
                   LeaseGrpc.getLeaseKeepAliveMethod(),
+                  CallOptions.DEFAULT,
+                  "the member ended the stream",
                   context,
                   response -> pending.complete(response.getTTL()),
                   status -> pending.completeExceptionally(status.asRuntimeException())));

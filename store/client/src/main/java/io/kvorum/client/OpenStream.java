@@ -1,4 +1,4 @@
-package io.kvorum.client.registration;
+package io.kvorum.client;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -7,32 +7,42 @@ import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.kvorum.client.Headers;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
  * A bidirectional call that stays open, and that a member ends when it loses its leader. Its
- * methods and callbacks run in one synchronization context, and no callback follows its end.
+ * methods and callbacks run in one synchronization context, and no callback follows its end. The
+ * next response is taken from the network after the previous one has been handled, so responses
+ * cannot pile up.
  */
-final class OpenStream<Q, A> {
+public final class OpenStream<Q, A> {
   private final Channel channel;
   private final ClientCall<Q, A> call;
   private final Consumer<Status> onEnd;
+  private final String endText;
   private boolean open = true;
 
-  OpenStream(
+  /**
+   * Opens the stream.
+   *
+   * @param endText describes the {@code UNAVAILABLE} of a stream that ends without an error
+   */
+  public OpenStream(
       Channel channel,
       MethodDescriptor<Q, A> method,
+      CallOptions options,
+      String endText,
       Executor context,
       Consumer<A> onResponse,
       Consumer<Status> onEnd) {
     this.channel = channel;
     this.onEnd = onEnd;
+    this.endText = endText;
     // The stream must outlive a call of the application in whose context it happens to be opened.
     Context previous = Context.ROOT.attach();
     try {
-      call = Headers.withLeader(channel).newCall(method, CallOptions.DEFAULT);
+      call = Headers.withLeader(channel).newCall(method, options);
       call.start(new Responses(context, onResponse), new Metadata());
     } finally {
       Context.ROOT.detach(previous);
@@ -41,16 +51,17 @@ final class OpenStream<Q, A> {
   }
 
   /** Whether the stream is open and uses this channel. */
-  boolean isOn(Channel other) {
+  public boolean isOn(Channel other) {
     return open && channel.equals(other);
   }
 
-  void send(Q request) {
+  /** Sends a request. The stream must be open. */
+  public void send(Q request) {
     call.sendMessage(request);
   }
 
   /** Ends the stream without a callback. */
-  void cancel() {
+  public void cancel() {
     if (open) {
       open = false;
       call.cancel("the stream is no longer needed", null);
@@ -58,7 +69,7 @@ final class OpenStream<Q, A> {
   }
 
   /** Ends the stream as if the member had. */
-  void fail(Status status) {
+  public void fail(Status status) {
     if (open) {
       open = false;
       // A channel that fails over by itself can tell from the cause that its member is silent.
@@ -78,11 +89,15 @@ final class OpenStream<Q, A> {
 
     @Override
     public void onMessage(A response) {
+      whileOpen(() -> onResponse.accept(response));
+      whileOpen(() -> call.request(1));
+    }
+
+    private void whileOpen(Runnable task) {
       context.execute(
           () -> {
             if (open) {
-              call.request(1);
-              onResponse.accept(response);
+              task.run();
             }
           });
     }
@@ -90,11 +105,7 @@ final class OpenStream<Q, A> {
     @Override
     public void onClose(Status status, Metadata trailers) {
       context.execute(
-          () ->
-              fail(
-                  status.isOk()
-                      ? Status.UNAVAILABLE.withDescription("the member ended the stream")
-                      : status));
+          () -> fail(status.isOk() ? Status.UNAVAILABLE.withDescription(endText) : status));
     }
   }
 }
