@@ -2,7 +2,6 @@ package io.kvorum.discovery;
 
 import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Calls;
 import io.kvorum.client.Login;
@@ -31,8 +30,7 @@ record RouteCalls(Route route) implements BlockingCalls {
       try {
         return withToken(channel, method, request);
       } catch (StatusRuntimeException failure) {
-        Status.Code code = failure.getStatus().getCode();
-        if (code != Status.Code.UNAVAILABLE && code != Status.Code.DEADLINE_EXCEEDED) {
+        if (!Calls.isUnreachable(failure.getStatus())) {
           throw failure;
         }
         route.turn(channel);

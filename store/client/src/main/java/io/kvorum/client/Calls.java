@@ -119,8 +119,19 @@ public final class Calls {
     try {
       return await(answer);
     } catch (InterruptedException ended) {
-      Thread.currentThread().interrupt();
-      throw Status.CANCELLED.withDescription("interrupted").withCause(ended).asRuntimeException();
+      throw interrupted(ended);
+    }
+  }
+
+  static StatusRuntimeException interrupted(InterruptedException cause) {
+    Thread.currentThread().interrupt();
+    return Status.CANCELLED.withDescription("interrupted").withCause(cause).asRuntimeException();
+  }
+
+  /** Call this after a failure, so that an interrupt is not taken for a fault of the member. */
+  public static void throwIfInterrupted() throws InterruptedException {
+    if (Thread.interrupted()) {
+      throw new InterruptedException();
     }
   }
 
@@ -139,6 +150,12 @@ public final class Calls {
     return status.getCode() == Status.Code.RESOURCE_EXHAUSTED
         && status.getDescription() != null
         && status.getDescription().startsWith(TOO_LARGE);
+  }
+
+  /** Whether the member is unavailable or too slow, so that another one may do better. */
+  public static boolean isUnreachable(Status status) {
+    return status.getCode() == Status.Code.UNAVAILABLE
+        || status.getCode() == Status.Code.DEADLINE_EXCEEDED;
   }
 
   /**

@@ -46,6 +46,11 @@ public final class Connection implements AutoCloseable {
     }
   }
 
+  /** Returns the channel, which sends no auth token. */
+  public ManagedChannel channel() {
+    return channel;
+  }
+
   private String token() {
     return Calls.join(login.token(channel));
   }
