@@ -8,7 +8,7 @@ import static io.kvorum.client.ConnectionFlag.KEEPALIVE_TIMEOUT;
 import static io.kvorum.client.ConnectionFlag.MAX_RECV_BYTES;
 
 import io.grpc.Channel;
-import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -20,6 +20,7 @@ import io.kvorum.client.ConnectionFlag;
 import io.kvorum.client.ConnectionLimits;
 import io.kvorum.client.ConnectionSettings;
 import io.kvorum.client.EtcdError;
+import io.kvorum.client.Failover;
 import io.kvorum.client.Headers;
 import io.kvorum.client.TransportErrors;
 import io.kvorum.protocol.health.HealthCheckRequest;
@@ -37,6 +38,7 @@ import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -76,7 +78,7 @@ final class Session implements AutoCloseable {
   private final Cluster cluster;
   private final ConnectionLimits limits;
   private final Duration dialTimeout;
-  private final Map<Address, Member> members = new LinkedHashMap<>();
+  private final Failover failover;
 
   /** What a request needs, and whether it may be sent twice. */
   enum Kind {
@@ -85,10 +87,7 @@ final class Session implements AutoCloseable {
     LOCAL_READ
   }
 
-  /** An endpoint and the connection to it. */
-  record Member(Address address, ManagedChannel channel, Connection connection) {}
-
-  private record Probe(Member member, Status status) {}
+  private record Probe(Address endpoint, Status status) {}
 
   Session(Cluster cluster, ConnectionLimits limits, Optional<Duration> commandTimeout) {
     this.cluster = cluster;
@@ -97,6 +96,7 @@ final class Session implements AutoCloseable {
         commandTimeout.orElse(limits.duration(COMMAND_TIMEOUT, Duration.ofSeconds(5)));
     // The default is long because it includes loading the classes, which is slow under load.
     this.dialTimeout = limits.duration(DIAL_TIMEOUT, Duration.ofSeconds(20));
+    this.failover = new Failover(this::channel, cluster.credentials(), this.commandTimeout);
   }
 
   List<Address> endpoints() {
@@ -123,31 +123,32 @@ final class Session implements AutoCloseable {
       Q request,
       UnaryOperator<Channel> wrapper)
       throws IOException, InterruptedException {
-    Member member = connect(endpoints);
+    AtomicReference<Address> current = new AtomicReference<>(connect(endpoints));
     long deadline = System.nanoTime() + commandTimeout.toNanos();
     List<Address> untried = new ArrayList<>(endpoints);
-    while (true) {
-      try {
-        return member.connection().call(unary(kind, method, request, deadline).compose(wrapper));
-      } catch (StatusRuntimeException failed) {
-        Status status = failed.getStatus();
-        boolean repeatable =
-            EtcdError.NO_LEADER.is(status)
-                || (kind != Kind.WRITE && status.getCode() == Status.Code.UNAVAILABLE);
-        long leftNanos = deadline - System.nanoTime();
-        if (!repeatable || leftNanos < TimeUnit.MILLISECONDS.toNanos(5 * RETRY_MILLIS)) {
-          throw explained(member, kind, failed);
-        }
-      }
-      Thread.sleep(RETRY_MILLIS);
-      member = next(member, untried, endpoints);
+    try {
+      return failover.call(
+          kind == Kind.WRITE ? Failover.Kind.WRITE : Failover.Kind.IDEMPOTENT,
+          current.get(),
+          unary(kind, method, request, deadline).compose(wrapper),
+          (failed, failure) -> {
+            if (failure.getStatus().getCode() != Status.Code.UNAVAILABLE
+                || deadline - System.nanoTime() < TimeUnit.MILLISECONDS.toNanos(5 * RETRY_MILLIS)) {
+              throw failure;
+            }
+            Thread.sleep(RETRY_MILLIS);
+            current.set(next(failed, untried, endpoints));
+            return current.get();
+          });
+    } catch (StatusRuntimeException failed) {
+      throw explained(current.get(), kind, failed);
     }
   }
 
   /** Prefers an endpoint that has not failed yet, so that a fast but isolated member is skipped. */
-  Member next(Member failed, List<Address> untried, List<Address> all)
+  Address next(Address failed, List<Address> untried, List<Address> all)
       throws IOException, InterruptedException {
-    untried.remove(failed.address());
+    untried.remove(failed);
     if (!untried.isEmpty()) {
       try {
         return connect(untried, 0);
@@ -172,7 +173,7 @@ final class Session implements AutoCloseable {
   }
 
   private StatusRuntimeException explained(
-      Member member, Kind kind, StatusRuntimeException failed) {
+      Address endpoint, Kind kind, StatusRuntimeException failed) {
     Status status = failed.getStatus();
     String text;
     if (EtcdError.NO_LEADER.is(status)) {
@@ -181,14 +182,14 @@ final class Session implements AutoCloseable {
       return failed;
     } else if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
       text =
-          member.address()
+          endpoint
               + " did not respond within --command-timeout "
               + GoSyntax.text(commandTimeout)
               + (kind == Kind.WRITE ? "; the request may still take effect" : "");
     } else if (status.getCode() == Status.Code.UNAVAILABLE) {
       text =
           "lost the connection to "
-              + member.address()
+              + endpoint
               + ": "
               + TransportErrors.reason(status)
               + (kind == Kind.WRITE ? "; the request may have taken effect" : "");
@@ -203,43 +204,39 @@ final class Session implements AutoCloseable {
    *
    * @throws ConnectException with the reason for each, if none does within the dial timeout
    */
-  Member connect(List<Address> endpoints) throws IOException, InterruptedException {
+  Address connect(List<Address> endpoints) throws IOException, InterruptedException {
     return connect(endpoints, limits.duration(DIAL_TIMEOUT, Duration.ofSeconds(3)).toNanos());
   }
 
-  private Member connect(List<Address> endpoints, long redialNanos)
+  private Address connect(List<Address> endpoints, long redialNanos)
       throws IOException, InterruptedException {
-    List<Member> candidates = new ArrayList<>();
-    for (Address endpoint : endpoints) {
-      candidates.add(member(endpoint));
-    }
     long began = System.nanoTime();
     long deadline = began + dialTimeout.toNanos();
-    // Each candidate has one probe in flight or in this queue.
+    // Each endpoint has one probe in flight or in this queue.
     BlockingQueue<Probe> results = new LinkedBlockingQueue<>();
     Map<Address, String> reasons = new LinkedHashMap<>();
-    for (Member member : candidates) {
-      reasons.put(member.address(), "no response within " + GoSyntax.text(dialTimeout));
-      probe(member, deadline, results);
+    for (Address endpoint : endpoints) {
+      reasons.put(endpoint, "no response within " + GoSyntax.text(dialTimeout));
+      probe(endpoint, deadline, results);
     }
-    for (int pending = candidates.size(); pending > 0; ) {
+    for (int pending = endpoints.size(); pending > 0; ) {
       Probe probe = results.take();
       Status.Code code = probe.status().getCode();
       if (code == Status.Code.DEADLINE_EXCEEDED) {
         pending--;
       } else if (probe.status().getCause() == null && code != Status.Code.UNAVAILABLE) {
-        return probe.member();
+        return probe.endpoint();
       } else {
         reasons.put(
-            probe.member().address(),
+            probe.endpoint(),
             TransportErrors.reason(probe.status())
-                + TransportErrors.hint(probe.status(), probe.member().address(), "--"));
+                + TransportErrors.hint(probe.status(), probe.endpoint(), "--"));
         if (System.nanoTime() - began >= redialNanos) {
           pending--;
         } else {
           Thread.sleep(RETRY_MILLIS);
-          probe.member().channel().resetConnectBackoff();
-          probe(probe.member(), deadline, results);
+          connection(probe.endpoint()).channel().resetConnectBackoff();
+          probe(probe.endpoint(), deadline, results);
         }
       }
     }
@@ -250,9 +247,10 @@ final class Session implements AutoCloseable {
   }
 
   /** Any response proves the connection, also "unimplemented" from a proxy. */
-  private static void probe(Member member, long deadline, BlockingQueue<Probe> results) {
+  private void probe(Address endpoint, long deadline, BlockingQueue<Probe> results)
+      throws IOException {
     Calls.unary(
-            member.channel(),
+            connection(endpoint).channel(),
             HealthGrpc.getCheckMethod(),
             HealthCheckRequest.getDefaultInstance(),
             deadline - System.nanoTime())
@@ -260,30 +258,23 @@ final class Session implements AutoCloseable {
             (response, failure) ->
                 results.add(
                     new Probe(
-                        member, failure == null ? Status.OK : Status.fromThrowable(failure))));
+                        endpoint, failure == null ? Status.OK : Status.fromThrowable(failure))));
   }
 
-  private synchronized Member member(Address endpoint) throws IOException {
-    Member member = members.get(endpoint);
-    if (member == null) {
-      ManagedChannel channel =
-          limits
-              .applyTo(
-                  ClientChannels.builder(endpoint, cluster.tls())
-                      .maxInboundMessageSize(Integer.MAX_VALUE)
-                      .keepAliveTime(10, TimeUnit.SECONDS)
-                      .keepAliveTimeout(6, TimeUnit.SECONDS))
-              .build();
-      member =
-          new Member(
-              endpoint, channel, new Connection(channel, cluster.credentials(), commandTimeout));
-      members.put(endpoint, member);
-    }
-    return member;
+  Connection connection(Address endpoint) throws IOException {
+    return failover.connection(endpoint);
+  }
+
+  private ManagedChannelBuilder<?> channel(Address endpoint) throws IOException {
+    return limits.applyTo(
+        ClientChannels.builder(endpoint, cluster.tls())
+            .maxInboundMessageSize(Integer.MAX_VALUE)
+            .keepAliveTime(10, TimeUnit.SECONDS)
+            .keepAliveTimeout(6, TimeUnit.SECONDS));
   }
 
   @Override
-  public synchronized void close() {
-    members.values().forEach(member -> member.connection().close());
+  public void close() {
+    failover.close();
   }
 }

@@ -4,11 +4,10 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import io.grpc.Channel;
 import io.grpc.Status;
-import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.BlockingClientCall;
 import io.kvorum.client.Address;
 import io.kvorum.client.Backoff;
+import io.kvorum.client.BlockingWatch;
 import io.kvorum.client.Calls;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.Headers;
@@ -16,7 +15,6 @@ import io.kvorum.client.TransportErrors;
 import io.kvorum.client.WatchEnd;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.etcdserverpb.WatchGrpc;
-import io.kvorum.protocol.etcdserverpb.WatchRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.server.config.ArgumentBytes;
@@ -79,19 +77,21 @@ public final class WatchCommand extends ClientCommand {
     Backoff backoff = new Backoff(new Random(), Backoff.FIRST_MILLIS, PAUSE_MILLIS_MAX);
     try (Session session = open()) {
       List<Address> untried = new ArrayList<>(session.endpoints());
-      Session.Member member = session.connect(untried);
+      Address member = session.connect(untried);
       long deadline = System.nanoTime() + session.commandTimeout.toNanos();
       while (true) {
         try {
-          return follow(member.connection().call(channel -> create(channel, range)), printer);
+          return follow(
+              session.connection(member).call(channel -> create(channel, range)), printer);
         } catch (StatusRuntimeException failed) {
+          Calls.throwIfInterrupted();
           Status status = failed.getStatus();
           if (!isWorthRetrying(status) || (!created && System.nanoTime() - deadline > 0)) {
             throw failed;
           }
           if (created && !interruptionReported) {
             interruptionReported = true;
-            warn(member.address() + ": " + TransportErrors.reason(status) + "; reconnecting");
+            warn(member + ": " + TransportErrors.reason(status) + "; reconnecting");
           }
         }
         Thread.sleep(backoff.nextMillis());
@@ -134,7 +134,7 @@ public final class WatchCommand extends ClientCommand {
   }
 
   /** Waits for the first response, because an expired token is reported there. */
-  private BlockingClientCall<WatchRequest, WatchResponse> create(Channel channel, KeyRange range) {
+  private BlockingWatch create(Channel channel, KeyRange range) {
     WatchCreateRequest.Builder request =
         WatchCreateRequest.newBuilder()
             .setKey(range.key())
@@ -142,22 +142,13 @@ public final class WatchCommand extends ClientCommand {
             .setStartRevision(nextRevision)
             .setPrevKv(previous)
             .setProgressNotify(progress);
-    var stream = WatchGrpc.newBlockingV2Stub(Headers.withLeader(channel)).watch();
-    try {
-      stream.write(WatchRequest.newBuilder().setCreateRequest(request).build());
-      WatchResponse response = read(stream);
-      if (response.getCanceled()) {
-        stream.cancel("refused", null);
-        throw WatchEnd.of(response).asRuntimeException();
-      }
-      if (nextRevision == 0) {
-        nextRevision = response.getHeader().getRevision() + 1;
-      }
-    } catch (StatusException failed) {
-      throw failed.getStatus().asRuntimeException();
-    } catch (InterruptedException stopped) {
-      Thread.currentThread().interrupt();
-      throw Status.CANCELLED.withCause(stopped).asRuntimeException();
+    BlockingWatch stream =
+        new BlockingWatch(
+            WatchGrpc.newBlockingV2Stub(Headers.withLeader(channel)),
+            "the member ended the stream");
+    WatchResponse response = stream.start(request.build(), BlockingWatch.NO_TIMEOUT);
+    if (nextRevision == 0) {
+      nextRevision = response.getHeader().getRevision() + 1;
     }
     if (interruptionReported) {
       warn("resumed at revision " + nextRevision);
@@ -167,23 +158,10 @@ public final class WatchCommand extends ClientCommand {
     return stream;
   }
 
-  private static WatchResponse read(BlockingClientCall<WatchRequest, WatchResponse> stream)
-      throws InterruptedException {
-    try {
-      WatchResponse response = stream.read();
-      if (response == null) {
-        throw Status.UNAVAILABLE.withDescription("the member ended the stream").asException();
-      }
-      return response;
-    } catch (StatusException failed) {
-      throw failed.getStatus().asRuntimeException();
-    }
-  }
-
-  private int follow(BlockingClientCall<WatchRequest, WatchResponse> stream, Printer printer)
+  private int follow(BlockingWatch stream, Printer printer)
       throws IOException, InterruptedException {
     while (true) {
-      WatchResponse response = read(stream);
+      WatchResponse response = stream.next();
       if (response.getCompactRevision() != 0) {
         return fail(
             CANCELLED,
