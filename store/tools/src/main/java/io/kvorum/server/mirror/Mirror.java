@@ -2,8 +2,8 @@ package io.kvorum.server.mirror;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
-import io.grpc.StatusException;
-import io.grpc.stub.BlockingClientCall;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.client.BlockingWatch;
 import io.kvorum.client.Calls;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.WatchEnd;
@@ -13,16 +13,15 @@ import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
-import io.kvorum.protocol.etcdserverpb.WatchProgressRequest;
-import io.kvorum.protocol.etcdserverpb.WatchRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 
 /**
@@ -38,7 +37,7 @@ import java.util.function.LongSupplier;
  */
 final class Mirror {
   private static final int PAGE_KEYS = 64;
-  private static final long ASK_MILLIS = 1_000;
+  private static final Duration ASK_INTERVAL = Duration.ofSeconds(1);
   private static final long NOTE_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long TELL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -213,38 +212,28 @@ final class Mirror {
 
   private void follow() throws IOException, InterruptedException, GapException {
     while (reached < target) {
-      BlockingClientCall<WatchRequest, WatchResponse> watch = source.watches().watch();
-      try {
-        WatchCreateRequest.Builder create =
-            WatchCreateRequest.newBuilder().setKey(span.from()).setRangeEnd(span.to()).setStartRevision(reached + 1).setProgressNotify(true);
-        watch.write(WatchRequest.newBuilder().setCreateRequest(create).build());
+      try (BlockingWatch watch = source.watch()) {
+        watch.create(WatchCreateRequest.newBuilder().setKey(span.from()).setRangeEnd(span.to()).setStartRevision(reached + 1).setProgressNotify(true).build());
         while (reached < target && take(watch)) {
           source.worked();
         }
-      } catch (StatusException broken) {
+      } catch (StatusRuntimeException broken) {
         source.failed(broken.getStatus());
-      } finally {
-        watch.cancel("done", null);
       }
     }
     note(true);
   }
 
   /** One answer; false when the stream ended. */
-  private boolean take(BlockingClientCall<WatchRequest, WatchResponse> watch) throws IOException, InterruptedException, GapException, StatusException {
-    WatchResponse answer;
-    try {
-      answer = watch.read(ASK_MILLIS, TimeUnit.MILLISECONDS);
-    } catch (TimeoutException quiet) {
+  private boolean take(BlockingWatch watch) throws IOException, InterruptedException, GapException {
+    Optional<WatchResponse> next = watch.next(ASK_INTERVAL);
+    if (next.isEmpty()) {
       // Also tells how far the source is, when nothing in this range changes.
-      watch.write(WatchRequest.newBuilder().setProgressRequest(WatchProgressRequest.getDefaultInstance()).build());
+      watch.requestProgress();
       leases.keepAlive();
       return true;
     }
-    if (answer == null) {
-      source.failed(Status.UNAVAILABLE.withDescription("the source ended the watch stream"));
-      return false;
-    }
+    WatchResponse answer = next.get();
     checkHistory();
     if (answer.getCanceled()) {
       // Refusals of the token come so, too.

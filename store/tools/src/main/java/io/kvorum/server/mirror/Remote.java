@@ -1,16 +1,15 @@
 package io.kvorum.server.mirror;
 
 import io.grpc.Channel;
-import io.grpc.ManagedChannel;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Address;
 import io.kvorum.client.Backoff;
+import io.kvorum.client.BlockingWatch;
 import io.kvorum.client.Calls;
 import io.kvorum.client.Cluster;
-import io.kvorum.client.Connection;
 import io.kvorum.client.ConnectionLimits;
 import io.kvorum.client.EtcdError;
+import io.kvorum.client.Failover;
 import io.kvorum.client.Headers;
 import io.kvorum.client.HistoryTracker;
 import io.kvorum.client.TransportErrors;
@@ -26,7 +25,10 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** One of the two clusters: a connection to one of its members, and to the next one when that fails. Used by one thread. */
+/**
+ * One of the two clusters: a connection to one of its members, and to the next one when that fails. Used by one thread. Every call must be idempotent: {@link Destination} guards its
+ * transactions with the position, and a lease is granted under its id.
+ */
 final class Remote implements AutoCloseable {
   private static final int MESSAGE_BYTES_MAX = 512 << 20;
   private static final long CALL_SECONDS = 15;
@@ -34,13 +36,12 @@ final class Remote implements AutoCloseable {
 
   private final String name;
   private final Cluster cluster;
-  private final ConnectionLimits limits;
   private final Duration timeout;
   private final PrintStream err;
+  private final Failover failover;
   private final Backoff backoff = new Backoff(new Random());
   private final HistoryTracker history = new HistoryTracker();
   private int turn;
-  private Connection connection;
   private long failingSince;
   private boolean responded;
 
@@ -48,21 +49,15 @@ final class Remote implements AutoCloseable {
   Remote(String name, Cluster cluster, ConnectionLimits limits, PrintStream err) {
     this.name = name;
     this.cluster = cluster;
-    this.limits = limits;
     this.timeout = limits.requestTimeout(Duration.ofSeconds(CALL_SECONDS));
     this.err = err;
+    Failover.Connector connector =
+        member -> limits.applyTo(ClientChannels.builder(member, cluster.tls()).maxInboundMessageSize(MESSAGE_BYTES_MAX).keepAliveTime(CALL_SECONDS, TimeUnit.SECONDS));
+    this.failover = new Failover(connector, cluster.credentials(), timeout);
   }
 
   private Address member() {
     return cluster.members().get(turn % cluster.members().size());
-  }
-
-  private Connection connection() throws IOException {
-    if (connection == null) {
-      ManagedChannel channel = limits.applyTo(ClientChannels.builder(member(), cluster.tls()).maxInboundMessageSize(MESSAGE_BYTES_MAX).keepAliveTime(CALL_SECONDS, TimeUnit.SECONDS)).build();
-      connection = new Connection(channel, cluster.credentials(), timeout);
-    }
-    return connection;
   }
 
   /** Tracks all calls to this cluster. */
@@ -86,8 +81,8 @@ final class Remote implements AutoCloseable {
   }
 
   /** Streams; the caller tells {@link #failed} when one breaks. */
-  WatchGrpc.WatchBlockingV2Stub watches() throws IOException, InterruptedException {
-    return attempt(WatchGrpc::newBlockingV2Stub);
+  BlockingWatch watch() throws IOException, InterruptedException {
+    return attempt(on -> new BlockingWatch(WatchGrpc.newBlockingV2Stub(on), "the " + name + " ended the watch stream"));
   }
 
   LeaseGrpc.LeaseBlockingV2Stub leaseStreams() throws IOException, InterruptedException {
@@ -101,13 +96,10 @@ final class Remote implements AutoCloseable {
   }
 
   private <T> T attempt(Function<Channel, T> call) throws IOException, InterruptedException {
-    while (true) {
-      try {
-        return connection().call(channel -> call.apply(Headers.withLeader(history.track(channel))));
-      } catch (StatusRuntimeException refused) {
-        failed(refused.getStatus());
-      }
-    }
+    return failover.call(Failover.Kind.IDEMPOTENT, member(), channel -> call.apply(Headers.withLeader(history.track(channel))), (_, refused) -> {
+      failed(refused.getStatus());
+      return member();
+    });
   }
 
   /** Something came back. */
@@ -123,6 +115,7 @@ final class Remote implements AutoCloseable {
    * @throws IOException with the reason
    */
   void failed(Status status) throws IOException, InterruptedException {
+    Calls.throwIfInterrupted();
     long now = System.nanoTime();
     failingSince = failingSince == 0 ? now : failingSince;
     String reason = responded ? Calls.reason(status) : TransportErrors.ofFirstCall(status, member(), "--" + name + "-");
@@ -130,7 +123,7 @@ final class Remote implements AutoCloseable {
       throw new RefusedException(name + ": " + reason, status);
     }
     err.println("mirror: " + name + ": " + reason + "; trying again");
-    disconnect();
+    failover.disconnect(member());
     turn++;
     Thread.sleep(backoff.nextMillis());
   }
@@ -152,15 +145,8 @@ final class Remote implements AutoCloseable {
     }
   }
 
-  private void disconnect() {
-    if (connection != null) {
-      connection.close();
-      connection = null;
-    }
-  }
-
   @Override
   public void close() {
-    disconnect();
+    failover.close();
   }
 }
