@@ -25,11 +25,11 @@ interface DiscoveryStore extends AutoCloseable {
   record Listing(List<Entry> entries, long revision) {}
 
   /** Returns the key's value, or an empty list if the key does not exist. */
-  List<String> read(String key) throws IOException, BootstrapException;
+  List<String> read(String key) throws IOException, BootstrapException, InterruptedException;
 
-  Listing list(String prefix) throws IOException, BootstrapException;
+  Listing list(String prefix) throws IOException, BootstrapException, InterruptedException;
 
-  void put(String key, String value) throws IOException, BootstrapException;
+  void put(String key, String value) throws IOException, BootstrapException, InterruptedException;
 
   /** Waits, without a timeout, until a key with the prefix changes at or after the revision. */
   void awaitChange(String prefix, long revision)

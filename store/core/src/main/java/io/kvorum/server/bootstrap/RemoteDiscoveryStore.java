@@ -5,16 +5,14 @@ import io.grpc.Channel;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannelBuilder;
-import io.grpc.Status;
-import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettySslContextChannelCredentials;
-import io.grpc.stub.BlockingClientCall;
 import io.kvorum.client.Address;
+import io.kvorum.client.BlockingWatch;
 import io.kvorum.client.Calls;
-import io.kvorum.client.Connection;
 import io.kvorum.client.Credentials;
 import io.kvorum.client.EtcdError;
+import io.kvorum.client.Failover;
 import io.kvorum.client.Headers;
 import io.kvorum.client.TransportErrors;
 import io.kvorum.client.WatchEnd;
@@ -24,7 +22,6 @@ import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.etcdserverpb.WatchGrpc;
-import io.kvorum.protocol.etcdserverpb.WatchRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.server.cluster.BootstrapException;
 import io.kvorum.server.config.Discovery;
@@ -46,8 +43,8 @@ final class RemoteDiscoveryStore implements DiscoveryStore {
   private final List<Address> endpoints;
   private final ChannelCredentials tls;
   private final Duration timeout;
+  private final Failover failover;
   private int endpointIndex;
-  private Connection connection;
 
   private RemoteDiscoveryStore(
       Discovery.Registry settings, List<Address> endpoints, ChannelCredentials tls) {
@@ -55,6 +52,7 @@ final class RemoteDiscoveryStore implements DiscoveryStore {
     this.endpoints = endpoints;
     this.tls = tls;
     this.timeout = settings.timeouts().dial().plus(settings.timeouts().request());
+    this.failover = new Failover(this::channel, credentials(), timeout);
   }
 
   /**
@@ -80,22 +78,15 @@ final class RemoteDiscoveryStore implements DiscoveryStore {
     }
   }
 
-  private Connection connection() {
-    if (connection == null) {
-      ManagedChannelBuilder<?> builder =
-          endpoints.get(endpointIndex % endpoints.size()).connect(tls);
-      Discovery.Timeouts times = settings.timeouts();
-      if (times.keepAliveTime().isPositive() && times.keepAlive().isPositive()) {
-        builder.keepAliveTime(times.keepAliveTime().toNanos(), TimeUnit.NANOSECONDS);
-        builder.keepAliveTimeout(times.keepAlive().toNanos(), TimeUnit.NANOSECONDS);
-      }
-      String name = settings.security().serverName();
-      if (!name.isEmpty()) {
-        builder.overrideAuthority(name);
-      }
-      connection = new Connection(builder.build(), credentials(), timeout);
+  private ManagedChannelBuilder<?> channel(Address endpoint) {
+    ManagedChannelBuilder<?> builder = endpoint.connect(tls);
+    Discovery.Timeouts times = settings.timeouts();
+    if (times.keepAliveTime().isPositive() && times.keepAlive().isPositive()) {
+      builder.keepAliveTime(times.keepAliveTime().toNanos(), TimeUnit.NANOSECONDS);
+      builder.keepAliveTimeout(times.keepAlive().toNanos(), TimeUnit.NANOSECONDS);
     }
-    return connection;
+    String name = settings.security().serverName();
+    return name.isEmpty() ? builder : builder.overrideAuthority(name);
   }
 
   private Credentials credentials() {
@@ -109,50 +100,55 @@ final class RemoteDiscoveryStore implements DiscoveryStore {
         : new Credentials.User(login.user(), login::password);
   }
 
-  private <T> T invoke(Function<Channel, T> call) throws IOException, BootstrapException {
-    String reason = "";
-    for (int tried = 0; tried < endpoints.size(); tried++) {
-      try {
-        return connection().call(call);
-      } catch (StatusRuntimeException failed) {
-        Status status = failed.getStatus();
-        if (EtcdError.AUTHENTICATION_FAILED.is(status)) {
-          throw new BootstrapException(
-              "failed to join discovery cluster ("
-                  + status.getDescription()
-                  + "); check --discovery-user and --discovery-password");
-        }
-        reason =
-            endpoints.get(endpointIndex % endpoints.size())
-                + ": "
-                + TransportErrors.withCause(status);
-        next();
-      }
+  /** Tries each endpoint once. The only write puts the same value into the member's own key. */
+  private <T> T invoke(Function<Channel, T> call)
+      throws IOException, BootstrapException, InterruptedException {
+    int last = endpointIndex + endpoints.size() - 1;
+    Failover.Policy policy =
+        (failed, failure) -> {
+          if (EtcdError.AUTHENTICATION_FAILED.is(failure.getStatus())) {
+            throw failure;
+          }
+          next();
+          if (endpointIndex > last) {
+            throw new IOException(failed + ": " + TransportErrors.withCause(failure.getStatus()));
+          }
+          return endpoint();
+        };
+    try {
+      return failover.call(Failover.Kind.IDEMPOTENT, endpoint(), call, policy);
+    } catch (StatusRuntimeException refused) {
+      throw new BootstrapException(
+          "failed to join discovery cluster ("
+              + refused.getStatus().getDescription()
+              + "); check --discovery-user and --discovery-password");
     }
-    throw new IOException(reason);
+  }
+
+  private Address endpoint() {
+    return endpoints.get(endpointIndex % endpoints.size());
   }
 
   private void next() {
-    close();
+    failover.disconnect(endpoint());
     endpointIndex++;
   }
 
-  private RangeResponse range(RangeRequest request) throws IOException, BootstrapException {
+  private RangeResponse range(RangeRequest request)
+      throws IOException, BootstrapException, InterruptedException {
     return invoke(
-        channel ->
-            KVGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)
-                .range(request));
+        channel -> KVGrpc.newBlockingStub(channel).withDeadlineAfter(timeout).range(request));
   }
 
   @Override
-  public List<String> read(String key) throws IOException, BootstrapException {
+  public List<String> read(String key)
+      throws IOException, BootstrapException, InterruptedException {
     RangeRequest request = RangeRequest.newBuilder().setKey(utf8(key)).build();
     return range(request).getKvsList().stream().map(kv -> kv.getValue().toStringUtf8()).toList();
   }
 
   @Override
-  public Listing list(String prefix) throws IOException, BootstrapException {
+  public Listing list(String prefix) throws IOException, BootstrapException, InterruptedException {
     RangeResponse found =
         range(RangeRequest.newBuilder().setKey(utf8(prefix)).setRangeEnd(rangeEnd(prefix)).build());
     return new Listing(
@@ -168,13 +164,10 @@ final class RemoteDiscoveryStore implements DiscoveryStore {
   }
 
   @Override
-  public void put(String key, String value) throws IOException, BootstrapException {
+  public void put(String key, String value)
+      throws IOException, BootstrapException, InterruptedException {
     PutRequest request = PutRequest.newBuilder().setKey(utf8(key)).setValue(utf8(value)).build();
-    invoke(
-        channel ->
-            KVGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)
-                .put(request));
+    invoke(channel -> KVGrpc.newBlockingStub(channel).withDeadlineAfter(timeout).put(request));
   }
 
   @Override
@@ -186,23 +179,20 @@ final class RemoteDiscoveryStore implements DiscoveryStore {
             .setRangeEnd(rangeEnd(prefix))
             .setStartRevision(revision)
             .build();
-    BlockingClientCall<WatchRequest, WatchResponse> watch =
-        invoke(channel -> WatchGrpc.newBlockingV2Stub(Headers.withLeader(channel)).watch());
-    try {
-      watch.write(WatchRequest.newBuilder().setCreateRequest(create).build());
+    var stub = invoke(channel -> WatchGrpc.newBlockingV2Stub(Headers.withLeader(channel)));
+    try (BlockingWatch watch = new BlockingWatch(stub, "the watch ended")) {
+      watch.create(create);
       WatchResponse answer;
       do {
-        answer = watch.read();
-        if (answer == null || answer.getCanceled()) {
-          String reason = answer == null ? "the watch ended" : Calls.reason(WatchEnd.of(answer));
-          throw new IOException(reason);
+        answer = watch.next();
+        if (answer.getCanceled()) {
+          throw new IOException(Calls.reason(WatchEnd.of(answer)));
         }
       } while (answer.getEventsCount() == 0);
-    } catch (StatusException broken) {
+    } catch (StatusRuntimeException broken) {
+      Calls.throwIfInterrupted();
       next();
       throw new IOException(TransportErrors.withCause(broken.getStatus()), broken);
-    } finally {
-      watch.cancel("no longer needed", null);
     }
   }
 
@@ -218,9 +208,6 @@ final class RemoteDiscoveryStore implements DiscoveryStore {
 
   @Override
   public void close() {
-    if (connection != null) {
-      connection.close();
-      connection = null;
-    }
+    failover.close();
   }
 }
