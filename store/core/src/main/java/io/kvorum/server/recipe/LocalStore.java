@@ -1,13 +1,9 @@
 package io.kvorum.server.recipe;
 
 import com.google.protobuf.ByteString;
-import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
-import io.grpc.Status;
-import io.grpc.StatusException;
-import io.grpc.stub.BlockingClientCall;
-import io.grpc.stub.ClientCalls;
+import io.kvorum.client.BlockingWatch;
 import io.kvorum.protocol.etcdserverpb.Compare;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeResponse;
@@ -21,7 +17,6 @@ import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.protocol.etcdserverpb.TxnResponse;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.etcdserverpb.WatchGrpc;
-import io.kvorum.protocol.etcdserverpb.WatchRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import java.util.function.Supplier;
 
@@ -77,37 +72,16 @@ final class LocalStore {
   }
 
   Watching watch(WatchCreateRequest request) {
-    BlockingClientCall<WatchRequest, WatchResponse> call =
-        ClientCalls.blockingBidiStreamingCall(channel(), WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
-    try {
-      call.write(WatchRequest.newBuilder().setCreateRequest(request).build());
-    } catch (InterruptedException | StatusException e) {
-      throw failed(e);
-    }
-    return new Watching(call);
-  }
-
-  private static RuntimeException failed(Exception reason) {
-    if (reason instanceof StatusException status) {
-      return status.getStatus().asRuntimeException();
-    }
-    Thread.currentThread().interrupt();
-    return Status.CANCELLED.withDescription("interrupted").asRuntimeException();
+    BlockingWatch watch = new BlockingWatch(WatchGrpc.newBlockingV2Stub(channel()), "lost watcher waiting for delete");
+    watch.create(request);
+    return new Watching(watch);
   }
 
   /** One watch of one key or prefix. */
-  record Watching(BlockingClientCall<WatchRequest, WatchResponse> call) implements AutoCloseable {
+  record Watching(BlockingWatch watch) implements AutoCloseable {
     /** Waits for the next response; null when the watch cannot go on, because what it needs was compacted. */
     WatchResponse next() {
-      WatchResponse response;
-      try {
-        response = call.read();
-      } catch (InterruptedException | StatusException e) {
-        throw failed(e);
-      }
-      if (response == null) {
-        throw new RecipeException("lost watcher waiting for delete");
-      }
+      WatchResponse response = watch.next();
       if (!response.getCanceled()) {
         return response;
       }
@@ -119,7 +93,7 @@ final class LocalStore {
 
     @Override
     public void close() {
-      call.cancel("seen enough", null);
+      watch.close();
     }
   }
 }
