@@ -1,8 +1,8 @@
 package io.kvorum.operator.console;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.client.BlockingWatch;
 import io.kvorum.client.WatchEnd;
-import io.kvorum.operator.store.GrpcKeys.KeyWatch;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.protocol.mvccpb.Event;
@@ -32,7 +32,7 @@ record KeyDeletions(NavigableSet<Long> revisions, boolean compacted) {
 
   /** Finds the deletions with a watch that filters out puts. */
   static KeyDeletions read(
-      Function<WatchCreateRequest, KeyWatch> watches, ByteString key, long until) {
+      Function<WatchCreateRequest, BlockingWatch> watches, ByteString key, long until) {
     TreeSet<Long> found = new TreeSet<>();
     long from = 1;
     for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
@@ -42,7 +42,7 @@ record KeyDeletions(NavigableSet<Long> revisions, boolean compacted) {
               .setStartRevision(from)
               .addFilters(WatchCreateRequest.FilterType.NOPUT)
               .build();
-      try (KeyWatch watch = watches.apply(request)) {
+      try (BlockingWatch watch = watches.apply(request)) {
         long compacted = collect(watch, until, found);
         if (compacted == 0) {
           break;
@@ -54,7 +54,7 @@ record KeyDeletions(NavigableSet<Long> revisions, boolean compacted) {
   }
 
   /** Returns the compaction revision if a compaction cancelled the watch, and otherwise 0. */
-  private static long collect(KeyWatch watch, long until, TreeSet<Long> found) {
+  private static long collect(BlockingWatch watch, long until, TreeSet<Long> found) {
     watch.requestProgress();
     for (int round = 0; round < POLLS_MAX; round++) {
       Optional<WatchResponse> next = watch.next(PROGRESS_INTERVAL);

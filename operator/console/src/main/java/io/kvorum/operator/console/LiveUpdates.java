@@ -1,8 +1,8 @@
 package io.kvorum.operator.console;
 
 import io.grpc.StatusRuntimeException;
+import io.kvorum.client.BlockingWatch;
 import io.kvorum.client.WatchEnd;
-import io.kvorum.operator.store.GrpcKeys.KeyWatch;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.protocol.mvccpb.Event;
@@ -52,7 +52,7 @@ final class LiveUpdates {
    */
   static void keys(
       EventStream out, StoreSession store, WatchCreateRequest request, Runnable allowed) {
-    try (KeyWatch watch = store.follow(request)) {
+    try (BlockingWatch watch = store.follow(request)) {
       while (out.open()) {
         allowed.run();
         Optional<WatchResponse> next = watch.next(POLL_INTERVAL.multipliedBy(POLLS_PER_HEARTBEAT));

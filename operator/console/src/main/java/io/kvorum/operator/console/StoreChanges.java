@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import io.grpc.MethodDescriptor;
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Calls;
 import io.kvorum.client.registration.BlockingCalls;
@@ -189,8 +188,7 @@ final class StoreChanges {
     try {
       return store.write(method, request);
     } catch (StatusRuntimeException e) {
-      Status.Code code = e.getStatus().getCode();
-      if (code == Status.Code.DEADLINE_EXCEEDED || code == Status.Code.UNAVAILABLE) {
+      if (Calls.isUnreachable(e.getStatus())) {
         throw new ConsoleException(
             HttpURLConnection.HTTP_UNAVAILABLE,
             "the store did not confirm the change, but may have applied it; check before you try"

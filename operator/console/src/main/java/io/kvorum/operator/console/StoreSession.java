@@ -2,13 +2,14 @@ package io.kvorum.operator.console;
 
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.kvorum.client.BlockingWatch;
 import io.kvorum.client.Calls;
 import io.kvorum.client.EtcdError;
+import io.kvorum.client.Failover;
 import io.kvorum.client.Login;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import io.kvorum.operator.store.GrpcKeys;
-import io.kvorum.operator.store.GrpcKeys.KeyWatch;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import java.net.HttpURLConnection;
@@ -46,21 +47,18 @@ final class StoreSession {
   }
 
   <Q, A> A read(MethodDescriptor<Q, A> method, Q request, int bytesMax) {
-    return keys().call(connections.members(cluster), method, request, bytesMax);
+    return keys()
+        .call(Failover.Kind.IDEMPOTENT, connections.members(cluster), method, request, bytesMax);
   }
 
-  /** Sends a request to one member only, because a request that failed may have been applied. */
+  /** Sends a request that is not repeated once it may have been applied. */
   <Q, A> A write(MethodDescriptor<Q, A> method, Q request) {
     return keys()
-        .call(
-            connections.members(cluster).stream().limit(1).toList(),
-            method,
-            request,
-            RESPONSE_BYTES);
+        .call(Failover.Kind.WRITE, connections.members(cluster), method, request, RESPONSE_BYTES);
   }
 
   /** Starts a watch. The caller closes it. */
-  KeyWatch follow(WatchCreateRequest request) {
+  BlockingWatch follow(WatchCreateRequest request) {
     return keys().follow(connections.members(cluster), request);
   }
 

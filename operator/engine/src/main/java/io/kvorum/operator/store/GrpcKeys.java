@@ -2,25 +2,18 @@ package io.kvorum.operator.store;
 
 import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
-import io.grpc.Status;
-import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.AbstractBlockingStub;
-import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.ClientCalls;
-import io.kvorum.client.WatchEnd;
+import io.kvorum.client.BlockingWatch;
+import io.kvorum.client.Failover;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.etcdserverpb.WatchGrpc;
-import io.kvorum.protocol.etcdserverpb.WatchProgressRequest;
-import io.kvorum.protocol.etcdserverpb.WatchRequest;
-import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
 /**
@@ -33,8 +26,6 @@ public final class GrpcKeys {
 
   /** Three attempts fit into the 20 seconds that a page waits. */
   private static final Duration CALL_DEADLINE = Duration.ofSeconds(6);
-
-  private static final int MEMBERS_TRIED_MAX = 3;
 
   private final GrpcStoreAdmin store;
   private final Optional<String> token;
@@ -65,8 +56,13 @@ public final class GrpcKeys {
    * @throws StatusRuntimeException the error of the last member that was tried
    */
   public <Q, A> A call(
-      List<Endpoint> members, MethodDescriptor<Q, A> method, Q request, int bytesMax) {
-    return withFailover(
+      Failover.Kind kind,
+      List<Endpoint> members,
+      MethodDescriptor<Q, A> method,
+      Q request,
+      int bytesMax) {
+    return Failover.inOrder(
+        kind,
         members,
         endpoint ->
             callMember(
@@ -95,120 +91,19 @@ public final class GrpcKeys {
    *
    * @throws StatusRuntimeException the error of the last member that was tried
    */
-  public KeyWatch follow(List<Endpoint> members, WatchCreateRequest create) {
-    return withFailover(
+  public BlockingWatch follow(List<Endpoint> members, WatchCreateRequest create) {
+    return Failover.inOrder(
+        Failover.Kind.IDEMPOTENT,
         members,
         endpoint ->
             callMember(
                 endpoint,
                 WatchGrpc::newBlockingV2Stub,
                 WATCH_DEADLINE,
-                stub -> begin(stub.watch(), create)));
-  }
-
-  /** Waits for the first response, which reports an invalid token or a missing permission. */
-  private static KeyWatch begin(
-      BlockingClientCall<WatchRequest, WatchResponse> call, WatchCreateRequest create) {
-    KeyWatch watch = new KeyWatch(call);
-    try {
-      watch.send(WatchRequest.newBuilder().setCreateRequest(create).build());
-      WatchResponse first =
-          watch
-              .next(StoreAdmin.TIMEOUT)
-              .orElseThrow(
-                  () ->
-                      Status.DEADLINE_EXCEEDED
-                          .withDescription("the watch did not begin in time")
-                          .asRuntimeException());
-      if (first.getCanceled()) {
-        throw WatchEnd.of(first).asRuntimeException();
-      }
-      return watch;
-    } catch (StatusRuntimeException refused) {
-      watch.close();
-      throw refused;
-    }
-  }
-
-  private static <T> T withFailover(List<Endpoint> members, Function<Endpoint, T> what) {
-    StatusRuntimeException last =
-        Status.UNAVAILABLE.withDescription("there is no member to connect to").asRuntimeException();
-    for (Endpoint endpoint : members.subList(0, Math.min(MEMBERS_TRIED_MAX, members.size()))) {
-      try {
-        return what.apply(endpoint);
-      } catch (StatusRuntimeException e) {
-        last = e;
-        if (!isRetryable(e.getStatus())) {
-          throw e;
-        }
-      }
-    }
-    throw last;
-  }
-
-  private static boolean isRetryable(Status status) {
-    return status.getCode() == Status.Code.UNAVAILABLE
-        || status.getCode() == Status.Code.DEADLINE_EXCEEDED;
-  }
-
-  /** An open watch. Not thread-safe. */
-  public static final class KeyWatch implements AutoCloseable {
-    private final BlockingClientCall<WatchRequest, WatchResponse> call;
-
-    private KeyWatch(BlockingClientCall<WatchRequest, WatchResponse> call) {
-      this.call = call;
-    }
-
-    /** Requests a progress notification. The member sends it once the watch has caught up. */
-    public void requestProgress() {
-      send(
-          WatchRequest.newBuilder()
-              .setProgressRequest(WatchProgressRequest.getDefaultInstance())
-              .build());
-    }
-
-    /**
-     * Returns the next response. Flow control keeps the member from sending ahead.
-     *
-     * @return empty if nothing arrived in time
-     * @throws StatusRuntimeException if the watch has ended
-     */
-    public Optional<WatchResponse> next(Duration limit) {
-      try {
-        WatchResponse response = call.read(limit.toMillis(), TimeUnit.MILLISECONDS);
-        if (response == null) {
-          throw Status.UNAVAILABLE
-              .withDescription("the member ended the watch")
-              .asRuntimeException();
-        }
-        return Optional.of(response);
-      } catch (TimeoutException nothing) {
-        return Optional.empty();
-      } catch (StatusException ended) {
-        throw ended.getStatus().asRuntimeException();
-      } catch (InterruptedException ended) {
-        throw interrupted(ended);
-      }
-    }
-
-    private void send(WatchRequest request) {
-      try {
-        call.write(request);
-      } catch (StatusException ended) {
-        throw ended.getStatus().asRuntimeException();
-      } catch (InterruptedException ended) {
-        throw interrupted(ended);
-      }
-    }
-
-    private static StatusRuntimeException interrupted(InterruptedException cause) {
-      Thread.currentThread().interrupt();
-      return Status.CANCELLED.withDescription("interrupted").withCause(cause).asRuntimeException();
-    }
-
-    @Override
-    public void close() {
-      call.cancel("nobody reads on", null);
-    }
+                stub -> {
+                  BlockingWatch watch = new BlockingWatch(stub, "the member ended the watch");
+                  watch.start(create, StoreAdmin.TIMEOUT);
+                  return watch;
+                }));
   }
 }
