@@ -68,20 +68,16 @@ debian() { # architecture runtime
 	licences "$root/usr/share/doc/kvorum"
 	mv "$root/usr/share/doc/kvorum/LICENSE" "$root/usr/share/doc/kvorum/copyright"
 	gzip -9n <"$tree/CHANGELOG.md" >"$root/usr/share/doc/kvorum/changelog.gz"
-	mkdir -p "$root/DEBIAN" "$root/usr/bin" "$root/usr/lib/systemd/system" "$root/etc/kvorum" "$root/etc/default"
+	mkdir -p "$root/DEBIAN" "$root/usr/bin"
 	ln -s ../lib/kvorum/bin/kvorum "$root/usr/bin/kvorum"
-	cp "$here/debian/kvorum.service" "$root/usr/lib/systemd/system/"
-	cp "$here/debian/kvorum.yaml" "$root/etc/kvorum/"
-	cp "$here/debian/kvorum.default" "$root/etc/default/kvorum"
-	cp "$here/debian/"{postinst,prerm,postrm} "$root/DEBIAN/"
-	printf '/etc/kvorum/kvorum.yaml\n/etc/default/kvorum\n' >"$root/DEBIAN/conffiles"
+	chmod -R u+rwX,go+rX,go-w "$root"
+	"$here/debian/stage.sh" "$root"
 	libc=$(cat "$2"/lib/server/libjvm.so "$2"/lib/*.so | grep -ao 'GLIBC_2\.[0-9]*' | sort -uV | tail -n 1)
 	if grep -qa 'libstdc++\.so\.6' "$2/lib/server/libjvm.so"; then more=", libstdc++6"; fi
 	if grep -qa 'libz\.so\.1' "$2/lib/libzip.so"; then more+=", zlib1g"; fi
 	(cd "$root" && find usr etc -type f -print0 | LC_ALL=C sort -z | xargs -0 md5sum) >"$root/DEBIAN/md5sums"
 	fill "$here/debian/control" VERSION="${version/-/\~}" ARCHITECTURE="$1" MAINTAINER="$maintainer" LIBC="${libc#GLIBC_}" MORE="$more" \
 		SIZE="$(find "$root/usr" "$root/etc" -type f -printf '%s\n' | awk '{size += int(($1 + 1023) / 1024)} END {print size}')" >"$root/DEBIAN/control"
-	chmod -R u+rwX,go+rX,go-w "$root"
 	dpkg-deb --root-owner-group -Zgzip "-z$level" --build "$root" "$out/kvorum_${version/-/\~}_$1.deb" >/dev/null
 }
 

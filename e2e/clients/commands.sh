@@ -77,5 +77,21 @@ judge status -w json
 { timeout 60 "$etcdctl" watch b --rev "$revision" 2>/dev/null || echo "exit $?"; } >"$work/theirs"
 judge watch of a compacted revision
 
+# The command that an error prints must work when it is pasted into a shell.
+advises() { # arguments of a command that fails
+	local advice
+	advice=$(cd "$work" && "$kvorum" "$@" --data-dir "$work/new data" 2>&1 | sed -n 's/.*, run: //p') || true
+	(cd "$work" && PATH=${kvorum%/*}:$PATH sh -c "$advice" 2>&1 | grep -o 'into .*/new data' >ours) || true
+	echo "into $work/new data" >"$work/theirs"
+	judge advice of "$@"
+	rm -rf "$work/new data"
+}
+kvorum=$(realpath "$kvorum")
+snapshot="$work/it's #1.db"
+"$etcdctl" snapshot save "$snapshot" >/dev/null 2>&1
+gzip -k "$snapshot"
+advises restore "$snapshot"
+advises import "$snapshot.gz"
+
 echo "$passed passed, $failed failed"
 [ $failed = 0 ]

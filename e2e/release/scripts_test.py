@@ -87,7 +87,7 @@ class Scripts(unittest.TestCase):
     def test_an_upgrade_restarts_the_service_if_it_ran_or_is_enabled(self) -> None:
         """The maintainer scripts run with stand-ins for every program that could change this machine."""
         tools, log = self.folder / "bin", self.folder / "log"
-        for name in ("run/systemd/system", "var/lib/kvorum", "bin"):
+        for name in ("run/systemd/system", "var/lib/kvorum", "var/backups/kvorum", "bin"):
             (self.folder / name).mkdir(parents=True)
         stand_in = f'#!/bin/sh\necho "$*" >>{log}\ncase $* in is-active*) echo "$STATE" ;; *is-enabled*) [ "$ENABLED" = yes ] ;; esac\n'
         for name in ("systemctl", "deb-systemd-helper", "deb-systemd-invoke", "getent"):

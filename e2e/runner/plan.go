@@ -136,6 +136,7 @@ func newPlan(s settings) plan {
 		}},
 		{"docs", tools, "the commands in the manual work", []step{
 			{name: "manual", run: `docs/run.py --bin "${SERVER%/*}" --peers "$PEERS_BIN"`, needs: builtWithEtcd, requires: append([]requirement{ip}, clusterPrograms...), cores: 1},
+			{name: "backup-timer", run: `release/timer.sh "$SERVER"`, needs: built, requires: []requirement{root, curl, openssl, prometheus, systemd}, cores: 1},
 		}},
 		{"common", compatibility, "etcd's own black-box suite passes", onlyLong(s, []step{
 			// Its tests have ten seconds each, and start up to five servers in that time.

@@ -57,6 +57,7 @@ var (
 	python      = program("python3", "python3")
 	shellcheck  = program("shellcheck", "shellcheck")
 	skopeo      = program("skopeo", "skopeo")
+	systemd     = program("systemd-analyze", "systemd", "init-system-helpers", "adduser")
 	slirp       = program("slirp4netns", "slirp4netns")
 )
 

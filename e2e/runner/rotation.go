@@ -37,6 +37,7 @@ func rotation() []turn {
 		of("soak", 230, `^e2e/soak/`, storageFiles, backupFiles),
 		of("disasters", 120, `^e2e/disasters/`, standbyFiles, backupFiles),
 		of("manual", 90, `^docs/[^/]+$|^e2e/docs/|^kvorum$|^store/(tools|config)/src/main/`),
+		of("backup-timer", 60, `^release/debian/|^e2e/release/timer|^docs/scheduled-backups\.md$`, backupFiles),
 		of("etcd-tests", 340, `^e2e/peers/`, coreFiles, `^store/config/src/main/`),
 		of("java-store-processes", 200, `^store/`),
 		of("hostile", 60, `^e2e/hostile/`, portFiles),

@@ -36,7 +36,7 @@ final class Usage {
           Copy a running etcd or Kvorum cluster into another cluster and keep the copy up to date.
 
         kvorum backup --endpoints URLS --destination LOCATION [--type full|delta] [flags]
-          Back up a running cluster to a directory or object storage. Also: backup list, backup delete.
+          Back up a running cluster to a directory or object storage. Also: backup run, list, prune, delete.
 
         kvorum verify --destination LOCATION --id ID [flags]
           Restore a backup into a temporary directory and compare its content hash with the cluster's.

@@ -6,6 +6,9 @@ import io.kvorum.server.agent.registration.Deregister;
 import io.kvorum.server.backup.BackupCommand;
 import io.kvorum.server.backup.BackupDeleteCommand;
 import io.kvorum.server.backup.BackupListCommand;
+import io.kvorum.server.backup.BackupPruneCommand;
+import io.kvorum.server.backup.BackupRunCommand;
+import io.kvorum.server.backup.RepositoryCommand;
 import io.kvorum.server.backup.VerifyCommand;
 import io.kvorum.server.cli.CommandContext;
 import io.kvorum.server.cli.DelCommand;
@@ -72,7 +75,7 @@ final class CommandDispatcher {
   static final Map<String, List<String>> SUBCOMMANDS =
       Map.of(
           "backup",
-          List.of("list", "delete"),
+          List.of("run", "list", "prune", "delete"),
           "quota",
           List.of("list", "set", "delete"),
           "services",
@@ -206,6 +209,10 @@ final class CommandDispatcher {
           case "mirror" -> new CommandLine(new MirrorCommand(out, err, environment));
           case "backup" -> new CommandLine(new BackupCommand(out, err, environment, failPoint()));
           case "backup list" -> new CommandLine(new BackupListCommand(out, err, environment));
+          case "backup run" ->
+              new CommandLine(new BackupRunCommand(out, err, environment, failPoint()));
+          case "backup prune" ->
+              new CommandLine(new BackupPruneCommand(out, err, environment, failPoint()));
           case "backup delete" ->
               new CommandLine(new BackupDeleteCommand(out, err, environment, failPoint()));
           case "restore" -> new CommandLine(new RestoreCommand(out, err, environment));
@@ -290,6 +297,13 @@ final class CommandDispatcher {
               .err()
               .println(
                   called + ": " + Redaction.usageError(mistake.getMessage(), arguments, unplaced));
+          // Users of etcdutl give a snapshot as an argument.
+          if (line.getCommand() instanceof RepositoryCommand reader) {
+            line.getUnmatchedArguments().stream()
+                .flatMap(argument -> reader.advice().aboutArgument(argument).stream())
+                .findFirst()
+                .ifPresent(advice -> shell.err().println(called + ": " + advice));
+          }
           if (!UnmatchedArgumentException.printSuggestions(mistake, shell.err())) {
             shell.err().println("See " + called + " --help.");
           }

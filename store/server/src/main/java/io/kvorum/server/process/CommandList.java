@@ -79,7 +79,7 @@ final class CommandList {
           new Group(
               "Back up and migrate",
               List.of(
-                  new Entry("backup", "Take a backup; also: backup list, backup delete"),
+                  new Entry("backup", "Take a backup; also: backup run, list, prune, delete"),
                   new Entry("verify", "Check that a backup can be restored"),
                   new Entry("restore", "Create a data directory from a backup or a point in time"),
                   new Entry("import", "Create a data directory from an etcd snapshot"),

@@ -52,6 +52,7 @@ class ConnectionFlagsTest {
           "completion",
           "backup list",
           "backup delete",
+          "backup prune",
           "verify",
           "restore",
           "import",
@@ -165,6 +166,7 @@ class ConnectionFlagsTest {
             case "services drain", "services restore" -> List.of("web", "a");
             case "services weight" -> List.of("web", "a", "2");
             case "backup" -> List.of("--destination=" + temp);
+            case "backup run" -> List.of("--destination=" + temp, "--keep-last=1");
             case "mirror" -> List.of("--destination=" + destination.endpoint());
             default -> List.<String>of();
           });
@@ -172,7 +174,7 @@ class ConnectionFlagsTest {
         assertThat(cluster.firstToken()).as(run::err).isEqualTo("shell");
         if (command.equals("mirror")) {
           assertThat(destination.firstToken()).as(run::err).isEqualTo("none");
-        } else if (command.equals("backup")) {
+        } else if (command.startsWith("backup")) {
           awaitEnd(run);
         }
       }

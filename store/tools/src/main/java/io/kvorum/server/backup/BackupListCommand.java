@@ -16,7 +16,7 @@ import java.util.Optional;
 import picocli.CommandLine.Command;
 
 /** {@code kvorum backup list}. */
-@Command(name = "list", sortOptions = false, description = "Lists the backups in a destination, oldest first. The encryption key is optional; with it, the command also verifies that the manifests are authentic.")
+@Command(name = "list", sortOptions = false, description = "Lists the backups in a destination, oldest first, and marks those whose files are missing or damaged. The encryption key is optional; with it, the command also verifies that the manifests are authentic.")
 public final class BackupListCommand extends RepositoryCommand {
   /** @param environment where credentials come from */
   public BackupListCommand(PrintStream out, PrintStream err, Map<String, String> environment) {
@@ -32,11 +32,14 @@ public final class BackupListCommand extends RepositoryCommand {
       Repository.Listing listing = repository.backups();
       listing.warnings().forEach(warning -> err.println("backup list: " + warning));
       List<String> deferred = repository.deferredDeletions();
+      Map<String, String> broken = repository.broken(listing.backups());
       JsonArray backups = new JsonArray();
       for (PublishedBackup backup : listing.backups()) {
         JsonObject entry = BackupCommand.json(backup);
         backups.add(entry);
-        tell(backup.manifest());
+        Optional<String> problem = Optional.ofNullable(broken.get(backup.id()));
+        problem.ifPresent(why -> entry.addProperty("broken", why));
+        tell(backup.manifest(), problem);
         if (deferred.contains(backup.id())) {
           entry.addProperty("deferred", true);
           tell("  is deleted after its lock has ended");
@@ -44,17 +47,23 @@ public final class BackupListCommand extends RepositoryCommand {
       }
       JsonObject json = new JsonObject();
       json.add("backups", backups);
+      json.addProperty("brokenBackups", broken.size());
+      json.addProperty("unreadableManifests", listing.damaged().size());
+      if (!broken.isEmpty()) {
+        err.println("backup list: warning: " + broken.size() + " of " + backups.size() + " backups cannot be restored; take a new backup, and do not delete files of a repository by age");
+      }
       // Tells the operator that `kvorum backup` of this image refuses another cluster's repository. It comes last, because Kubernetes keeps the end of a long result.
       json.addProperty("guardsRepository", true);
       return json;
     }
   }
 
-  private void tell(BackupManifest manifest) {
+  private void tell(BackupManifest manifest, Optional<String> problem) {
     String previous = manifest.previous().map(before -> "  follows " + before.id()).orElse("");
     String history = manifest.source().history().map(known -> "  history " + known.id()).orElse("");
     tell(
-        "%s  %s  %s  revisions %d to %d, %s to %s  %d bytes, %d new  cluster %s%s%s", manifest.id(), manifest.type().word(), manifest.completedAt(), manifest.span().fromRevision(),
-        manifest.span().toRevision(), manifest.span().fromTime(), manifest.span().toTime(), manifest.bytes(), manifest.newBytes(), manifest.source().clusterId(), history, previous);
+        "%s  %s  %s  revisions %d to %d, %s to %s  %d bytes, %d new  cluster %s%s%s%s", manifest.id(), manifest.type().word(), manifest.completedAt(), manifest.span().fromRevision(),
+        manifest.span().toRevision(), manifest.span().fromTime(), manifest.span().toTime(), manifest.bytes(), manifest.newBytes(), manifest.source().clusterId(), history, previous,
+        problem.map(why -> "  BROKEN: " + why).orElse(""));
   }
 }

@@ -12,6 +12,7 @@ import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.BackupManifest;
 import io.kvorum.server.backup.repository.Chain;
 import io.kvorum.server.backup.repository.Content;
+import io.kvorum.server.backup.repository.FolderStore;
 import io.kvorum.server.backup.repository.HistoryBackups;
 import io.kvorum.server.backup.repository.Kind;
 import io.kvorum.server.backup.repository.ObjectStore;
@@ -35,6 +36,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * <ol>
  *   <li>A backup of that id that is there already is the answer: the run before was interrupted behind its end.
  *   <li>The best member freezes its state. For a delta it must have the same history ({@link DeltaBase}) and the log behind the newest backup of the chain; when it has not, another member may.
+ *   <li>A delta becomes a full backup if its chain cannot be restored. In a scheduled run, it also does if a full backup is due, or if no member can continue the chain.
  *   <li>A full backup is refused if the repository holds only other clusters' backups ({@link RepositoryGuard}).
  *   <li>The log goes first, because the member keeps only so much of it while writes go on. Its chunks are cut the same way each time, so one that an interrupted run sent is found by its content.
  *   <li>The segments of a full backup follow ({@link SegmentShipping}). The member keeps them for as long as that takes.
@@ -56,17 +58,19 @@ final class BackupRun {
   private final ObjectStore objects;
   private final Sources sources;
   private List<PublishedBackup> known = List.of();
+  private BackupManifest.Type type;
   private final AtomicLong sentBytes = new AtomicLong();
 
   /**
    * What is asked for.
    *
+   * @param schedule present in a scheduled run, whose type is a delta
    * @param shared the user allows a repository that holds only other clusters' backups
    * @param compress the user wants compression, also in a repository that has none yet
    * @param scratch a directory for the segments on their way
    * @param failPoint {@code backup.run.segment-kept}, {@code backup.run.log-kept}
    */
-  record Settings(BackupManifest.Type type, String id, boolean shared, boolean compress, Path scratch, PrintStream err, FailPoint failPoint) {}
+  record Settings(BackupManifest.Type type, Optional<FullSchedule> schedule, String id, boolean shared, boolean compress, Path scratch, PrintStream err, FailPoint failPoint) {}
 
   /** @param objects what the repository keeps its objects in */
   BackupRun(Settings settings, Repository repository, ObjectStore objects, Sources sources) {
@@ -74,6 +78,7 @@ final class BackupRun {
     this.repository = repository;
     this.objects = objects;
     this.sources = sources;
+    this.type = settings.type;
   }
 
   PublishedBackup run() throws IOException {
@@ -84,9 +89,24 @@ final class BackupRun {
     Optional<PublishedBackup> there = known.stream().filter(backup -> backup.id().equals(settings.id)).findFirst();
     if (there.isPresent()) {
       requireOwn(there.get());
+      requireRestorable(there.get());
       settings.err.println("backup: " + settings.id + " is already complete");
       return there.get();
     }
+    try {
+      return attempts();
+    } catch (BackupException failed) {
+      // A delta reads the end of its chain, and may be the first to find that damaged.
+      boolean needsFull = failed.reason() == Reason.CONTENT_CORRUPT || (failed.reason() == Reason.DELTA_GAP && settings.schedule.isPresent());
+      if (type == BackupManifest.Type.FULL || !needsFull) {
+        throw failed;
+      }
+      becomeFull(failed.getMessage().replace("; take a full backup", ""));
+      return attempts();
+    }
+  }
+
+  private PublishedBackup attempts() throws IOException {
     for (int attempt = 1; ; attempt++) {
       Source source = null;
       try {
@@ -115,6 +135,43 @@ final class BackupRun {
         }
       }
     }
+  }
+
+  private void requireRestorable(PublishedBackup there) throws IOException {
+    String problem = repository.broken(known).get(there.id());
+    if (problem != null) {
+      throw new BackupException(Reason.CONTENT_CORRUPT, "backup " + there.id() + " already exists, but cannot be restored: " + problem + "; take a backup with another --id");
+    }
+  }
+
+  private void becomeFull(String why) throws IOException {
+    settings.err.println("backup: taking a full backup, because " + why);
+    type = BackupManifest.Type.FULL;
+    readOlderBackups();
+  }
+
+  /** Returns the chain that this backup continues, or empty for a full backup. */
+  private Optional<Chain> base(String cluster, String historyId, Instant now) throws IOException {
+    if (type == BackupManifest.Type.FULL) {
+      return Optional.empty();
+    }
+    PublishedBackup last = DeltaBase.newest(known, cluster, historyId);
+    String problem = repository.broken(known).get(last.id());
+    if (problem != null && readOlderBackups()) {
+      last = DeltaBase.newest(known, cluster, historyId);
+      problem = repository.broken(known).get(last.id());
+    }
+    if (problem != null) {
+      becomeFull("the newest chain is broken: " + problem + ". If something deletes old files in the destination, use kvorum backup prune instead");
+      return Optional.empty();
+    }
+    Chain chain = DeltaBase.endingAt(known, last);
+    Instant began = chain.full().manifest().startedAt();
+    if (settings.schedule.filter(schedule -> schedule.isDue(began, now)).isPresent()) {
+      becomeFull("the previous one is from " + began);
+      return Optional.empty();
+    }
+    return Optional.of(chain);
   }
 
   /** In a shared or copied repository, the chain to continue may not be the one that was written last. Returns whether there were more backups. */
@@ -153,13 +210,19 @@ final class BackupRun {
     Instant started = Instant.now();
     DescribeResponse member = source.describe();
     String cluster = MemberIds.hex(member.getHeader().getClusterId());
-    Optional<Chain> chain = settings.type == BackupManifest.Type.FULL ? Optional.empty() : Optional.of(DeltaBase.find(known, cluster, member.getHistoryId()));
+    if (settings.schedule.isPresent() && member.getLeader() == 0) {
+      // Its backup would count as a success, although the others may have gone on without it.
+      throw new Source.LostException(source.endpoint + ": the member has no leader, so its data may be outdated");
+    }
+    Optional<Chain> chain = base(cluster, member.getHistoryId(), started);
     BackupManifest.Span before = chain.map(c -> c.last().manifest().span()).orElse(null);
     if (before != null && member.getLeader() == member.getHeader().getMemberId() && member.getLastIndex() < before.toIndex()) {
       // A leader has all committed entries of its history, so this member does not merely lag.
       throw DeltaBase.otherHistory(chain.get().last().id());
     }
-    String place = ChainMarks.nameOf(objects.uri("repository.json"));
+    // The timers of several hosts write to directories of the same name, and each chain needs its own WAL.
+    boolean perHost = settings.schedule.isPresent() && objects instanceof FolderStore;
+    String place = ChainMarks.nameOf(perHost ? repository.id() : objects.uri("repository.json"));
     String run = place + "/" + settings.id;
     try (RunningBackup running = before == null ? RunningBackup.begin(source, run, 0, 0) : RunningBackup.begin(source, run, before.toIndex(), before.term())) {
       if (chain.isPresent()) {
@@ -180,7 +243,7 @@ final class BackupRun {
       complete(running, place, source);
       return published;
     } catch (BackupException failed) {
-      IOException explained = DiskFullErrors.explain(failed, objects.uri("backups"), "a full backup", member.getSizes().getHistory(), "--destination");
+      IOException explained = DiskFullErrors.explain(failed, objects.location(), "a full backup", member.getSizes().getHistory(), "--destination");
       throw explained == failed ? failed : new BackupException(failed.reason(), explained.getMessage(), failed);
     }
   }
@@ -246,7 +309,7 @@ final class BackupRun {
             + state.map(BackupManifest.State::bytes).orElse(0L);
     return new BackupManifest(
         settings.id,
-        settings.type,
+        type,
         source,
         started,
         Instant.now(),

@@ -4,7 +4,9 @@ import io.kvorum.client.Redaction;
 import io.kvorum.server.backup.repository.S3Options;
 import io.kvorum.server.backup.repository.ServerSideEncryption;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Option;
@@ -64,6 +66,18 @@ public final class BucketOptions {
       paramLabel = "NAME",
       description = "name of the Azure storage account (default: AZURE_STORAGE_ACCOUNT)")
   private String azureAccount;
+
+  /** Returns the options that a command needs to read from the same storage. */
+  public List<String> flags() {
+    List<String> flags = new ArrayList<>(pathStyle ? List.of("--s3-path-style") : List.of());
+    Optional.ofNullable(endpoint).ifPresent(url -> flags.add("--s3-endpoint=" + url));
+    Optional.ofNullable(region).ifPresent(name -> flags.add("--s3-region=" + name));
+    Optional.ofNullable(caFile).ifPresent(file -> flags.add("--s3-ca-file=" + file));
+    Optional.ofNullable(credentialsFile)
+        .ifPresent(file -> flags.add("--s3-credentials-file=" + file));
+    Optional.ofNullable(azureAccount).ifPresent(name -> flags.add("--azure-account=" + name));
+    return flags;
+  }
 
   /** Returns the options, with the environment that credentials come from. */
   public S3Options with(Map<String, String> environment) {

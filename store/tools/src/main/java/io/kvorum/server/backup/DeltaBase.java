@@ -31,12 +31,12 @@ final class DeltaBase {
   private DeltaBase() {}
 
   /**
-   * Returns the chain that ends with the newest backup that may be of the member's history.
+   * Returns the newest backup that may be of the member's history.
    *
    * @param historyId empty if the member has none
    * @throws BackupException {@code DELTA_GAP}
    */
-  static Chain find(List<PublishedBackup> known, String clusterId, String historyId)
+  static PublishedBackup newest(List<PublishedBackup> known, String clusterId, String historyId)
       throws BackupException {
     List<HistoryBackups> groups = HistoryBackups.group(known);
     Optional<PublishedBackup> newest =
@@ -55,7 +55,16 @@ final class DeltaBase {
                   + historyId
               : "there is no backup of cluster " + clusterId + " that a delta could follow");
     }
-    Chain chain = Chain.endingAt(known, newest.get().id());
+    return newest.get();
+  }
+
+  /**
+   * Returns the chain that ends with a backup.
+   *
+   * @throws BackupException {@code DELTA_GAP}
+   */
+  static Chain endingAt(List<PublishedBackup> known, PublishedBackup last) throws BackupException {
+    Chain chain = Chain.endingAt(known, last.id());
     Optional<PublishedBackup> foreign = chain.firstForeignDelta();
     if (foreign.isPresent()) {
       throw gap("the newest chain mixes two histories from backup " + foreign.get().id() + " on");

@@ -1,13 +1,17 @@
 package io.kvorum.server.backup;
 
 import io.kvorum.mvcc.FailPoint;
+import io.kvorum.server.backup.repository.BackupException;
+import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.Destination;
 import io.kvorum.server.backup.repository.EarlierVersions;
 import io.kvorum.server.backup.repository.EncryptionKey;
 import io.kvorum.server.backup.repository.ObjectStore;
 import io.kvorum.server.backup.repository.RateLimit;
+import io.kvorum.server.backup.repository.Repository;
 import io.kvorum.server.backup.repository.Settings;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -19,7 +23,7 @@ import picocli.CommandLine.Option;
 
 /** The options that say where backups are. Credentials never come from an option. */
 public final class DestinationOptions {
-  @Option(names = "--destination", required = true, paramLabel = "LOCATION", description = "the backup repository: a directory, file:///directory, s3://bucket/prefix, gs://bucket/prefix or azblob://container/prefix")
+  @Option(names = "--destination", required = true, paramLabel = "LOCATION", description = "the backup repository: a directory, file:///directory, s3://bucket/prefix, gs://bucket/prefix or azblob://container/prefix; the URL that a backup printed names that backup")
   private String destination;
 
   @Option(names = "--encryption-key-file", paramLabel = "FILE", description = "file with the encryption key: 32 bytes, 64 hex digits or base64; the first backup decides whether the destination is encrypted, and with which key")
@@ -40,7 +44,7 @@ public final class DestinationOptions {
    */
   public ObjectStore open(Map<String, String> environment, FailPoint failPoint) throws IOException {
     Optional<Instant> time = Optional.ofNullable(asOf).map(text -> Selection.instant("--as-of", text));
-    ObjectStore store = Destination.parse(destination, bucket.with(environment), failPoint);
+    ObjectStore store = Destination.parse(RepositoryLocation.parse(destination).root(), bucket.with(environment), failPoint);
     return time.isPresent() ? EarlierVersions.of(store, time.get()) : store;
   }
 
@@ -50,6 +54,24 @@ public final class DestinationOptions {
       throw new IllegalArgumentException("--as-of applies only to restore, verify and backup list");
     }
     return open(environment, failPoint);
+  }
+
+  /** Returns the {@code --id}, or else the backup that the destination names unless the newest is wanted, or else null. */
+  public String backupId(String id, boolean latest) {
+    return id != null || latest ? id : RepositoryLocation.parse(destination).id().orElse(null);
+  }
+
+  /** Returns the failure, or a better one if the destination is something else than a repository. */
+  BackupException explain(BackupException failure, InputAdvice advice, Map<String, String> environment) {
+    String root = RepositoryLocation.parse(destination).root();
+    Optional<Path> path = Destination.localPath(root);
+    Optional<String> found = Optional.empty();
+    if (failure.getMessage().endsWith(Repository.ABSENT)) {
+      found = path.isPresent() ? advice.about(path.get()) : advice.about(root, bucket.with(environment), bucket.flags());
+    } else if (failure.reason() == Reason.DESTINATION_UNAVAILABLE) {
+      found = path.filter(Files::isRegularFile).flatMap(advice::about);
+    }
+    return found.map(text -> new BackupException(Reason.NOT_FOUND, text, failure)).orElse(failure);
   }
 
   public Optional<EncryptionKey> key() throws IOException {

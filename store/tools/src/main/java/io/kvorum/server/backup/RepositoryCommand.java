@@ -1,8 +1,10 @@
 package io.kvorum.server.backup;
 
 import com.google.gson.JsonObject;
+import io.kvorum.server.backup.repository.BackupException;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
@@ -39,7 +41,20 @@ public abstract class RepositoryCommand implements Callable<Integer> {
   /** @return the exit code, see {@link ResultOptions} */
   @Override
   public final Integer call() {
-    return result.run(name, out, err, this::run);
+    return result.run(name, out, err, this::runAndExplain);
+  }
+
+  private JsonObject runAndExplain() throws IOException {
+    try {
+      return run();
+    } catch (BackupException failed) {
+      throw destination.explain(failed, advice(), environment);
+    }
+  }
+
+  /** Returns what explains a file or directory that was given in place of a repository. */
+  public InputAdvice advice() {
+    return new InputAdvice(InputAdvice.Wanted.REPOSITORY, List.of());
   }
 
   /** As {@link ResultOptions.Work#run}. */

@@ -99,7 +99,7 @@ final class SegmentShipping {
     for (BackupFile file : files) {
       Segment there = earlier.get(file.getName());
       Optional<Segment> found =
-          there != null && repository.has(Kind.SEGMENT, there.hex())
+          there != null && repository.has(there)
               ? Optional.of(there)
               : leftovers ? leftover(file) : Optional.empty();
       found.ifPresentOrElse(
@@ -112,16 +112,15 @@ final class SegmentShipping {
   private Optional<Segment> leftover(BackupFile file) throws IOException {
     BackupDigestResponse digest = running.digest(file);
     String hex = repository.hex(digest.getSha256().toByteArray());
-    return repository.has(Kind.SEGMENT, hex)
-        ? Optional.of(
-            new Segment(
-                file.getName(),
-                hex,
-                file.getLength(),
-                0,
-                digest.getFirstRevision(),
-                digest.getLastRevision()))
-        : Optional.empty();
+    Segment segment =
+        new Segment(
+            file.getName(),
+            hex,
+            file.getLength(),
+            0,
+            digest.getFirstRevision(),
+            digest.getLastRevision());
+    return repository.has(segment) ? Optional.of(segment) : Optional.empty();
   }
 
   /** If a download fails, the running upload still ends, so that the next attempt finds it. */

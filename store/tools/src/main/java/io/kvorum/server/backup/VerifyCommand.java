@@ -51,7 +51,7 @@ public final class VerifyCommand extends RepositoryCommand {
   protected JsonObject run() throws IOException {
     long began = System.nanoTime();
     try (Repository repository = Repository.open(destination.open(environment, FailPoint.NONE), destination.key(), destination.settings(FailPoint.NONE))) {
-      Selection selection = Selection.of(repository, id, latest, cluster, 0, null, err);
+      Selection selection = Selection.of(repository, destination.backupId(id, latest), latest, cluster, 0, null, err);
       String verified = selection.chain().last().id();
       JsonObject json = new JsonObject();
       json.addProperty("id", verified);
@@ -64,14 +64,15 @@ public final class VerifyCommand extends RepositoryCommand {
           err.println("verify: warning: the chain has deltas without a history id; only verify without --checksums-only proves that they belong together");
         }
       } else {
-        restore(repository, selection, json);
+        tell("%s", restore(repository, selection, scratch, err, json));
       }
       json.addProperty("seconds", (System.nanoTime() - began) / NANOS);
       return json;
     }
   }
 
-  private void restore(Repository repository, Selection selection, JsonObject json) throws IOException {
+  /** Verifies by restoring, adds the result to the JSON object, and returns it as a line for people. */
+  static String restore(Repository repository, Selection selection, Path scratch, PrintStream err, JsonObject json) throws IOException {
     String verified = selection.chain().last().id();
     try (ScratchDirectory temporary = ScratchDirectory.create(scratch, "verify", err)) {
       Path directory = temporary.directory();
@@ -84,7 +85,7 @@ public final class VerifyCommand extends RepositoryCommand {
       json.addProperty("contentHash", Integer.toUnsignedLong(restored.hash().hash()));
       json.addProperty("expectedContentHash", expected.hash());
       json.addProperty("hashMatched", true);
-      tell("backup %s was restored to revision %d; its content hash (HashKV) %d equals the member's", verified, restored.revision(), expected.hash());
+      return "backup %s was restored to revision %d; its content hash (HashKV) %d equals the member's".formatted(verified, restored.revision(), expected.hash());
     } catch (IOException failed) {
       throw DiskFullErrors.explain(failed, scratch, selection.chain(), "--scratch");
     }

@@ -6,6 +6,7 @@ import io.kvorum.protocol.internal.MachineState;
 import io.kvorum.server.auth.RootPassword;
 import io.kvorum.server.backup.BucketOptions;
 import io.kvorum.server.backup.DiskFullErrors;
+import io.kvorum.server.backup.InputAdvice;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.Destination;
 import io.kvorum.server.backup.repository.ObjectStore;
@@ -33,6 +34,7 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -48,7 +50,7 @@ import picocli.CommandLine.Parameters;
     sortOptions = false,
     description = "Creates a new member's data directory from an etcd snapshot, with its history, leases, users and roles. Run it for each member, with the same file.")
 public final class ImportCommand implements Callable<Integer> {
-  @Parameters(paramLabel = "FILE", description = "a snapshot from \"etcdctl snapshot save\": a path, s3://bucket/key, gs://bucket/key or azblob://container/key")
+  @Parameters(paramLabel = "FILE", description = "a snapshot from \"etcdctl snapshot save\": a path, file:///path, s3://bucket/key, gs://bucket/key or azblob://container/key")
   private String file;
 
   @Mixin private NewMemberOptions member;
@@ -114,6 +116,14 @@ public final class ImportCommand implements Callable<Integer> {
       err.println("import: " + config.dataDir() + " already belongs to this member; nothing was done");
       return 0;
     }
+    boolean remote = file.startsWith("s3://") || file.startsWith("gs://") || file.startsWith("azblob://");
+    Path local = file.startsWith("file://") ? Destination.localPath(file).orElse(Path.of(file)) : Path.of(file);
+    InputAdvice advice = new InputAdvice(InputAdvice.Wanted.SNAPSHOT, member.flags());
+    Optional<String> wrong = remote ? Optional.empty() : advice.about(local);
+    if (wrong.isPresent()) {
+      err.println("import: " + wrong.get());
+      return 1;
+    }
     MachineState.Builder state = MachineState.newBuilder();
     new Members(genesis).save(state);
     EtcdImport.AuthChange authChange = authChange(genesis);
@@ -121,16 +131,15 @@ public final class ImportCommand implements Callable<Integer> {
         StagedDirectory staged = StagedDirectory.create(config.dataDir())) {
       EtcdImport work = new EtcdImport(err, System::nanoTime, new EtcdImport.Options(skipHashCheck, bumpRevision), authChange, ports.progress());
       Path copy = staged.received().resolve("snapshot.db");
-      boolean remote = file.startsWith("s3://") || file.startsWith("gs://") || file.startsWith("azblob://");
       if (remote) {
         download(copy, config.dataDir(), ports.progress());
       }
       EtcdImport.Result result;
-      try (SnapshotFile source = SnapshotFile.open(remote ? copy : Path.of(file))) {
+      try (SnapshotFile source = SnapshotFile.open(remote ? copy : local)) {
         if (!source.hasDigest()) {
           err.println("import: warning: " + file + " has no digest; if etcd was running or was killed, its last writes may be missing");
           if (!remote && !dropV2Keys) {
-            requireNoV2Keys(Path.of(file).toAbsolutePath().getParent());
+            requireNoV2Keys(local.toAbsolutePath().getParent());
           }
         }
         try {
@@ -144,8 +153,19 @@ public final class ImportCommand implements Callable<Integer> {
       tell(result, config, genesis);
       return 0;
     } catch (RefusedFileException | BackupException | IllegalArgumentException refused) {
-      err.println("import: " + refused.getMessage() + "; nothing was imported");
+      boolean examine = remote && !(refused instanceof BackupException);
+      Optional<String> found = examine ? bucketAdvice(advice) : Optional.empty();
+      err.println("import: " + found.orElse(refused.getMessage() + "; nothing was imported"));
       return 1;
+    }
+  }
+
+  /** It costs requests, so it is asked for only after a failure. */
+  private Optional<String> bucketAdvice(InputAdvice advice) {
+    try {
+      return advice.about(file, bucket.with(environment), bucket.flags());
+    } catch (IllegalArgumentException wrongOptions) {
+      return Optional.empty();
     }
   }
 

@@ -2,12 +2,15 @@ package io.kvorum.server.offline;
 
 import io.kvorum.mvcc.StoreCorruptException;
 import io.kvorum.raft.log.LogCorruptException;
+import io.kvorum.server.backup.InputAdvice;
 import io.kvorum.server.base.WorkProgress.Activity;
 import io.kvorum.server.runtime.ProgressPorts;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -46,6 +49,11 @@ public final class InspectCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
+    Optional<String> wrong =
+        new InputAdvice(InputAdvice.Wanted.DATA_DIRECTORY, List.of()).about(dataDirectory);
+    if (wrong.isPresent()) {
+      throw new IOException(wrong.get());
+    }
     try (ProgressPorts ports = ProgressPorts.ofCommand(Activity.INSPECTING, environment)) {
       return new DataReport(dataDirectory, walDirectory, out).inspect(ports.progress());
     } catch (StoreCorruptException | LogCorruptException | DamagedDataException damaged) {

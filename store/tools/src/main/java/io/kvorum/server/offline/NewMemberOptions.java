@@ -47,12 +47,25 @@ final class NewMemberOptions {
       }
       add(flags, "--initial-cluster-token", ofFile.cluster().token());
     }
+    flags.addAll(ownFlags());
+    return parse(flags);
+  }
+
+  /** Returns the options as the user gave them, for a command that is suggested instead. */
+  List<String> flags() {
+    List<String> flags = ownFlags();
+    add(flags, "--config-file", configFile);
+    return flags;
+  }
+
+  private List<String> ownFlags() {
+    List<String> flags = new ArrayList<>();
     add(flags, "--name", name);
     add(flags, "--data-dir", dataDir);
     add(flags, "--initial-cluster", initialCluster);
     add(flags, "--initial-cluster-token", token);
     add(flags, "--initial-advertise-peer-urls", peerUrls);
-    return parse(flags);
+    return flags;
   }
 
   private static ServerConfig parse(List<String> flags) {

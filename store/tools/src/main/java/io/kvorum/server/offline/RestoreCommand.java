@@ -8,6 +8,7 @@ import io.kvorum.protocol.internal.MachineState;
 import io.kvorum.server.auth.RootPassword;
 import io.kvorum.server.backup.DiskFullErrors;
 import io.kvorum.server.backup.ForkCheck;
+import io.kvorum.server.backup.InputAdvice;
 import io.kvorum.server.backup.RepositoryCommand;
 import io.kvorum.server.backup.Restoring;
 import io.kvorum.server.backup.Selection;
@@ -87,10 +88,16 @@ public final class RestoreCommand extends RepositoryCommand {
   }
 
   @Override
+  public InputAdvice advice() {
+    return new InputAdvice(InputAdvice.Wanted.REPOSITORY, member.flags());
+  }
+
+  @Override
   protected JsonObject run() throws IOException {
     if (bump < 0) {
       throw new IllegalArgumentException("--bump-revision must not be negative");
     }
+    id = destination.backupId(id, latest);
     ServerConfig config = member.config();
     walDir = walDir == null ? config.walDir() : walDir;
     try {

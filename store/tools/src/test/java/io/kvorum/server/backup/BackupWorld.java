@@ -56,6 +56,11 @@ public final class BackupWorld {
 
   /** The result of a command that must end so. */
   public JsonObject run(int code, String... arguments) {
+    return runAt(repository.toString(), code, arguments);
+  }
+
+  /** As {@link #run}, with another name for the repository. */
+  public JsonObject runAt(String destination, int code, String... arguments) {
     out.reset();
     err.reset();
     PrintStream stdout = new PrintStream(out, true, UTF_8);
@@ -67,13 +72,15 @@ public final class BackupWorld {
               case "backup" -> new BackupCommand(stdout, stderr, environment, point -> failPoint.reached(point));
               case "backup list" -> new BackupListCommand(stdout, stderr, Map.of());
               case "backup delete" -> new BackupDeleteCommand(stdout, stderr, Map.of(), point -> {});
+              case "backup run" -> new BackupRunCommand(stdout, stderr, environment, point -> failPoint.reached(point));
+              case "backup prune" -> new BackupPruneCommand(stdout, stderr, Map.of(), point -> failPoint.reached(point));
               case "restore" -> new RestoreCommand(stdout, stderr, Map.of());
               case "verify" -> new VerifyCommand(stdout, stderr, Map.of());
               default -> throw new IllegalArgumentException(arguments[0]);
             });
     line.setErr(new PrintWriter(stderr, true, UTF_8));
     List<String> all = new ArrayList<>(Arrays.asList(arguments).subList(words, arguments.length));
-    all.add("--destination=" + repository);
+    all.add("--destination=" + destination);
     all.add("--json");
     all.addAll(more);
     int found = line.execute(all.toArray(String[]::new));

@@ -1,5 +1,6 @@
 package io.kvorum.operator.runtime.local;
 
+import io.kvorum.client.ShellWords;
 import io.kvorum.operator.api.TlsSpec;
 import io.kvorum.operator.crd.KvorumClusterSpec;
 import java.nio.file.Path;
@@ -34,7 +35,6 @@ record EtcdctlAccess(String login, String flags) {
   }
 
   static String quoted(Path path) {
-    String text = path.toString();
-    return text.matches("[-\\w./]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+    return ShellWords.quote(path);
   }
 }

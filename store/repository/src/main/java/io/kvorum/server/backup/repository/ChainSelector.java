@@ -17,6 +17,8 @@ public final class ChainSelector {
   /** Keeps a message within the size of a command's result. */
   private static final int LISTED_MAX = 8;
 
+  private static final String OR_BY_ID = ", or name a backup with --id";
+
   private ChainSelector() {}
 
   /**
@@ -29,17 +31,7 @@ public final class ChainSelector {
    */
   public static Chain choose(List<PublishedBackup> backups, Optional<String> cluster, Target target)
       throws BackupException {
-    List<HistoryBackups> all = HistoryBackups.group(backups);
-    List<HistoryBackups> candidates =
-        all.stream().filter(group -> cluster.isEmpty() || isNamed(group, cluster.get())).toList();
-    if (candidates.isEmpty() && !all.isEmpty()) {
-      throw new BackupException(
-          Reason.NOT_FOUND,
-          "there is no backup of " + cluster.orElseThrow() + "; there are backups of " + list(all));
-    }
-    if (!isOneCluster(candidates)) {
-      throw ambiguous("the destination holds backups of several clusters", candidates);
-    }
+    List<HistoryBackups> candidates = oneCluster(HistoryBackups.group(backups), cluster, OR_BY_ID);
     Chain best =
         Chain.reaching(
             candidates.stream().flatMap(group -> group.backups().stream()).toList(), target);
@@ -51,10 +43,42 @@ public final class ChainSelector {
               .toList();
       if (containing.stream().anyMatch(group -> !group.clusterId().equals(clusterId))
           || containing.stream().filter(group -> group.history().isPresent()).count() > 1) {
-        throw ambiguous("several histories contain " + target, containing);
+        throw ambiguous("several histories contain " + target, containing, OR_BY_ID);
       }
     }
     return best;
+  }
+
+  /**
+   * Returns the histories of the only cluster, or of the one that the user names.
+   *
+   * @param alternative ends the advice to use {@code --cluster}
+   * @throws IllegalArgumentException if the user has to choose
+   * @throws BackupException {@code NOT_FOUND}
+   */
+  public static List<HistoryBackups> oneCluster(
+      List<HistoryBackups> all, Optional<String> cluster, String alternative)
+      throws BackupException {
+    List<HistoryBackups> candidates =
+        all.stream().filter(group -> cluster.isEmpty() || isNamed(group, cluster.get())).toList();
+    if (candidates.isEmpty() && !all.isEmpty()) {
+      throw new BackupException(
+          Reason.NOT_FOUND,
+          "there is no backup of " + cluster.orElseThrow() + "; there are backups of " + list(all));
+    }
+    if (!isOneCluster(candidates)) {
+      throw ambiguous("the destination holds backups of several clusters", candidates, alternative);
+    }
+    return candidates;
+  }
+
+  /** Returns the history of a backup, with the earlier ones if no other cluster can claim them. */
+  public static List<HistoryBackups> clusterOf(List<HistoryBackups> all, PublishedBackup backup) {
+    List<HistoryBackups> own =
+        all.stream().filter(group -> group.backups().contains(backup)).toList();
+    List<HistoryBackups> related =
+        all.stream().filter(group -> own.stream().anyMatch(it -> it.descendsFrom(group))).toList();
+    return isOneCluster(related) ? related : own;
   }
 
   /** Returns whether the id, with or without leading zeros, is the group's cluster or history. */
@@ -81,11 +105,13 @@ public final class ChainSelector {
     return true;
   }
 
-  private static IllegalArgumentException ambiguous(String why, List<HistoryBackups> groups) {
+  private static IllegalArgumentException ambiguous(
+      String why, List<HistoryBackups> groups, String alternative) {
     return new IllegalArgumentException(
         why
-            + "; choose one with --cluster and a cluster or history id, or name a backup with"
-            + " --id: "
+            + "; choose one with --cluster and a cluster or history id"
+            + alternative
+            + ": "
             + list(groups));
   }
 

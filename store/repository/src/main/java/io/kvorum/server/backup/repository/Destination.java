@@ -8,12 +8,15 @@ import java.net.URISyntaxException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import software.amazon.awssdk.services.s3.S3Client;
 
 /** Where backups are: a folder, {@code file:///folder}, {@code s3://bucket/prefix}, {@code gs://bucket/prefix} or {@code azblob://container/prefix}. */
 public final class Destination {
   private static final Pattern BUCKET = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]");
+  private static final Pattern FILE_URL = Pattern.compile("(?is)file:(?://(?=/)|(?!//))(/.*)");
   private static final Pattern PREFIX = Pattern.compile("[A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*");
 
   private Destination() {}
@@ -33,16 +36,36 @@ public final class Destination {
     if (options.encryption().isPresent() && !location.toLowerCase(Locale.ROOT).startsWith("s3://")) {
       throw new IllegalArgumentException("--s3-sse and --s3-sse-kms-key-id apply only to s3:// destinations");
     }
-    // With a colon it may be a mistyped URL, which must not become a local folder.
-    if (location.startsWith("/") || location.startsWith("./") || !location.isBlank() && !location.contains(":")) {
-      return new FolderStore(Path.of(location).toAbsolutePath().normalize(), failPoint);
+    Optional<Path> path = localPath(location);
+    if (path.isPresent()) {
+      return new FolderStore(path.get(), failPoint);
     }
     URI uri = uri(location);
     return switch (uri.getScheme() == null ? "" : uri.getScheme().toLowerCase(Locale.ROOT)) {
-      case "file" -> new FolderStore(folder(uri, location), failPoint);
+      case "file" -> throw wrong(location, "a directory must be written as file:///directory, with three slashes");
       case "s3", "gs", "azblob" -> bucket(uri, location, options);
       default -> throw wrong(location, "must be /directory, file:///directory, s3://bucket/prefix, gs://bucket/prefix or azblob://container/prefix");
     };
+  }
+
+  /** Returns the path that a location names, or empty if it is not on this host. */
+  public static Optional<Path> localPath(String location) {
+    // With a colon it may be a mistyped URL, which must not become a local folder.
+    if (location.startsWith("/") || location.startsWith("./") || location.startsWith("../") || !location.isBlank() && !location.contains(":")) {
+      return Optional.of(Path.of(location).toAbsolutePath().normalize());
+    }
+    Matcher url = FILE_URL.matcher(location);
+    return url.matches() ? Optional.of(Path.of(unescaped(url.group(1))).normalize()) : Optional.empty();
+  }
+
+  /** Releases up to 0.4.0 printed paths without escapes, so a path that is not valid in a URL is taken as it is. */
+  private static String unescaped(String path) {
+    try {
+      URI uri = new URI("file://" + path);
+      return uri.getQuery() == null && uri.getFragment() == null ? uri.getPath() : path;
+    } catch (URISyntaxException notEscaped) {
+      return path;
+    }
   }
 
   private static URI uri(String location) {
@@ -55,14 +78,6 @@ public final class Destination {
     } catch (URISyntaxException e) {
       throw wrong(location, "not a valid URL");
     }
-  }
-
-  private static Path folder(URI uri, String location) {
-    boolean local = uri.getAuthority() == null || uri.getAuthority().isEmpty();
-    if (!local || uri.getPath() == null || !uri.getPath().startsWith("/")) {
-      throw wrong(location, "a directory must be written as file:///directory, with three slashes");
-    }
-    return Path.of(uri.getPath());
   }
 
   /** The only place that knows the classes of object storage: who keeps backups in a folder never loads them. */

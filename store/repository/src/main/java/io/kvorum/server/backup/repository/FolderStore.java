@@ -5,6 +5,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -208,7 +211,8 @@ public final class FolderStore implements ObjectStore {
 
   @Override
   public String uri(String name) {
-    return "file://" + file(name);
+    // toUri() escapes the path, and appends a slash to an existing directory.
+    return root.toUri().toString().replaceFirst("/?$", "/") + name;
   }
 
   @Override
@@ -233,7 +237,7 @@ public final class FolderStore implements ObjectStore {
     }
     try {
       Files.createDirectory(directory);
-    } catch (java.nio.file.FileAlreadyExistsException e) {
+    } catch (FileAlreadyExistsException e) {
       if (!Files.isDirectory(directory)) {
         throw e;
       }
@@ -259,7 +263,11 @@ public final class FolderStore implements ObjectStore {
 
   /** File system exceptions often carry nothing but the path. */
   private static String describe(IOException failure) {
-    String kind = failure.getClass().getSimpleName();
-    return failure.getMessage() == null ? kind : kind + ": " + failure.getMessage();
+    return switch (failure) {
+      case AccessDeniedException denied -> "the user " + System.getProperty("user.name") + " has no permission for " + denied.getFile();
+      case FileAlreadyExistsException file -> file.getFile() + " is not a directory";
+      case FileSystemException other when other.getReason() != null -> other.getMessage();
+      default -> failure.getClass().getSimpleName() + (failure.getMessage() == null ? "" : ": " + failure.getMessage());
+    };
   }
 }

@@ -2,6 +2,7 @@ package io.kvorum.server.backup.repository;
 
 import io.kvorum.client.LimitedInput;
 import io.kvorum.client.LimitedInput.TooLargeException;
+import io.kvorum.client.ShellWords;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.JsonFields.MalformedException;
 import io.kvorum.server.backup.repository.Repository.Listing;
@@ -131,6 +132,18 @@ final class Manifests {
 
   Optional<PublishedBackup> find(String id) throws IOException {
     return open(object(id), this::decode);
+  }
+
+  /** Returns whether a readable manifest was written with an encryption key. */
+  boolean isAuthenticated(String id) throws IOException {
+    Parser<Boolean> hasMac = (name, in) -> {
+      try {
+        return ManifestJson.decode(new LimitedInput(in, name, bytesMax)).mac().isPresent();
+      } catch (MalformedException e) {
+        throw new ContentCorruptException(name, e.getMessage());
+      }
+    };
+    return open(object(id), hasMac).orElseThrow(() -> new BackupException(Reason.IN_USE, "backup " + id + " was deleted while it was being read; run the command again"));
   }
 
   /** Returns the object's bytes, or empty if it does not exist. */
@@ -300,8 +313,12 @@ final class Manifests {
   private Listing load(List<StoredObject> objects) throws IOException {
     Map<String, String> damaged = new TreeMap<>();
     List<StoredObject> unread = objects.stream().filter(object -> !read.containsKey(object)).toList();
-    forEach(unread, id -> "repair the file, or delete the backup with: kvorum backup delete --id " + id, this::cache).forEach((name, why) -> damaged.put(idOf(name).orElseThrow(), why));
+    forEach(unread, this::remedy, this::cache).forEach((name, why) -> damaged.put(idOf(name).orElseThrow(), why));
     return new Listing(objects.stream().map(read::get).filter(Objects::nonNull).sorted(BY_COMPLETION).toList(), damaged);
+  }
+
+  private String remedy(String id) {
+    return "repair the file, or delete the backup with: kvorum backup delete --id " + id + " --destination " + ShellWords.quote(store.location());
   }
 
   /** The objects that a manifest names, with their sizes before encryption. */

@@ -66,6 +66,12 @@ public interface ObjectStore extends AutoCloseable {
   /** The object as people and other tools name it, for example {@code s3://bucket/prefix/backups/a.json}. */
   String uri(String name);
 
+  /** Returns the URL of the place itself, as {@code --destination} takes it. */
+  default String location() {
+    String file = uri(RepositoryFile.NAME);
+    return file.substring(0, file.length() - RepositoryFile.NAME.length());
+  }
+
   @Override
   void close() throws IOException;
 }

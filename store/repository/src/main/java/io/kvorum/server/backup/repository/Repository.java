@@ -24,6 +24,7 @@ import java.util.Optional;
  *   backups/ID.json        manifests
  *   deleted/ID.json        manifests of deleted backups, for a grace period
  *   damaged/KIND-HEX       objects that were found to be damaged
+ *   verified/ mismatched/  results of scheduled verifications ({@link Verifications})
  *   deferred/ reused/      markers in buckets that lock objects ({@link DeferredDeletions}, {@link ReuseMarkers})
  * </pre>
  *
@@ -46,6 +47,9 @@ import java.util.Optional;
  * <p>One thread at a time, except in {@link #readInParallel}.
  */
 public final class Repository implements AutoCloseable {
+  /** Ends the message about a place without a repository. */
+  public static final String ABSENT = "there is no backup repository";
+
   /** How long an object that nothing names is kept. */
   public static final Duration GRACE = Duration.ofHours(24);
 
@@ -91,7 +95,7 @@ public final class Repository implements AutoCloseable {
     return opened(
         store,
         () -> {
-          RepositoryFile file = require(store);
+          RepositoryFile file = readOrDerive(store, key, settings);
           file.check(key);
           return new Repository(store, file, key, settings);
         });
@@ -110,10 +114,10 @@ public final class Repository implements AutoCloseable {
           if (compressNew) {
             ZstdBlocks.requireLibrary();
           }
-          Optional<RepositoryFile> there = read(store);
+          Optional<RepositoryFile> there = readOrRewrite(store, key, settings);
           if (there.isEmpty() || key.isPresent() && there.get().keyCheck().isEmpty() && holdsNothing(store)) {
             if (!store.list(Manifests.PREFIX).isEmpty()) {
-              throw new ContentCorruptException(RepositoryFile.NAME, "the file is missing, but there are backups; put the file back, or choose an empty destination");
+              throw new ContentCorruptException(RepositoryFile.NAME, "the file is missing, and no manifest in backups/ is readable; put the file back, or choose an empty destination");
             }
             RepositoryFile created = RepositoryFile.create(key, compressNew || there.filter(RepositoryFile::compressed).isPresent(), settings.random(), settings.clock().instant());
             store.putUnlessLocked(RepositoryFile.NAME, Content.of(created.encode()));
@@ -136,7 +140,7 @@ public final class Repository implements AutoCloseable {
 
   /** A repository to list, delete and collect in, which needs no key: content cannot be read or written, and what manifests say is not proven. */
   public static Repository manage(ObjectStore store, Settings settings) throws IOException {
-    return opened(store, () -> new Repository(store, require(store), Optional.empty(), settings));
+    return opened(store, () -> new Repository(store, readOrDerive(store, Optional.empty(), settings), Optional.empty(), settings));
   }
 
   /** Something that may fail. */
@@ -155,12 +159,40 @@ public final class Repository implements AutoCloseable {
   }
 
   private static RepositoryFile require(ObjectStore store) throws IOException {
-    return read(store).orElseThrow(() -> new BackupException(Reason.NOT_FOUND, store.uri(RepositoryFile.NAME) + ": there is no backup repository"));
+    return read(store).orElseThrow(() -> new BackupException(Reason.NOT_FOUND, store.uri(RepositoryFile.NAME) + ": " + ABSENT));
+  }
+
+  /** A command that only reads goes on without the file, and does not write it. */
+  private static RepositoryFile readOrDerive(ObjectStore store, Optional<EncryptionKey> key, Settings settings) throws IOException {
+    Optional<byte[]> document = document(store).filter(RepositoryFile::isWhole);
+    if (document.isPresent()) {
+      return RepositoryFile.decode(document.get());
+    }
+    Optional<RepositoryFile> derived = LostRepositoryFile.derive(store, key, settings);
+    return derived.isPresent() ? derived.get() : require(store);
+  }
+
+  private static Optional<RepositoryFile> readOrRewrite(ObjectStore store, Optional<EncryptionKey> key, Settings settings) throws IOException {
+    Optional<byte[]> document = document(store).filter(RepositoryFile::isWhole);
+    if (document.isPresent()) {
+      return Optional.of(RepositoryFile.decode(document.get()));
+    }
+    Optional<RepositoryFile> derived = LostRepositoryFile.derive(store, key, settings);
+    if (derived.isPresent()) {
+      derived.get().check(key);
+      store.putUnlessLocked(RepositoryFile.NAME, Content.of(derived.get().encode()));
+    }
+    return read(store);
   }
 
   private static Optional<RepositoryFile> read(ObjectStore store) throws IOException {
+    Optional<byte[]> document = document(store);
+    return document.isEmpty() ? Optional.empty() : Optional.of(RepositoryFile.decode(document.get()));
+  }
+
+  private static Optional<byte[]> document(ObjectStore store) throws IOException {
     try (InputStream in = store.open(RepositoryFile.NAME)) {
-      return Optional.of(RepositoryFile.decode(new LimitedInput(in, RepositoryFile.NAME, RepositoryFile.BYTES_MAX).readAllBytes()));
+      return Optional.of(new LimitedInput(in, RepositoryFile.NAME, RepositoryFile.BYTES_MAX).readAllBytes());
     } catch (LimitedInput.TooLargeException e) {
       throw new ContentCorruptException(RepositoryFile.NAME, e.getReason());
     } catch (BackupException e) {
@@ -169,6 +201,11 @@ public final class Repository implements AutoCloseable {
       }
       throw e;
     }
+  }
+
+  /** A random id, which tells repositories at the same path on different hosts apart. */
+  public String id() {
+    return file.id();
   }
 
   public boolean encrypted() {
@@ -210,9 +247,11 @@ public final class Repository implements AutoCloseable {
   }
 
   /** Whether the object is there and can be relied on, so that it need not be sent. */
-  public boolean has(Kind kind, String hex) throws IOException {
-    Optional<StoredObject> there = store.find(kind.object(hex));
-    return there.isPresent() && isSafe(there.get(), RELY_ON) && !damage.isNoted(kind.object(hex));
+  public boolean has(ObjectReference object) throws IOException {
+    String name = object.kind().object(object.hex());
+    Optional<StoredObject> there = store.find(name);
+    long bytes = encrypted() ? Frames.stored(object.objectBytes()) : object.objectBytes();
+    return there.isPresent() && there.get().bytes() == bytes && isSafe(there.get(), RELY_ON) && !damage.isNoted(name);
   }
 
   /**
@@ -464,6 +503,28 @@ public final class Repository implements AutoCloseable {
   /** The ids of the backups whose deletion waits for the end of a lock. */
   public List<String> deferredDeletions() throws IOException {
     return new DeferredDeletions(store).among(manifests.list().backups());
+  }
+
+  /**
+   * Returns why backups cannot be restored, by id. See {@link BrokenBackups}.
+   *
+   * @param backups with all that they depend on
+   */
+  public Map<String, String> broken(List<PublishedBackup> backups) throws IOException {
+    return new BrokenBackups(store, manifests, encrypted()).among(backups);
+  }
+
+  /** Remembers whether the restored content of a backup was equal to the member's. */
+  public void noteVerification(PublishedBackup backup, boolean passed) throws IOException {
+    new Verifications(store).add(backup, passed);
+  }
+
+  /** Returns when these backups passed a verification, by id. */
+  public Map<String, Instant> verifiedAt(List<PublishedBackup> backups) throws IOException {
+    Map<String, Instant> passed = new Verifications(store).passed();
+    Map<String, Instant> times = new HashMap<>();
+    backups.stream().filter(backup -> passed.containsKey(backup.sha256())).forEach(backup -> times.put(backup.id(), passed.get(backup.sha256())));
+    return times;
   }
 
   public boolean hasBackup(String id) throws IOException {

@@ -46,6 +46,11 @@ record RepositoryFile(String id, Instant createdAt, Optional<String> keyCheck, b
     return json.toString().getBytes(StandardCharsets.UTF_8);
   }
 
+  /** A truncated file may be replaced. A whole one that cannot be decoded may be of a newer release, or of another program. */
+  static boolean isWhole(byte[] document) {
+    return new String(document, StandardCharsets.ISO_8859_1).strip().endsWith("}");
+  }
+
   static RepositoryFile decode(byte[] document) throws BackupException {
     try {
       JsonFields json = JsonFields.parse(document);

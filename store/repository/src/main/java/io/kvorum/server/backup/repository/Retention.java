@@ -210,6 +210,7 @@ final class Retention {
     ParallelRequests.forEach(store, expired, store::deleteUnlessLocked);
     reused.removeExpired();
     damage.retain(objects);
+    new Verifications(store).forgetDeleted(manifests);
     return new Collected(count, bytes, store.removePartial(before));
   }
 }

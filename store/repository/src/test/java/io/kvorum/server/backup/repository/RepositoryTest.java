@@ -57,8 +57,8 @@ class RepositoryTest {
         assertThat(Backups.content(repository, Kind.SEGMENT, first.hex())).isEqualTo(content);
         assertThat(first.sentBytes()).isEqualTo(Files.size(folder.resolve("a/b/segments").resolve(first.hex())));
         assertThat(second).isEqualTo(new Kept(first.hex(), length, 0, 0));
-        assertThat(repository.has(Kind.SEGMENT, first.hex())).isTrue();
-        assertThat(repository.has(Kind.LOG, first.hex())).isFalse();
+        assertThat(repository.has(segment(first.hex(), length))).isTrue();
+        assertThat(repository.has(new BackupManifest.State(first.hex(), length, 0))).isFalse();
         assertThat(first.hex()).isEqualTo(repository.hex(DigestStream.sha256().digest(content)));
       }
     }
@@ -102,6 +102,7 @@ class RepositoryTest {
       repository.publish(Backups.full(repository, "f1", 1, 1));
     }
     Files.delete(folder.resolve("a/b/repository.json"));
+    Files.writeString(folder.resolve("a/b/backups/f1.json"), "{");
     assertReason(Reason.CONTENT_CORRUPT, () -> open(Optional.empty()));
   }
 
@@ -126,9 +127,9 @@ class RepositoryTest {
         assertThat(Backups.content(folder)).contains("a/b/damaged/segments-" + hex);
       }
       try (Repository repository = open(key)) {
-        assertThat(repository.has(Kind.SEGMENT, hex)).isFalse();
+        assertThat(repository.has(segment(hex, 1000))).isFalse();
         assertThat(repository.put(Kind.SEGMENT, Content.of(content)).sentBytes()).isEqualTo(stored.length);
-        assertThat(repository.has(Kind.SEGMENT, hex)).isTrue();
+        assertThat(repository.has(segment(hex, 1000))).isTrue();
         assertThat(Backups.content(repository, Kind.SEGMENT, hex)).isEqualTo(content);
         assertThat(Backups.content(folder)).doesNotContain("a/b/damaged/segments-" + hex);
       }
@@ -143,7 +144,7 @@ class RepositoryTest {
       Files.write(folder.resolve("a/b/segments").resolve(hex), new byte[10]);
       assertReason(Reason.CONTENT_CORRUPT, () -> repository.publish(full));
       assertThat(repository.backups().backups()).isEmpty();
-      assertThat(repository.has(Kind.SEGMENT, hex)).isFalse();
+      assertThat(repository.has(segment(hex, 1000))).isFalse();
       repository.publish(Backups.full(repository, "f1", 1, 1));
       assertThat(Backups.content(repository, Kind.SEGMENT, hex)).isEqualTo(Backups.bytes(1, 1000));
     }
@@ -224,5 +225,9 @@ class RepositoryTest {
       assertThat(repository.collect(Duration.ofHours(1)).objects()).isEqualTo(4);
       assertThat(Backups.content(folder.resolve("a/b"))).containsExactly("repository.json");
     }
+  }
+
+  private static BackupManifest.Segment segment(String hex, long bytes) {
+    return new BackupManifest.Segment("s", hex, bytes, 0, 1, 1);
   }
 }

@@ -1,0 +1,87 @@
+package io.kvorum.server.backup.repository;
+
+import io.kvorum.server.backup.repository.BackupManifest.Previous;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Finds the backups that cannot be restored. It lists the repository once and reads no content, so
+ * it sees altered content of the right size only after a verification or a restore has noted it.
+ */
+final class BrokenBackups {
+  private final Manifests manifests;
+  private final Damage damage;
+  private final boolean encrypted;
+  private final Set<String> mismatched;
+  private final Map<String, Long> storedBytes = new HashMap<>();
+
+  /** The caller lists the manifests first, because a backup's files are older than its manifest. */
+  BrokenBackups(ObjectStore store, Manifests manifests, boolean encrypted) throws IOException {
+    this.manifests = manifests;
+    this.damage = new Damage(store);
+    this.encrypted = encrypted;
+    this.mismatched = new Verifications(store).failed();
+    for (Kind kind : Kind.values()) {
+      store.list(kind.prefix()).forEach(object -> storedBytes.put(object.name(), object.bytes()));
+    }
+  }
+
+  /** Returns the reasons by id. The list must have all backups that its deltas depend on. */
+  Map<String, String> among(List<PublishedBackup> backups) throws IOException {
+    Map<Previous, PublishedBackup> byLink = new HashMap<>();
+    backups.forEach(backup -> byLink.put(new Previous(backup.id(), backup.sha256()), backup));
+    Map<String, Optional<String>> problems = new HashMap<>();
+    Map<String, String> broken = new HashMap<>();
+    for (PublishedBackup last : backups) {
+      // A link contains the hash of the previous manifest, so links cannot form a cycle.
+      Deque<PublishedBackup> path = new ArrayDeque<>();
+      for (PublishedBackup at = last;
+          at != null && !problems.containsKey(at.id());
+          at = at.manifest().previous().map(byLink::get).orElse(null)) {
+        path.addFirst(at);
+      }
+      for (PublishedBackup backup : path) {
+        Optional<Previous> previous = backup.manifest().previous();
+        Optional<String> problem;
+        if (previous.isPresent() && !byLink.containsKey(previous.get())) {
+          problem =
+              Optional.of(
+                  "the manifest of backup " + previous.get().id() + " is missing or damaged");
+        } else {
+          problem = previous.flatMap(link -> problems.get(link.id()));
+        }
+        problem = problem.isPresent() ? problem : ownProblem(backup);
+        problems.put(backup.id(), problem);
+        problem.ifPresent(why -> broken.put(backup.id(), why));
+      }
+    }
+    return broken;
+  }
+
+  private Optional<String> ownProblem(PublishedBackup backup) throws IOException {
+    for (ObjectReference object : manifests.objectsUnlessDeleted(backup)) {
+      String name = object.kind().object(object.hex());
+      Long found = storedBytes.get(name);
+      long expected = encrypted ? Frames.stored(object.objectBytes()) : object.objectBytes();
+      String file = "the file " + name + " of backup " + backup.id();
+      if (found == null) {
+        return Optional.of(file + " is missing");
+      }
+      if (found != expected) {
+        return Optional.of(file + " has " + found + " bytes instead of " + expected);
+      }
+      if (damage.isNoted(name)) {
+        return Optional.of(file + " is damaged");
+      }
+    }
+    return mismatched.contains(backup.sha256())
+        ? Optional.of("backup " + backup.id() + " has failed its verification")
+        : Optional.empty();
+  }
+}

@@ -1,0 +1,118 @@
+package io.kvorum.server.backup.repository;
+
+import io.kvorum.server.backup.repository.BackupException.Reason;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Deletes the backups that a {@link PrunePlan} does not keep.
+ *
+ * <ol>
+ *   <li>It refuses if a manifest is unreadable, or if the cluster's newest backup is broken. Only a
+ *       new backup frees the space of old ones.
+ *   <li>It deletes one backup at a time, deltas first. An interruption leaves a shorter chain.
+ *   <li>It skips a backup that another process has deleted, or has continued with a delta.
+ *   <li>It collects garbage. The grace period protects the files of a running backup.
+ * </ol>
+ */
+public record Pruning(Repository repository, PrunePlan plan, Instant now) {
+  /**
+   * What pruning has done, or would do.
+   *
+   * @param deferred the backups that the storage still locks, and that a later run deletes
+   * @param kept how many backups of the cluster remain
+   * @param named how many of these the plan does not apply to, because of their names
+   * @param broken how many of these cannot be restored
+   */
+  public record Result(
+      List<String> deleted,
+      List<String> deferred,
+      int kept,
+      int named,
+      int broken,
+      Repository.Collected collected) {}
+
+  /** Chooses one cluster's histories among all in the repository. */
+  @FunctionalInterface
+  public interface Scope {
+    List<HistoryBackups> choose(List<HistoryBackups> all) throws BackupException;
+  }
+
+  /** Prunes the backups of one cluster. Those of other clusters are kept and do not count. */
+  public Result run(Scope scope, Duration grace, boolean dryRun) throws IOException {
+    Repository.Listing listing = repository.backups();
+    if (!listing.damaged().isEmpty()) {
+      throw new BackupException(
+          Reason.CONTENT_CORRUPT, "nothing was deleted, because " + listing.warnings().getFirst());
+    }
+    List<HistoryBackups> histories = scope.choose(HistoryBackups.group(listing.backups()));
+    Set<PublishedBackup> own = new HashSet<>();
+    histories.forEach(history -> own.addAll(history.backups()));
+    List<PublishedBackup> kept = new ArrayList<>(listing.backups());
+    kept.retainAll(own);
+    Map<String, String> broken = repository.broken(listing.backups());
+    Set<String> waiting = Set.copyOf(repository.deferredDeletions());
+    requireRestorableNewest(kept, broken, waiting);
+    Set<String> unusable = new HashSet<>(broken.keySet());
+    unusable.addAll(waiting);
+    Set<String> verified = repository.verifiedAt(kept).keySet();
+    List<PublishedBackup> deletable = plan.deletable(histories, unusable, verified, now);
+    Repository.Collected collected = new Repository.Collected(0, 0, 0);
+    Set<PublishedBackup> gone = new LinkedHashSet<>(deletable);
+    List<String> deferred = List.of();
+    if (!dryRun) {
+      for (PublishedBackup backup : deletable) {
+        if (!waiting.contains(backup.id())) {
+          delete(backup.id());
+        }
+      }
+      collected = repository.collect(grace);
+      // Garbage collection also finishes the deletions that earlier runs had to defer.
+      gone.addAll(kept);
+      gone.removeAll(new HashSet<>(repository.backups().backups()));
+      deferred = repository.deferredDeletions();
+    }
+    kept.removeAll(gone);
+    return new Result(
+        gone.stream().map(PublishedBackup::id).toList(),
+        deferred,
+        kept.size(),
+        (int) kept.stream().filter(plan::isExemptByName).count(),
+        (int) kept.stream().map(PublishedBackup::id).filter(broken::containsKey).count(),
+        collected);
+  }
+
+  private static void requireRestorableNewest(
+      List<PublishedBackup> backups, Map<String, String> broken, Set<String> waiting)
+      throws BackupException {
+    for (PublishedBackup backup : backups.reversed()) {
+      if (waiting.contains(backup.id())) {
+        continue;
+      }
+      if (broken.containsKey(backup.id())) {
+        throw new BackupException(
+            Reason.CONTENT_CORRUPT,
+            "nothing was deleted, because the newest backup, %s, cannot be restored: %s; take a backup first"
+                .formatted(backup.id(), broken.get(backup.id())));
+      }
+      return;
+    }
+  }
+
+  private void delete(String id) throws IOException {
+    try {
+      repository.delete(id, false);
+    } catch (BackupException overtaken) {
+      if (overtaken.reason() != Reason.NOT_FOUND && overtaken.reason() != Reason.IN_USE) {
+        throw overtaken;
+      }
+    }
+  }
+}

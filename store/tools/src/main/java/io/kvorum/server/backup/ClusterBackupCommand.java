@@ -1,0 +1,177 @@
+package io.kvorum.server.backup;
+
+import com.google.gson.JsonObject;
+import io.kvorum.client.ConnectionFlag;
+import io.kvorum.client.ConnectionSettings;
+import io.kvorum.mvcc.FailPoint;
+import io.kvorum.server.backup.repository.BackupException;
+import io.kvorum.server.backup.repository.BackupManifest;
+import io.kvorum.server.backup.repository.ObjectStore;
+import io.kvorum.server.backup.repository.PublishedBackup;
+import io.kvorum.server.backup.repository.Repository;
+import io.kvorum.server.base.ScratchDirectory;
+import io.kvorum.server.cli.ConnectionOptions;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** The options and steps that {@code backup} and {@code backup run} have in common. */
+abstract class ClusterBackupCommand extends RepositoryCommand {
+  private static final DateTimeFormatter ID =
+      DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+  /**
+   * The operator uses the variables, because older releases ignore them but would refuse the
+   * options.
+   */
+  private static final String SHARED = "KVORUM_ALLOW_SHARED_REPOSITORY";
+
+  private static final String COMPRESS = "KVORUM_BACKUP_COMPRESS";
+
+  private ConnectionOptions source;
+
+  @Option(
+      names = "--scratch",
+      paramLabel = "DIR",
+      description =
+          "directory for temporary files, with space for 256 MiB or the largest data file, and for"
+              + " all data files if the backup is verified (default: the system's temporary"
+              + " directory)")
+  private Path scratch = Path.of(System.getProperty("java.io.tmpdir"));
+
+  @Option(
+      names = "--allow-shared-repository",
+      description =
+          "take the backup even if the destination holds only other clusters' backups (or set "
+              + SHARED
+              + "=true)")
+  private boolean shared;
+
+  @Option(
+      names = "--compress",
+      description =
+          "compress this and all later backups in the destination with zstd; versions before 0.4.0"
+              + " cannot use such a destination (or set "
+              + COMPRESS
+              + "=true)")
+  private boolean compress;
+
+  private final FailPoint failPoint;
+
+  /** What a command does after its backup is published. */
+  @FunctionalInterface
+  interface FollowUp {
+    void run(Repository repository, PublishedBackup backup, JsonObject result) throws IOException;
+  }
+
+  ClusterBackupCommand(
+      String name,
+      PrintStream out,
+      PrintStream err,
+      Map<String, String> environment,
+      FailPoint failPoint) {
+    super(name, out, err, environment);
+    this.failPoint = failPoint;
+  }
+
+  @Spec
+  void addConnectionFlags(CommandSpec command) {
+    source =
+        new ConnectionOptions(
+            command,
+            flag ->
+                flag == ConnectionFlag.AUTH_JWT_TOKEN
+                    ? new String[] {flag.option(), "--token"}
+                    : flag.options(),
+            Map.of(ConnectionFlag.COMMAND_TIMEOUT, "10s"));
+  }
+
+  /** Retention tells such ids from those that users have chosen. */
+  static String generatedId(Instant time, String suffix) {
+    return ID.format(time) + "-" + suffix;
+  }
+
+  final Path scratch() {
+    return scratch;
+  }
+
+  /** Takes a backup, and returns the command's result. */
+  final JsonObject take(
+      BackupManifest.Type wanted, Optional<FullSchedule> schedule, String name, FollowUp followUp)
+      throws IOException {
+    ConnectionSettings connection =
+        source
+            .given()
+            .withVariablesOfSameCluster(
+                environment, ConnectionFlag::option, note -> err.println("backup: " + note));
+    if (!connection.namesCluster()) {
+      throw new IllegalArgumentException(
+          "--endpoints is missing; give it, or set ETCDCTL_ENDPOINTS");
+    }
+    Sources sources = new Sources(source.clusterToCopy(connection), connection.limits(), err);
+    boolean compressed = compress || Boolean.parseBoolean(environment.get(COMPRESS));
+    boolean allowed = shared || Boolean.parseBoolean(environment.get(SHARED));
+    ObjectStore objects = destination.openForWriting(environment, failPoint);
+    try (Repository repository =
+        Repository.openOrCreate(
+            objects, destination.key(), compressed, destination.settings(failPoint))) {
+      PublishedBackup backup;
+      try (ScratchDirectory temporary = ScratchDirectory.create(scratch, "backup", err)) {
+        BackupRun.Settings settings =
+            new BackupRun.Settings(
+                wanted, schedule, name, allowed, compressed, temporary.directory(), err, failPoint);
+        backup = new BackupRun(settings, repository, objects, sources).run();
+      }
+      tell(backup);
+      JsonObject json = BackupCommand.json(backup);
+      extendLocks(repository, name, json);
+      followUp.run(repository, backup, json);
+      return json;
+    }
+  }
+
+  /** A failure is only a warning, because the backup is published and can be restored. */
+  private void extendLocks(Repository repository, String name, JsonObject json) throws IOException {
+    try {
+      repository
+          .extendLocks(name)
+          .ifPresent(
+              until -> {
+                tell("locked until %s", until);
+                json.addProperty("lockedUntil", until.toString());
+              });
+    } catch (BackupException failed) {
+      String warning =
+          "the backup is complete, but files that it needs may not be locked: "
+              + failed.getMessage();
+      err.println("backup: warning: " + warning);
+      json.addProperty("lockWarning", warning);
+    }
+  }
+
+  private void tell(PublishedBackup backup) {
+    BackupManifest manifest = backup.manifest();
+    tell(
+        "backup %s (%s) of member %s: %s",
+        backup.id(), manifest.type().word(), manifest.source().memberName(), backup.uri());
+    tell(
+        "revisions %d to %d, %d bytes, %d of them new, content hash (HashKV) %d",
+        manifest.span().fromRevision(),
+        manifest.span().toRevision(),
+        manifest.bytes(),
+        manifest.newBytes(),
+        manifest.contentHash().hash());
+    if (manifest.hasCompressedObjects()) {
+      tell("compressed to %d bytes", BackupCommand.compressedBytes(manifest));
+    }
+  }
+}
