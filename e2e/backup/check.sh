@@ -17,7 +17,7 @@ report=$root/store/repository/target/surefire-reports/TEST-io.kvorum.server.back
 rm -f "$report".*StoreCheck.xml
 "$root/mvnw" -B --no-transfer-progress -q -f "$root/pom.xml" -pl store/repository -am test -Dtest=S3StoreCheck,AzureStoreCheck,GcsStoreCheck -Dsurefire.failIfNoSpecifiedTests=false -Dkvorum.quick.skip=false "$@" || { tail -n 20 "$dir/log"; exit 1; }
 # No test at all would pass, too.
-for expected in S3:12 Azure:9 Gcs:10; do
+for expected in S3:13 Azure:10 Gcs:11; do
 	tests=$(grep -o 'tests="[0-9]*"' "$report.${expected%:*}StoreCheck.xml" | head -n 1)
 	echo "object storage, ${expected%:*}: $tests"
 	[ "$tests" = "tests=\"${expected#*:}\"" ]

@@ -3,12 +3,14 @@ package io.kvorum.server.backup.repository;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.client.retention.RetentionPolicy;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
@@ -49,6 +51,26 @@ abstract class ObjectStoreContract {
       }
       assertThat(names(store, "segments/")).containsExactly("segments/a-0", "segments/a-1", "segments/a-300000");
       assertThat(store.list("segments/")).extracting(StoredObject::bytes).containsExactly(0L, 1L, 300_000L);
+    }
+  }
+
+  @Test
+  void lost_files_are_noticed_and_old_backups_are_pruned() throws IOException {
+    try (ObjectStore store = store()) {
+      Settings settings = Settings.of(RateLimit.NONE);
+      Repository first = Repository.openOrCreate(store, Optional.empty(), settings);
+      for (int i = 1; i <= 4; i++) {
+        first.noteVerification(first.publish(Backups.full(first, "f" + i, i, 0, i)), true);
+      }
+      store.delete(Kind.STATE.object(first.backup("f3").manifest().state().orElseThrow().hex()));
+      store.delete(RepositoryFile.NAME);
+
+      Repository repository = Repository.openOrCreate(store, Optional.empty(), settings);
+      assertThat(repository.broken(repository.backups().backups())).containsOnlyKeys("f3");
+      PrunePlan plan = new PrunePlan(new RetentionPolicy(2, Optional.empty()), time -> time, true);
+      assertThat(new Pruning(repository, plan, Instant.now()).run(all -> all, Repository.GRACE, false).deleted()).containsExactly("f1");
+      assertThat(names(store, "backups/")).containsExactly("backups/f2.json", "backups/f3.json", "backups/f4.json");
+      assertThat(names(store, "verified/")).hasSize(3);
     }
   }
 
