@@ -114,6 +114,9 @@ func newPlan(s settings) plan {
 			{name: "space", run: goTest + `./space -server "$SERVER" -old "$(roll/build.sh ` + lastRelease + `)"`,
 				needs: append([]string{"build-" + lastRelease}, builtWithGo...), requires: []requirement{root}, cores: 1, jvm: quick},
 		}},
+		{"timer", reliability, "the backup timer of the Debian package works under systemd", []step{
+			{name: "backup-timer", run: `release/timer.sh "$SERVER"`, needs: built, requires: []requirement{root, curl, openssl, prometheus, systemd}, cores: 1},
+		}},
 		{"mixed", extended, "Kvorum converts etcd's directories, and the two refuse to mix otherwise", []step{
 			mixed("mixed-standbys", "-run '^TestStandby'"), mixed("mixed-conversions", "-run '^TestConversion'"),
 			// The suite upgrade runs the tests that need a release.
@@ -136,7 +139,6 @@ func newPlan(s settings) plan {
 		}},
 		{"docs", tools, "the commands in the manual work", []step{
 			{name: "manual", run: `docs/run.py --bin "${SERVER%/*}" --peers "$PEERS_BIN"`, needs: builtWithEtcd, requires: append([]requirement{ip}, clusterPrograms...), cores: 1},
-			{name: "backup-timer", run: `release/timer.sh "$SERVER"`, needs: built, requires: []requirement{root, curl, openssl, prometheus, systemd}, cores: 1},
 		}},
 		{"common", compatibility, "etcd's own black-box suite passes", onlyLong(s, []step{
 			// Its tests have ten seconds each, and start up to five servers in that time.

@@ -55,11 +55,11 @@ func TestASuiteBringsWhatItNeedsAndNothingElse(t *testing.T) {
 func TestASuiteThatCannotRunIsNamedUnlessItIsExcluded(t *testing.T) {
 	withoutRoot := func(probe string) bool { return probe != root.probe }
 	lacks := selected(t, "--ci", "--slot", "24h").lacks(withoutRoot)
-	if len(lacks) != 1 || !strings.HasSuffix(lacks[0].String(), "--skip docker,histories,k8s,planted,scenarios,space") {
+	if len(lacks) != 1 || !strings.HasSuffix(lacks[0].String(), "--skip docker,histories,k8s,planted,scenarios,space,startup,timer") {
 		t.Fatalf("without root the run lacks %s", lacks)
 	}
-	chosen := selected(t, "--ci", "--slot", "24h", "--skip", "docker,histories,k8s", "--skip=space")
-	if lacks := chosen.lacks(withoutRoot); lacks != nil || len(chosen.excluded) != 6 {
+	chosen := selected(t, "--ci", "--slot", "24h", "--skip", "docker,histories,k8s", "--skip=space,startup,timer")
+	if lacks := chosen.lacks(withoutRoot); lacks != nil || len(chosen.excluded) != 8 {
 		t.Errorf("with %s excluded the run lacks %s", chosen.excluded, lacks)
 	}
 }
