@@ -29,6 +29,9 @@ final class Contexts {
   private static final String TRUST_STORE = "javax.net.ssl.trustStore";
   private static final String IGNORED_EXTENSIONS = "jdk.tls.server.disableExtensions";
 
+  /** TLS 1.2 sessions that a port remembers. A client whose session was dropped makes a full handshake. */
+  private static final int SESSIONS_MAX = 2_048;
+
   static {
     LenientTls.install();
 
@@ -79,6 +82,7 @@ final class Contexts {
     try {
       SSLContext context = SSLContext.getInstance("TLS");
       context.init(key == null ? null : new KeyManager[] {key}, trust == null ? new TrustManager[0] : new TrustManager[] {trust}, null);
+      context.getServerSessionContext().setSessionCacheSize(SESSIONS_MAX);
       Set<String> supported = Set.of(context.getSupportedSSLParameters().getCipherSuites());
       List<String> suites = CipherSuites.of(settings.cipherSuites(), supported, versions(settings).contains(NEWEST_VERSION));
       return new JdkSslContext(
