@@ -53,6 +53,10 @@ public final class DestinationOptions {
     if (asOf != null) {
       throw new IllegalArgumentException("--as-of applies only to restore, verify and backup list");
     }
+    Optional<Path> file = Destination.localPath(RepositoryLocation.parse(destination).root()).filter(Files::isRegularFile);
+    if (file.isPresent()) {
+      throw new BackupException(Reason.FAILED, file.get() + " is a file, but a backup repository is a directory; choose another --destination, or use etcdctl snapshot save to get a single file");
+    }
     return open(environment, failPoint);
   }
 

@@ -80,6 +80,8 @@ class WrongInputTest {
     BackupWorld world = new BackupWorld(snapshot);
     world.run(1, "verify", "--latest");
     assertThat(world.err()).contains("is an etcd snapshot, not a backup repository");
+    world.run(1, "backup", "--endpoints=http://127.0.0.1:9");
+    assertThat(world.err()).contains("is a file", "etcdctl snapshot save").doesNotContain("import");
     world.run(1, "backup", "list");
     assertThat(world.err()).contains("kvorum import");
   }

@@ -221,16 +221,16 @@ public final class Repository implements AutoCloseable {
   public void enableCompression() throws IOException {
     ZstdBlocks.requireLibrary();
     requireSameRepository();
-    if (!store.putUnlessLocked(RepositoryFile.NAME, Content.of(file.withCompression().encode())) && !require(store).equals(file.withCompression())) {
+    if (!store.putUnlessLocked(RepositoryFile.NAME, Content.of(file.withCompression().encode())) && !require(store).compressed()) {
       throw new BackupException(Reason.FAILED, store.uri(RepositoryFile.NAME) + ": compression cannot be enabled, because the storage locks this file; use --compress with a new destination");
     }
     file = file.withCompression();
   }
 
-  /** Another backup may have enabled compression meanwhile, which does no harm. */
+  /** Another backup may have enabled compression meanwhile, or created the repository at the same time with the same key. Neither does harm. */
   private void requireSameRepository() throws IOException {
     RepositoryFile now = require(store);
-    if (!now.equals(file) && !now.equals(file.withCompression())) {
+    if (!now.equals(file) && !now.equals(file.withCompression()) && !(now.accepts(key) && now.compressed() == file.compressed())) {
       throw new BackupException(Reason.IN_USE, store.uri(RepositoryFile.NAME) + ": the repository was replaced during the backup; run the backup again");
     }
   }

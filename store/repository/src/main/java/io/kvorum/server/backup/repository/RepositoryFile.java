@@ -78,8 +78,12 @@ record RepositoryFile(String id, Instant createdAt, Optional<String> keyCheck, b
       throw new BackupException(
           Reason.WRONG_KEY, keyCheck.isPresent() ? "the repository is encrypted, but no encryption key was given" : "the repository is not encrypted, but an encryption key was given");
     }
-    if (key.isPresent() && !MessageDigest.isEqual(key.get().check(id), HexFormat.of().parseHex(keyCheck.orElseThrow()))) {
+    if (!accepts(key)) {
       throw new BackupException(Reason.WRONG_KEY, "the encryption key does not belong to this repository");
     }
+  }
+
+  boolean accepts(Optional<EncryptionKey> key) {
+    return keyCheck.isPresent() == key.isPresent() && (key.isEmpty() || MessageDigest.isEqual(key.get().check(id), HexFormat.of().parseHex(keyCheck.get())));
   }
 }

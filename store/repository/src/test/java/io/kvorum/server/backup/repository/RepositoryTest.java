@@ -227,6 +227,20 @@ class RepositoryTest {
     }
   }
 
+  @ParameterizedTest
+  @MethodSource("keys")
+  void hosts_that_create_a_repository_at_the_same_time_all_publish_unless_their_keys_differ(Optional<EncryptionKey> key) throws IOException {
+    Path file = folder.resolve("a/b/repository.json");
+    try (Repository first = open(key)) {
+      Files.delete(file);
+      open(Optional.of(Backups.key(99))).close();
+      assertReason(Reason.IN_USE, () -> first.publish(Backups.full(first, "f1", 1, 1)));
+      Files.delete(file);
+      open(key).close();
+      first.publish(Backups.full(first, "f1", 1, 1));
+    }
+  }
+
   private static BackupManifest.Segment segment(String hex, long bytes) {
     return new BackupManifest.Segment("s", hex, bytes, 0, 1, 1);
   }
