@@ -19,6 +19,11 @@
       <artifactId>kvorum-operator-crd</artifactId>
     </dependency>
     <dependency>
+      <!-- The retention rules, which the commands share. -->
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-client</artifactId>
+    </dependency>
+    <dependency>
       <!-- Key ranges of permissions are ByteStrings. -->
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>

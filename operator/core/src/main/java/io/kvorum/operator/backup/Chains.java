@@ -1,22 +1,22 @@
 package io.kvorum.operator.backup;
 
+import io.kvorum.client.retention.ChainRetention;
 import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.crd.BackupSpec.Destination;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus.Artefact;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** How artefacts build on each other: a full one, and deltas each of which needs the one before. Made of all backups of a namespace at one moment. */
 public final class Chains {
@@ -117,25 +117,7 @@ public final class Chains {
 
   /** All that belong together, as sets, oldest first: what builds on what, usable or not; each backup with an artefact is in one of them. */
   public List<List<KvorumBackup>> groups() {
-    Set<KvorumBackup> done = Collections.newSetFromMap(new IdentityHashMap<>());
-    List<List<KvorumBackup>> groups = new ArrayList<>();
-    for (KvorumBackup first : withArtefact) {
-      List<KvorumBackup> group = new ArrayList<>();
-      Deque<KvorumBackup> open = new ArrayDeque<>(List.of(first));
-      while (!open.isEmpty()) {
-        KvorumBackup member = open.poll();
-        if (done.add(member)) {
-          group.add(member);
-          open.addAll(dependents(member));
-          previous(member).ifPresent(open::add);
-        }
-      }
-      if (!group.isEmpty()) {
-        group.sort(BY_AGE);
-        groups.add(group);
-      }
-    }
-    return groups;
+    return ChainRetention.chains(withArtefact, backup -> Stream.concat(dependents(backup).stream(), previous(backup).stream()).toList(), BY_AGE);
   }
 
   /** From the full one to the newest backup of this data in a repository; empty when there is none, or one of them is missing, wanting or being deleted. */

@@ -1,10 +1,11 @@
 package io.kvorum.operator.backup;
 
+import io.kvorum.client.retention.ChainRetention;
+import io.kvorum.client.retention.RetentionPolicy;
 import io.kvorum.operator.api.Api;
 import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
-import io.kvorum.operator.crd.KvorumBackupScheduleSpec;
 import io.kvorum.operator.crd.KvorumBackupSpec.Type;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
@@ -13,9 +14,7 @@ import io.kvorum.operator.desired.Names;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -32,10 +31,7 @@ import java.util.stream.Stream;
  *   <li>A run of a schedule is kept while its {@code keepLast} or its {@code keepFor} names it; what a user asked for, and what another cluster's data is in, always.
  *   <li>What is taken by itself, and what was found wanting, is kept as long as any older run of a schedule is; without a schedule its two newest chains are
  *       kept.
- *   <li>A chain is kept or deleted as a whole; so nothing goes that a kept delta needs. The newest chain that can be restored and the newest one that was
- *       verified are always kept, and so is one of which something is under way.
- *   <li>The newest restorable chain of each earlier cluster id is kept too. After a restore in place, a recovery or a re-creation of the cluster, it is the only
- *       copy of that history, and new backups do not replace it.
+ *   <li>{@link ChainRetention} keeps whole chains, and the newest ones of each cluster id. A chain of which something is under way is kept too.
  *   <li>Backups of another cluster ({@link BackupOwnership}) are kept and do not count. All are kept until this KvorumCluster object has taken a backup itself,
  *       because the objects of a restored namespace arrive in any order.
  *   <li>A backup counts only if the operator has taken it or found it in the repository ({@link Provenance}). Until then it is kept, with its chain. If the
@@ -101,26 +97,15 @@ public final class Retention {
       return List.of();
     }
     Set<String> kept = kept();
-    kept.addAll(newestOfEachClusterId());
-    keepNewest(kept, _ -> true);
-    keepNewest(kept, Retention::verified);
-    keepNewest(kept, backup -> verified(backup) || verifiedBeforeRestore(backup));
-    List<KvorumBackup> gone = new ArrayList<>();
-    for (List<KvorumBackup> chain : chains.groups()) {
-      if (chain.stream().noneMatch(backup -> kept.contains(name(backup)) || !backup.known().phase().isFinal())) {
-        gone.addAll(chain.reversed());
-      }
-    }
+    List<KvorumBackup> gone = new ArrayList<>(ChainRetention.deletable(
+        chains.groups(),
+        backups.stream().filter(backup -> !chains.upTo(backup).isEmpty()).toList(),
+        backup -> backup.known().artefact().clusterID(),
+        List.of(Retention::verified, backup -> verified(backup) || verifiedBeforeRestore(backup)),
+        backup -> kept.contains(name(backup)) || !backup.known().phase().isFinal()));
     gone.addAll(failures());
     refuted.stream().filter(this::staysMissing).forEach(gone::add);
     return gone.stream().filter(backup -> backup.getMetadata().getDeletionTimestamp() == null).toList();
-  }
-
-  /** Names of the newest restorable backup of each cluster id. */
-  private Collection<String> newestOfEachClusterId() {
-    Map<String, String> newest = new HashMap<>();
-    backups.stream().filter(backup -> !chains.upTo(backup).isEmpty()).forEach(backup -> newest.put(backup.known().artefact().clusterID(), name(backup)));
-    return newest.values();
   }
 
   /** No backup has its turn, and the newest run that is one of ours has ended well. */
@@ -185,22 +170,17 @@ public final class Retention {
   }
 
   private List<KvorumBackup> kept(KvorumBackupSchedule schedule) {
-    KvorumBackupScheduleSpec.Retention rule = schedule.getSpec().retention();
+    ScheduledRuns rules = new ScheduledRuns(schedule, cluster);
     List<KvorumBackup> runs =
         backups.stream().filter(backup -> Chains.usable(backup) && prunable.test(backup) && schedule(backup).equals(schedule.getMetadata().getName())).toList();
-    List<KvorumBackup> kept = new ArrayList<>(new ScheduledRuns(schedule, cluster).last(runs));
-    Optional<Duration> span = rule.keptFor();
-    span.ifPresent(age -> runs.stream().filter(run -> completed(run).plus(age).isAfter(at)).forEach(kept::add));
+    List<KvorumBackup> kept = new ArrayList<>(rules.last(runs));
+    RetentionPolicy policy = rules.policy();
+    runs.stream().filter(run -> policy.coversAge(completed(run), at)).forEach(kept::add);
     return kept;
   }
 
   private static Instant completed(KvorumBackup backup) {
     return Api.time(backup.known().completedAt()).orElse(Instant.MAX);
-  }
-
-  /** Keeps the newest of these backups that can be restored, and so its chain. */
-  private void keepNewest(Set<String> kept, Predicate<KvorumBackup> among) {
-    backups.reversed().stream().filter(among).filter(backup -> !chains.upTo(backup).isEmpty()).findFirst().ifPresent(backup -> kept.add(name(backup)));
   }
 
   private static boolean verified(KvorumBackup backup) {

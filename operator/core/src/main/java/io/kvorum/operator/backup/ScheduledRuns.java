@@ -1,5 +1,6 @@
 package io.kvorum.operator.backup;
 
+import io.kvorum.client.retention.RetentionPolicy;
 import io.kvorum.operator.crd.BackupSpec;
 import io.kvorum.operator.crd.BackupSpec.Destination;
 import io.kvorum.operator.crd.KvorumBackup;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /**
@@ -92,23 +94,20 @@ final class ScheduledRuns {
     return spec.retention().keepLast() == null ? 0 : spec.retention().keepLast();
   }
 
+  RetentionPolicy policy() {
+    return new RetentionPolicy(keepLast(), spec.retention().keptFor());
+  }
+
   private List<KvorumBackup> last(List<KvorumBackup> newestFirst, Place where, Cron cron) {
-    int left = keepLast();
-    Instant periodStart = Instant.MAX;
-    List<KvorumBackup> kept = new ArrayList<>();
-    for (KvorumBackup run : newestFirst) {
-      boolean here = Place.of(run).equals(where);
-      Instant taken = Provenance.restorablePoint(run);
-      if ((here || isInPlace(run)) && taken.isBefore(periodStart)) {
-        if (left-- == 0) {
-          break;
-        }
-        periodStart = cron.last(taken).orElse(Instant.MIN);
-      }
-      if (here) {
-        kept.add(run);
-      }
-    }
-    return kept;
+    Predicate<KvorumBackup> here = run -> Place.of(run).equals(where);
+    return policy()
+        .last(
+            newestFirst,
+            here.or(this::isInPlace),
+            Provenance::restorablePoint,
+            taken -> cron.last(taken).orElse(Instant.MIN))
+        .stream()
+        .filter(here)
+        .toList();
   }
 }
