@@ -111,15 +111,31 @@ not run 2>/dev/null
 [ ! -e /var/lib/kvorum/backups ]
 elsewhere="/var/tmp/my backups"
 install -d -m 0700 -o kvorum -g kvorum "$elsewhere"
-(umask 077 && openssl rand -hex 32 >/etc/kvorum/backup.key && chown kvorum /etc/kvorum/backup.key)
+(
+	umask 077
+	cd /etc/kvorum
+	openssl rand -hex 32 >backup.key
+	echo secret >root-password
+	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=member -addext subjectAltName=IP:127.0.0.1 \
+		-keyout member.key -out member.crt 2>/dev/null
+	chown kvorum backup.key root-password member.key member.crt
+)
+auth() { curl -sf "http://127.0.0.1:2379/v3/auth/$1" -d "$2" >/dev/null; }
+auth user/add '{"name":"root","password":"secret"}'
+auth user/grant '{"user":"root","role":"root"}'
+auth enable '{}'
+sed -i '/client-urls/s/http:/https:/' /etc/kvorum/kvorum.yaml
+echo 'client-transport-security: {cert-file: /etc/kvorum/member.crt, key-file: /etc/kvorum/member.key}' >>/etc/kvorum/kvorum.yaml
+timeout 120 systemctl restart kvorum.service
 cat >>$settings <<END
 KVORUM_BACKUP_DESTINATION="$elsewhere"
-KVORUM_BACKUP_OPTIONS="--keep-last=1 --compress --encryption-key-file=/etc/kvorum/backup.key"
-ETCDCTL_ENDPOINTS=http://127.0.0.1:9,http://127.0.0.1:2379
+KVORUM_BACKUP_OPTIONS="--keep-last=1 --compress --encryption-key-file=/etc/kvorum/backup.key --user=root --password-file=/etc/kvorum/root-password"
+ETCDCTL_ENDPOINTS=https://127.0.0.1:9,https://127.0.0.1:2379
+ETCDCTL_CACERT=/etc/kvorum/member.crt
 END
 run
 grep -q '"encrypted":true' "$elsewhere/repository.json"
-ok "the sandbox allows another destination, with encryption, compression and a member that is down"
+ok "the sandbox allows another destination, with TLS, a password, encryption, compression and a member that is down"
 
 dpkg -i kvorum.deb >/dev/null
 is kvorum-backup.timer active
