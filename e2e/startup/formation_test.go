@@ -40,8 +40,9 @@ func formationProxy(tr *trial, target string) string {
 	return "http://" + listener.Addr().String()
 }
 
-// formationTime starts the members of a new cluster at once, and returns the seconds until all are healthy.
-func formationTime(tr *trial, proxied bool) float64 {
+// formationTime starts the members of a new cluster at once, and returns the seconds until all are healthy, in total and since the
+// last process has loaded and begun its first start.
+func formationTime(tr *trial, proxied bool) (total, loaded float64) {
 	defer tr.killAll()
 	var members []*dirMember
 	for _, name := range []string{"a", "b", "c"} {
@@ -57,16 +58,20 @@ func formationTime(tr *trial, proxied bool) float64 {
 	for _, m := range members {
 		started = append(started, m.launch(tr.program, dirCluster(members...)...))
 	}
+	for _, p := range started {
+		p.dirAwaitLog("Initialize and start")
+	}
+	last := time.Now()
 	for i, m := range members {
 		if started[i].outcome(m.client, nil) != starts {
 			tr.Fatalf("%s does not start:\n%s", m.name, tail(started[i].output()))
 		}
 	}
-	return time.Since(began).Seconds()
+	return time.Since(began).Seconds(), time.Since(last).Seconds()
 }
 
-// BenchmarkFormation reports the median seconds until a new cluster of three is healthy. The servers take turns. The time without proxies includes
-// the start of the processes, so the difference is the cost of the proxies.
+// BenchmarkFormation reports the median seconds until a new cluster of three is healthy. The servers take turns. The figures named "loaded"
+// leave out the start of the JVM.
 //
 //	go test ./startup -run '^$' -bench Formation -benchtime 5x -server PATH/kvorum -peers DIR [-previous PATH/kvorum]
 func BenchmarkFormation(b *testing.B) {
@@ -78,8 +83,9 @@ func BenchmarkFormation(b *testing.B) {
 	for b.Loop() {
 		for _, program := range programs {
 			for _, way := range []string{"direct", "proxied"} {
-				unit := program[0] + "-" + way + "-s"
-				seconds[unit] = append(seconds[unit], formationTime(newTrial(b, program[1]), way == "proxied"))
+				total, loaded := formationTime(newTrial(b, program[1]), way == "proxied")
+				name := program[0] + "-" + way
+				seconds[name+"-s"], seconds[name+"-loaded-s"] = append(seconds[name+"-s"], total), append(seconds[name+"-loaded-s"], loaded)
 			}
 		}
 	}
