@@ -37,7 +37,7 @@ func nodes(c comparison) {
 		s := w.run(cluster.Target, c.Scaled(w.count))
 		cluster.AwaitIdle()
 		cluster.Note("Node leases: renewals, /s", s.Rate())
-		cluster.Note("Node leases: p99, ms", s.Millis[99])
+		cluster.Note("Node leases: p99 of a renewal, ms", s.Millis[99])
 		cluster.Note("Node leases: CPU for one renewal, µs", s.cpuMicros())
 		cluster.Note("Node leases: the load generator's CPU for one renewal, µs", s.LoadSeconds*1e6/float64(s.Ops))
 		cluster.Note("Node leases: anonymous memory, MiB", cluster.Usage().AnonymousMiB)
@@ -130,8 +130,8 @@ func configMaps(t *measure.Target, api typed.ConfigMapInterface) {
 	watch.Wait()
 	t.Note("Through kube-apiserver: objects created, /s", created.Rate())
 	t.Note("Through kube-apiserver: p99 of updates, ms", updated.Millis[99])
-	t.Note("Through kube-apiserver: p99 of their watch events, ms", delays.Result(0).Millis[99])
-	t.Note("Through kube-apiserver: p99 of pages of 500 objects, ms", lists.Wait().Millis[99])
+	t.Note("Through kube-apiserver: p99 until a watcher sees an update, ms", delays.Result(0).Millis[99])
+	t.Note("Through kube-apiserver: p99 of listing 500 objects, ms", lists.Wait().Millis[99])
 }
 
 // watchUpdates records the delay of each event from the time at which its update was due.

@@ -60,7 +60,7 @@ func isNotReady(url string) bool {
 }
 
 func firstWrites(c measure.Cluster, name string, gate bool) {
-	c.Note(name+": resident memory of all members then, MiB", c.Usage().ResidentMiB)
+	c.Note(name+": resident memory of all members after the start, MiB", c.Usage().ResidentMiB)
 	one := named("put1").run(c.Target, c.Scaled(1500))
 	c.Note(name+": first 1,500 puts of one client, /s", one.Rate()).Gate = gate
 	c.Note(name+": CPU for each of them, µs", one.cpuMicros())

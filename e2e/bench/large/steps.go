@@ -24,7 +24,7 @@ const (
 )
 
 func load(r *run) {
-	r.timed("Load", func() { r.write(1) })
+	r.timed("Writing all objects", func() { r.write(1) })
 	r.Note("Anonymous memory of a member after the load, MiB", r.Usage().AnonymousMiB/float64(len(r.Members)))
 	r.Note("Data directory, GB", measure.DiskBytes(r.first().Dir)/1e9)
 }
@@ -115,7 +115,7 @@ func backup(r *run) {
 	if !r.IsEtcd() {
 		r.timed("Delta backup of a few puts", func() { r.command(append(save, "--type=delta")...) })
 	}
-	r.timed("Restore", func() { r.command(append(restore, restored.Identity(restored.Members[0])...)...) })
+	r.timed("Restore of the backup", func() { r.command(append(restore, restored.Identity(restored.Members[0])...)...) })
 	measure.Check(restored.StartAll(stepLimit))
 	r.checkValues(r.Connect(restored.URLs...), 1000)
 }

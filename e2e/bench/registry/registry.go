@@ -186,7 +186,7 @@ func (r *run) die() {
 	for _, i := range dead {
 		latest = max(latest, time.Duration(i.removed.Load()-i.confirmed.Load())-ttl)
 	}
-	r.cluster.Note("A third die: the last removal is late by, s", latest.Seconds())
+	r.cluster.Note("A third of the instances die: longest delay of a removal after the TTL, s", latest.Seconds())
 }
 
 // failOver lets another third die together with the leader, so that the next leader gives all of them the same deadline.
@@ -195,7 +195,7 @@ func (r *run) failOver() {
 	measure.Require(leader != r.observed, "an election has made %s the leader", leader.Name)
 	dead, killed := r.stop(1), r.now()
 	leader.Kill()
-	r.cluster.Note("A third die with the leader: the last outlives its TTL by, s", (r.awaitRemovals(dead) - killed - ttl).Seconds())
+	r.cluster.Note("A third of the instances and the leader die: longest delay of a removal after the TTL, s", (r.awaitRemovals(dead) - killed - ttl).Seconds())
 	r.pause(r.cluster.Period(renewalInterval))
 }
 
@@ -212,6 +212,6 @@ func (r *run) checkRemovals() {
 			}
 		}
 	}
-	r.cluster.Note("Live leases that expired", float64(alive))
+	r.cluster.Note("Live instances that lost their lease", float64(alive))
 	measure.Require(early == 0, "%d instances were removed less than a TTL after a confirmed renewal", early)
 }
