@@ -1,6 +1,7 @@
 // Command operator runs Kvorum on a real Kubernetes (e2e/k8s) and does to it what users and machines do.
 //
 //	operator [-short] [-group NAME | -scenarios NAME,…] [-nodes N] [-keep] [-as-is]
+//	operator -list
 //
 // It builds what is missing (binaries, images), starts a cluster of its own, runs the scenarios, and takes the cluster down, also after a signal. The last line is
 // "N passed, N failed". A failure prints statuses and the ends of the logs; everything else is in K8S_BIN/failed/SCENARIO. Needs root, except for -nodes 0.
@@ -37,7 +38,12 @@ func main() {
 	flag.BoolVar(&c.short, "short", false, "save CPU time as CI does, with released Kubernetes programs and without the C2 compiler, and stop at the first failure")
 	keep := flag.Bool("keep", false, "leave the cluster up at the end; a cluster that is up is used")
 	asIs := flag.Bool("as-is", false, "use the cluster that is up as it is: build and load nothing, and leave it up")
+	list := flag.Bool("list", false, "print every scenario with what it needs and what it shows, and run nothing")
 	flag.Parse()
+	if *list {
+		listScenarios(os.Stdout)
+		return
+	}
 	if err := run(untilStopped(), c, *keep || *asIs, *asIs); err != nil {
 		fmt.Println(err)
 		os.Exit(1)

@@ -74,7 +74,7 @@ func stagesOf(g groups.Group) ([]stage, error) {
 			for _, name := range names {
 				at := position(name)
 				if at < 0 {
-					return nil, fmt.Errorf("there is no scenario %q: docs/testing.md lists them", name)
+					return nil, fmt.Errorf("there is no scenario %q: -list prints them", name)
 				}
 				if scenarios[at].nodes > g.Nodes {
 					return nil, fmt.Errorf("the scenario %s needs -nodes %d, but the run has %d", name, scenarios[at].nodes, g.Nodes)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"kvorum.io/e2e/operator/groups"
@@ -109,5 +110,16 @@ func TestOnlyTheReadmeLoadsItsArchivesWhenItRuns(t *testing.T) {
 	}
 	if chosen := scenariosOf(stages); !isReadme(chosen[0]) || slices.Contains(archivesOf(chosen), "kvorum-store") {
 		t.Errorf("each CI run must begin with the scenario readme, on a node without the README's images, but it has %v", archivesOf(chosen))
+	}
+}
+
+func TestTheListSaysWhatEachScenarioShows(t *testing.T) {
+	var out strings.Builder
+	listScenarios(&out)
+	for _, s := range scenarios {
+		_, entry, _ := strings.Cut("\n"+out.String(), "\n"+s.name+" (")
+		if lines := strings.Split(entry, "\n"); len(lines) < 2 || !strings.HasSuffix(lines[1], ".") {
+			t.Errorf("-list has no sentence on the scenario %s: set its field shows", s.name)
+		}
 	}
 }

@@ -23,7 +23,7 @@ const usage = `Usage: e2e/ci [OPTION ...] [NAME ...]
 Runs test suites, and builds what they need. NAME is a suite, a lane, or "all" for the long versions of all
 end-to-end suites. Without a name it runs the end-to-end suites of every lane.
 
-  --list               print the suites and their lanes
+  --list               print the suites, their lanes, which need root, and what they prove
   --list-steps         print the steps of all suites
   --steps STEP,...     run single steps, by the names that the report has
   --long               run the long version of what is named

@@ -10,7 +10,7 @@ import (
 	"kvorum.io/e2e/project"
 )
 
-// Lanes are the parallel jobs of the workflows. docs/testing.md has the same table, and a test compares the two.
+// Lanes are the parallel jobs of the workflows.
 const (
 	unit          = "unit"
 	integration   = "integration"
@@ -95,7 +95,7 @@ func newPlan(s settings) plan {
 				after: []string{"real-node"}, requires: clusterPrograms, cores: 0.8, jvm: quick},
 		}},
 		{"clientv3", compatibility, "etcd's Go client and the JSON gateway work", []step{client("clientv3").retriedBy(timeoutsOfChecks), client("gateway")}},
-		{"clients", extended, "jetcd, python-etcd3, gRPC resolvers and the Grafana dashboard work unmodified", clients(s)},
+		{"clients", extended, "jetcd, python-etcd3, gRPC resolvers and the Grafana dashboard work unmodified; the alerts on repairs fire", clients(s)},
 		{"hostile", reliability, "bad input crashes no member and takes bounded memory", []step{
 			{name: "hostile", run: `go run ./hostile -server "$SERVER" -seed "$SEED"`, needs: builtWithGo, cores: 0.8, retry: timeoutsOfChecks},
 		}},
@@ -110,20 +110,20 @@ func newPlan(s settings) plan {
 		{"upgrade", reliability, "data of earlier releases opens; members roll forward and back under load", []step{
 			upgrade(lastRelease), upgrade(thirdRelease), upgrade(secondRelease), upgrade(firstRelease),
 		}},
-		{"space", reliability, "full volumes lose nothing, and are freed as the manual says", []step{
+		{"space", reliability, "full volumes lose nothing, and are freed as the manual says; leases survive paused members", []step{
 			{name: "space", run: goTest + `./space -server "$SERVER" -old "$(roll/build.sh ` + lastRelease + `)"`,
 				needs: append([]string{"build-" + lastRelease}, builtWithGo...), requires: []requirement{root}, cores: 1, jvm: quick},
 		}},
 		{"timer", reliability, "the backup timer of the Debian package works under systemd", []step{
 			{name: "backup-timer", run: `release/timer.sh "$SERVER"`, needs: built, requires: []requirement{root, curl, openssl, prometheus, systemd}, cores: 1},
 		}},
-		{"mixed", extended, "Kvorum converts etcd's directories, and the two refuse to mix otherwise", []step{
+		{"mixed", extended, "Kvorum converts etcd's directories, and the two refuse to mix otherwise; a standby survives disasters of its source, and moves a kube-apiserver", []step{
 			mixed("mixed-standbys", "-run '^TestStandby'"), mixed("mixed-conversions", "-run '^TestConversion'"),
 			// The suite upgrade runs the tests that need a release.
 			mixed("mixed", "-skip '^TestStandby|^TestConversion|PreviousRelease'"),
 		}},
-		{"migration", compatibility, "snapshots and data directories go from etcd to Kvorum and back, also under load", migration(s)},
-		{"console", tools, "the console works in a browser", []step{
+		{"migration", compatibility, "snapshots and data directories go from etcd to Kvorum and back, and a standby replaces etcd and hands back, also under load", migration(s)},
+		{"console", tools, "the console works in a browser, with a keyboard, on a phone and in dark mode, and changes keys only as the user who logged in", []step{
 			{name: "console", run: "console/run.sh", needs: built, requires: []requirement{browser, npm, ip}, cores: 1},
 		}},
 		{"differential", compatibility, "random requests get the same responses, events and hashes as from etcd", []step{
@@ -132,7 +132,7 @@ func newPlan(s settings) plan {
 		{"startup", compatibility, "configuration files, certificates, data directories and probes mean the same as to etcd", []step{
 			startup("startup", "-short -skip ^TestLong"), startup("startup-all", `-results "$WORK/results.md"`, root),
 		}},
-		{"etcdctl", compatibility, "every etcdctl command works", []step{
+		{"etcdctl", compatibility, "every etcdctl command works, and Kvorum's own commands print the same output", []step{
 			{name: "etcdctl", run: `QUICK=` + pick(s, "1", "") + ` ./with-cluster.sh ENDPOINTS "$SERVER" 3 clients/etcdctl.sh`, needs: builtWithEtcd,
 				requires: []requirement{curl, python}, cores: 0.8, jvm: recorded},
 			{name: "commands", run: `./with-cluster.sh ENDPOINTS "$SERVER" 1 clients/commands.sh`, needs: builtWithEtcd, cores: 1, jvm: recorded},
@@ -159,10 +159,10 @@ func newPlan(s settings) plan {
 				"python3 -B -m unittest discover -s docs -p '*_test.py'",
 				needs: []string{"go-programs", "etcd"}, requires: []requirement{python, ip}, cores: 0.4},
 		}},
-		{"apps", extended, "Patroni, CoreDNS and the npm and Rust clients work unmodified", onlyLong(s, []step{
+		{"apps", extended, "Patroni, CoreDNS and the npm client work unmodified; the long version adds the Rust client", onlyLong(s, []step{
 			application("patroni"), application("coredns"), application("node"),
 		}, application("rust"))},
-		{"java-examples", extended, "the Java library works on Java 17 with gRPC, Spring Cloud, Quarkus and JUnit", []step{
+		{"java-examples", extended, "the Java library works on Java 17 with gRPC, Spring Cloud, Quarkus and JUnit; the classes of the custom resources keep every field", []step{
 			{name: "java-examples", run: `java/run.py --server "$SERVER"`, needs: builtWithGo, requires: []requirement{jdk17, mvn, openssl, python}, cores: 1.5, jvm: quick},
 		}},
 		{"flood", extended, "a quota stops one resource type that floods the store of kube-apiserver", []step{
@@ -177,7 +177,7 @@ func newPlan(s settings) plan {
 			release(s),
 			{name: "image-archives", run: "python3 -B release/images_test.py", requires: []requirement{gcc, python}, cores: 1},
 		}},
-		{"docker", extended, "the README's Docker command and the examples of the manual work on a real engine", []step{
+		{"docker", extended, "the README's Docker command and the examples of the manual work with Docker and Podman, in namespaces of their own and without pulling an image", []step{
 			{name: "docker", run: "docker/run.py", needs: built, cores: 2,
 				requires: []requirement{root, curl, debianKeys, debootstrap, dockerd, dockerPlugins, ip, podman, python, skopeo, slirp}},
 		}},
@@ -185,7 +185,7 @@ func newPlan(s settings) plan {
 			{name: "kubeadm", run: "go run ./kubeadm", needs: builtWithPlane, requires: nodePrograms, cores: 2, nodes: true},
 		}},
 		{"cert-manager", longRun, "a cluster follows cert-manager to a CA with a new key", []step{scenarios(s, "operator-cert-manager", "cert-manager")}},
-		{"native-scenarios", withGraalVM, "the operator moves a cluster to the native image", []step{scenarios(settings{long: true}, "operator-native", "native", graalvm)}},
+		{"native-scenarios", withGraalVM, "the operator moves a cluster to the native image; it needs GraalVM", []step{scenarios(settings{long: true}, "operator-native", "native", graalvm)}},
 	}}
 	p.wholes = map[string]string{"clientv3": "clients", "planted": "histories", "scenarios": "k8s"}
 	return p.withLimits(s)

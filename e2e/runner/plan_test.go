@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -73,14 +72,22 @@ func TestAMistypedOrEmptySelectionIsAnError(t *testing.T) {
 	}
 }
 
-func TestTheManualListsEachSuiteInItsLane(t *testing.T) {
-	page, err := os.ReadFile("../../docs/testing.md")
-	if err != nil {
-		t.Fatal(err)
+func TestTheListDescribesEachSuiteAndSaysWhetherItNeedsRoot(t *testing.T) {
+	withoutRoot := func(probe string) bool { return probe != root.probe }
+	var out strings.Builder
+	list(&out, newPlan(settings{}))
+	rows := map[string][]string{}
+	for line := range strings.Lines(out.String()) {
+		fields := strings.Fields(line)
+		rows[fields[0]] = fields[1:]
 	}
 	for _, s := range newPlan(settings{}).suites {
-		if row := fmt.Sprintf("\n| `%s` | `%s` | ", s.name, s.lane); !strings.Contains(string(page), row) {
-			t.Errorf("docs/testing.md has no row that begins with %q", row)
+		needsRoot := "no"
+		if selected(t, s.name).lacks(withoutRoot) != nil {
+			needsRoot = "yes"
+		}
+		if row := rows[s.name]; len(row) < 3 || row[0] != s.lane || row[1] != needsRoot {
+			t.Errorf("the row of %s is %q; it should have the lane %s, %q for root, and a description", s.name, row, s.lane, needsRoot)
 		}
 	}
 }

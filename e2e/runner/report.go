@@ -99,12 +99,19 @@ func printChoice(out io.Writer, chosen selection, seed uint64) {
 
 func list(out io.Writer, p plan) {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "suite\tlane\twhat it proves")
+	fmt.Fprintln(table, "suite\tlane\tneeds root\twhat it proves")
 	byLane := func(s suite) int {
 		return slices.Index(allLanes, s.lane)
 	}
 	for _, s := range slices.SortedStableFunc(slices.Values(p.suites), func(a, b suite) int { return byLane(a) - byLane(b) }) {
-		fmt.Fprintf(table, "%s\t%s\t%s\n", s.name, s.lane, s.proves)
+		needsRoot, proves := "no", s.proves
+		if s.needsRoot() {
+			needsRoot = "yes"
+		}
+		if whole, isPart := p.wholes[s.name]; isPart {
+			proves += " (also part of " + whole + ")"
+		}
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", s.name, s.lane, needsRoot, proves)
 	}
 	_ = table.Flush()
 }

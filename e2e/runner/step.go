@@ -47,6 +47,12 @@ type suite struct {
 	steps  []step
 }
 
+func (s suite) needsRoot() bool {
+	return slices.ContainsFunc(s.steps, func(own step) bool {
+		return slices.ContainsFunc(own.requires, func(r requirement) bool { return r.what == root.what })
+	})
+}
+
 // A plan is all that can run. Steps that are ready start in the order of the plan.
 type plan struct {
 	preparations []step
