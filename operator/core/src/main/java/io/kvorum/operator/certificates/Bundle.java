@@ -1,13 +1,12 @@
 package io.kvorum.operator.certificates;
 
+import io.kvorum.client.x509.PemFile;
 import java.security.cert.CertificateEncodingException;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -15,23 +14,16 @@ import java.util.stream.Stream;
 public record Bundle(List<X509Certificate> certificates) {
   public static final Bundle EMPTY = new Bundle(List.of());
 
-  private static final Pattern BLOCK =
-      Pattern.compile("-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----");
-
   public Bundle {
     certificates = certificates.stream().distinct().toList();
   }
 
-  /** Returns the certificates in the text, or none if one of them is malformed. */
+  /**
+   * Returns the certificates in the text, as a member reads them, or none if one cannot be parsed.
+   */
   public static Bundle parse(String pem) {
     try {
-      return new Bundle(
-          BLOCK
-              .matcher(pem)
-              .results()
-              .map(MatchResult::group)
-              .map(block -> Pem.certificates(block).getFirst())
-              .toList());
+      return new Bundle(Pem.certificates(pem));
     } catch (IllegalArgumentException malformed) {
       return EMPTY;
     }
@@ -64,7 +56,7 @@ public record Bundle(List<X509Certificate> certificates) {
     StringBuilder text = new StringBuilder();
     try {
       for (X509Certificate certificate : certificates) {
-        text.append(Pem.write("CERTIFICATE", certificate.getEncoded()));
+        text.append(PemFile.encode("CERTIFICATE", certificate.getEncoded()));
       }
     } catch (CertificateEncodingException e) {
       throw new IllegalStateException("cannot encode a certificate that was parsed", e);

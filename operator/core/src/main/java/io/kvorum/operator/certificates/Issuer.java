@@ -1,10 +1,10 @@
 package io.kvorum.operator.certificates;
 
+import io.kvorum.client.x509.PemFile;
 import java.io.IOException;
-import java.io.StringReader;
 import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
@@ -12,7 +12,6 @@ import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
-import java.security.spec.PKCS8EncodedKeySpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -35,7 +34,6 @@ import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
-import org.bouncycastle.util.io.pem.PemReader;
 
 /** Makes authorities and leaves, with keys on P-256. Certificates begin an hour early, so that clocks may differ. */
 public final class Issuer {
@@ -108,7 +106,7 @@ public final class Issuer {
       throws GeneralSecurityException, OperatorCreationException {
     X509Certificate certificate =
         new JcaX509CertificateConverter().getCertificate(builder.build(new JcaContentSignerBuilder(SIGNATURE).build(signer)));
-    return new KeyPairPem(Pem.write("CERTIFICATE", certificate.getEncoded()), Pem.write("PRIVATE KEY", own.getEncoded()));
+    return new KeyPairPem(PemFile.encode("CERTIFICATE", certificate.getEncoded()), PemFile.encode("PRIVATE KEY", own.getEncoded()));
   }
 
   private KeyPair keys() throws GeneralSecurityException {
@@ -122,8 +120,8 @@ public final class Issuer {
   }
 
   private static PrivateKey privateKey(String pem) throws GeneralSecurityException {
-    try (PemReader reader = new PemReader(new StringReader(pem))) {
-      return KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(reader.readPemObject().getContent()));
+    try {
+      return new PemFile("the CA's key", pem.getBytes(StandardCharsets.UTF_8)).privateKey();
     } catch (IOException e) {
       throw new GeneralSecurityException("not a key in PEM format", e);
     }

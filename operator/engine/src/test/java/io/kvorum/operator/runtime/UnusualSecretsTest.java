@@ -11,7 +11,6 @@ import io.grpc.Server;
 import io.grpc.TlsServerCredentials;
 import io.kvorum.client.x509.CertificateChains.Purpose;
 import io.kvorum.client.x509.CertifiedKey;
-import io.kvorum.client.x509.LenientTls;
 import io.kvorum.client.x509.PemFile;
 import io.kvorum.operator.certificates.KeyPairPem;
 import io.kvorum.operator.desired.Secrets;
@@ -95,7 +94,6 @@ class UnusualSecretsTest {
 
   @Test
   void itIsMountedAndTheOperatorConnectsWithIt() throws Exception {
-    LenientTls.install();
     Secret secret = secret();
     assertThat(offer(secret, "c-0.other.ns.svc")).isInstanceOf(CertificateOffer.Unusable.class);
     var ready = (CertificateOffer.Ready) offer(secret, HOST);

@@ -1,7 +1,6 @@
 package io.kvorum.client.x509;
 
 import java.io.ByteArrayInputStream;
-import java.io.IOException;
 import java.io.InputStream;
 import java.security.NoSuchAlgorithmException;
 import java.security.Provider;
@@ -107,16 +106,7 @@ public final class LenientTls {
     @Override
     public Collection<? extends Certificate> engineGenerateCertificates(InputStream in)
         throws CertificateException {
-      byte[] pem = peek(in);
-      try {
-        return jdk.generateCertificates(in);
-      } catch (CertificateException refused) {
-        try {
-          return new PemFile("", pem).certificates();
-        } catch (IOException alsoRefused) {
-          throw refused;
-        }
-      }
+      return jdk.generateCertificates(in);
     }
 
     @Override

@@ -1,12 +1,12 @@
 package io.kvorum.server.backup.repository;
 
 import io.kvorum.client.LimitedInput;
+import io.kvorum.client.x509.PemFile;
 import io.kvorum.client.x509.ServerTrust;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.base.TextFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -61,14 +61,22 @@ final class StorageTrust {
     return Optional.of(trusted(options.caFile().get(), List.of(runtime.getAcceptedIssuers())));
   }
 
+  private static Collection<? extends Certificate> certificates(Path file)
+      throws IOException, GeneralSecurityException {
+    byte[] content = LimitedInput.read(file, LimitedInput.PEM_BYTES_MAX);
+    try {
+      return new PemFile(file.toString(), content).certificates();
+    } catch (IOException notPem) {
+      // Unlike other CA files, this one may also be DER or PKCS #7.
+      return CertificateFactory.getInstance("X.509")
+          .generateCertificates(new ByteArrayInputStream(TextFile.unmarked(content)));
+    }
+  }
+
   private static TrustManager[] trusted(Path file, List<? extends Certificate> others)
       throws BackupException {
     try {
-      InputStream in =
-          new ByteArrayInputStream(
-              TextFile.unmarked(LimitedInput.read(file, LimitedInput.PEM_BYTES_MAX)));
-      Collection<? extends Certificate> certificates =
-          CertificateFactory.getInstance("X.509").generateCertificates(in);
+      Collection<? extends Certificate> certificates = certificates(file);
       if (certificates.isEmpty()) {
         throw new BackupException(
             Reason.DESTINATION_UNAVAILABLE,
