@@ -66,6 +66,11 @@ public final class VerifyCommand extends RepositoryCommand {
       } else {
         tell("%s", restore(repository, selection, scratch, err, json));
       }
+      try {
+        repository.forgetDamage(selection.chain());
+      } catch (BackupException readOnly) {
+        err.println("verify: warning: the backup is intact, but backup list still marks it as broken: " + readOnly.getMessage());
+      }
       json.addProperty("seconds", (System.nanoTime() - began) / NANOS);
       return json;
     }

@@ -159,6 +159,17 @@ class ScheduledBackupTest {
   }
 
   @Test
+  void aFileThatWasPutBackCountsAsIntactAfterAVerification() throws Exception {
+    BackupWorld world = new BackupWorld(temp.resolve("repository"));
+    backup(world, 0, "--id=a");
+    for (int broken : List.of(1, 0)) {
+      flipLastByte(world.files("segments").getFirst());
+      world.run(broken == 1 ? 4 : 0, "verify", "--id=a", "--checksums-only");
+      assertThat(world.run(0, "backup", "list").get("brokenBackups").getAsInt()).isEqualTo(broken);
+    }
+  }
+
+  @Test
   void runsTakeDeltasUntilAFullBackupIsDueAndThenPrune() {
     BackupWorld world = new BackupWorld(temp.resolve("repository"));
     JsonObject first = run(world, 0, RARELY, "--keep-last=1");

@@ -514,6 +514,13 @@ public final class Repository implements AutoCloseable {
     return new BrokenBackups(store, manifests, encrypted()).among(backups);
   }
 
+  /** Forgets that files of a chain were damaged, after all of them were read intact. Somebody has put good copies back. */
+  public void forgetDamage(Chain chain) throws IOException {
+    for (String object : Manifests.named(chain.backups())) {
+      damage.mended(object);
+    }
+  }
+
   /** Remembers whether the restored content of a backup was equal to the member's. */
   public void noteVerification(PublishedBackup backup, boolean passed) throws IOException {
     new Verifications(store).add(backup, passed);
