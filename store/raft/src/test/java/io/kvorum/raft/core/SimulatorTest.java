@@ -39,7 +39,9 @@ class SimulatorTest {
     long longestHeal = 0;
     long[] coverage = new long[4];
     long begin = System.nanoTime();
-    for (; events < wanted; seed++) {
+    // A lost end of a log is rare, so a short run goes on until it has met each kind of repair.
+    long limit = damages && only == null ? 20 * wanted : wanted;
+    for (; events < wanted || (events < limit && Arrays.stream(repairs).anyMatch(count -> count == 0)); seed++) {
       Simulation simulation = new Simulation(seed, EVENTS_PER_SEED, Rules.RAFT, damages);
       try {
         simulation.run();
