@@ -5,7 +5,7 @@
 set -euo pipefail
 cd "$(dirname "$0")"
 helm=${HELM:-helm}
-command -v "$helm" >/dev/null || { echo "check.sh: helm is missing (HELM=/path/of/helm; e2e/k8s/build.sh makes one)" >&2; exit 1; }
+command -v "$helm" >/dev/null || { echo "check.sh: helm is missing (HELM=/path/of/helm; e2e/kubernetes/k8s/build.sh makes one)" >&2; exit 1; }
 t=$(mktemp -d)
 trap 'rm -rf "$t"' EXIT
 failed=0
@@ -82,7 +82,7 @@ if "$helm" template 2026 "$t/chart" -n 2027 | grep -E 'helm.sh/chart: .*\+|: (20
 fi
 # helm upgrade --reuse-values renders these templates with the values of the chart that is installed.
 cp -r kvorum "$t/reused"
-tar -xzOf ../e2e/operator/testdata/kvorum-0.1.0.tgz kvorum/values.yaml >"$t/reused/values.yaml"
+tar -xzOf ../e2e/kubernetes/operator/testdata/kvorum-0.1.0.tgz kvorum/values.yaml >"$t/reused/values.yaml"
 for settings in replicas=1 console.enabled=true,dashboards.enabled=true,serviceMonitor.enabled=true,prometheusRule.enabled=true updateKinds=false crds.update=false; do
 	render --api-versions security.openshift.io/v1 --set "$settings" --set architecture=,replicas=1 \
 		--set resources.requests.cpu=50m,resources.requests.memory=256Mi >"$t/out"

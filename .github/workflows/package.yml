@@ -99,7 +99,7 @@ jobs:
       - uses: ./.github/actions/setup
       - uses: azure/setup-helm@v4
       - run: sudo apt-get update -q && sudo apt-get install -y -q debian-archive-keyring debootstrap
-      - run: e2e/peers/build.sh e2e/peers/bin suites
+      - run: e2e/harness/peers/build.sh e2e/harness/peers/bin suites
       - uses: actions/download-artifact@v4
         with:
           name: release

@@ -60,7 +60,7 @@ type options struct {
 }
 
 func defaults() options {
-	return options{server: "../store/server/target/kvorum/bin/kvorum", peers: cmp.Or(os.Getenv("PEERS_BIN"), "peers/bin"), out: "../target/bench", scale: 1}
+	return options{server: "../store/server/target/kvorum/bin/kvorum", peers: cmp.Or(os.Getenv("PEERS_BIN"), "harness/peers/bin"), out: "../target/bench", scale: 1}
 }
 
 // declare has the flags that the command manual takes too.

@@ -652,7 +652,7 @@ def main() -> int:
     parser.add_argument("release", type=Path)
     parser.add_argument("--quick", action="store_true")
     parser.add_argument("--allow-skip", type=lambda names: names.split(","), default=[], metavar="CHECK,...")
-    parser.add_argument("--etcdctl", type=Path, default=Path(os.environ.get("PEERS_BIN", ROOT / "e2e/peers/bin")) / "etcdctl")
+    parser.add_argument("--etcdctl", type=Path, default=Path(os.environ.get("PEERS_BIN", ROOT / "e2e/harness/peers/bin")) / "etcdctl")
     parser.add_argument("--helm", default=os.environ.get("HELM", "helm"))
     parser.add_argument("--clone")
     parser.add_argument("--install-into", type=Path, metavar="KUBECONFIG")

@@ -84,17 +84,17 @@ func nodeLeases(t *measure.Target, nodes int) measure.Result {
 
 // api puts a control plane without nodes on the store.
 func api(c comparison) {
-	c.Exec(nil, "k8s/build.sh", "control")
+	c.Exec(nil, "kubernetes/k8s/build.sh", "control")
 	c.TakeTurns(func(server measure.Server) {
 		cluster, run := c.withAuth(server), filepath.Join(c.Work, "k8s")
 		variables := []string{"K8S_NODES=0", "K8S_RUN=" + run, "K8S_ETCD=" + strings.Join(cluster.URLs, ","),
 			"K8S_APISERVER_ARGS=" + strings.Join(cluster.TLSFlags("--etcd-cafile", "--etcd-certfile", "--etcd-keyfile"), " ")}
 		c.Defer(func() { // This must also run after an interrupt, which Exec would not.
-			down := exec.Command("k8s/down.sh")
+			down := exec.Command("kubernetes/k8s/down.sh")
 			down.Env = append(down.Environ(), variables...)
 			_ = down.Run()
 		})
-		c.Exec(variables, "k8s/up.sh")
+		c.Exec(variables, "kubernetes/k8s/up.sh")
 		config := measure.Must(clientcmd.BuildConfigFromFlags("", filepath.Join(run, "admin.conf")))
 		config.QPS = -1
 		used := cluster.Using(func() { configMaps(cluster.Target, measure.Must(typed.NewForConfig(config)).ConfigMaps("default")) })

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"kvorum.io/e2e/bench/measure"
-	"kvorum.io/e2e/local"
+	"kvorum.io/e2e/harness/local"
 )
 
 // Operations is the command that shows what a client feels while three members are operated on.

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"kvorum.io/e2e/bench/measure"
-	"kvorum.io/e2e/local"
+	"kvorum.io/e2e/harness/local"
 )
 
 // A cgroup limits memory. The empty string stands for no limit.

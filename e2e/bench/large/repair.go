@@ -16,7 +16,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"kvorum.io/e2e/bench/measure"
-	"kvorum.io/e2e/local"
+	"kvorum.io/e2e/harness/local"
 )
 
 // repair flips one bit of one value on a running follower, and reads that value there until it is right again.

@@ -14,7 +14,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"kvorum.io/e2e/bench/measure"
-	"kvorum.io/e2e/local"
+	"kvorum.io/e2e/harness/local"
 )
 
 const (

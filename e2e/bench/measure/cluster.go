@@ -13,7 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"kvorum.io/e2e/bench/report"
-	"kvorum.io/e2e/local"
+	"kvorum.io/e2e/harness/local"
 )
 
 // CertificateUser is the common name in the certificate of members and clients, and so the user of a load. It is not root.

@@ -178,7 +178,7 @@ func (s *Session) Tool(name string) string { return executable(filepath.Join(s.P
 
 func executable(path string) string {
 	_, err := exec.LookPath(path)
-	Require(err == nil, "%v; build Kvorum with ./mvnw -DskipTests package, and etcd with e2e/peers/build.sh e2e/peers/bin", err)
+	Require(err == nil, "%v; build Kvorum with ./mvnw -DskipTests package, and etcd with e2e/harness/peers/build.sh e2e/harness/peers/bin", err)
 	return Must(filepath.Abs(path))
 }
 

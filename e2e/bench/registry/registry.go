@@ -16,7 +16,7 @@ import (
 
 	"kvorum.io/e2e/bench/measure"
 	"kvorum.io/e2e/bench/report"
-	"kvorum.io/e2e/local"
+	"kvorum.io/e2e/harness/local"
 )
 
 const (

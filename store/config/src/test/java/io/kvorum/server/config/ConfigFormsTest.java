@@ -14,7 +14,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The forms of YAML and JSON. The test in e2e/startup compares them with a real etcd. */
+/**
+ * The forms of YAML and JSON. The test in e2e/compatibility/startup compares them with a real etcd.
+ */
 class ConfigFormsTest {
   private static Parsed parse(String yaml) {
     return new ConfigParser(FlagTable.create(), _ -> yaml)

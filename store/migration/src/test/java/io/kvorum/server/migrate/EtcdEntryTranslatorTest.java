@@ -18,7 +18,10 @@ import java.io.IOException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The requests are encoded by etcd's field numbers. e2e/mixed compares their effects with etcd. */
+/**
+ * The requests are encoded by etcd's field numbers. e2e/compatibility/mixed compares their effects
+ * with etcd.
+ */
 final class EtcdEntryTranslatorTest {
   private static final ByteString APP = message(100, message(1, 4711, 2, "app", 3, 9));
 

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** e2e/clients/commands.sh compares the output of these commands with etcdctl's. */
+/** e2e/compatibility/clients/commands.sh compares the output of these commands with etcdctl's. */
 @Tag("integration")
 class ClientCommandsTest {
   private static LoneMember member;

@@ -157,7 +157,7 @@ class DiscoveryTest {
   @Tag("integration")
   void or_through_etcd() throws Exception {
     Path program =
-        Path.of(System.getenv().getOrDefault("PEERS_BIN", "../../e2e/peers/bin"), "etcd")
+        Path.of(System.getenv().getOrDefault("PEERS_BIN", "../../e2e/harness/peers/bin"), "etcd")
             .toAbsolutePath();
     assumeThat(program).isExecutable();
     List<Integer> ports = FreePorts.some(2);

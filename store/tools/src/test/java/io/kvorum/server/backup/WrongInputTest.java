@@ -25,7 +25,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 
-/** A shell splits the printed commands here. e2e/clients/commands.sh also runs them. */
+/**
+ * A shell splits the printed commands here. e2e/compatibility/clients/commands.sh also runs them.
+ */
 class WrongInputTest {
   private static final byte[] SNAPSHOT =
       Arrays.copyOf(HexFormat.of().parseHex("00".repeat(16) + "edda0ced"), 8_192);

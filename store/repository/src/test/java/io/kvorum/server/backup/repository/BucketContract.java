@@ -12,13 +12,15 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What object storage promises beyond a directory. Its servers come from {@code e2e/backup}. */
+/**
+ * What object storage promises beyond a directory. Its servers come from {@code e2e/tools/backup}.
+ */
 abstract class BucketContract extends ObjectStoreContract {
   final String prefix = "check/" + UUID.randomUUID();
 
   static String environment(String name) {
     return Objects.requireNonNull(
-        System.getenv(name), name + " is not set; run e2e/backup/check.sh");
+        System.getenv(name), name + " is not set; run e2e/tools/backup/check.sh");
   }
 
   /** Returns options for a server of {@code emulators.sh}. */

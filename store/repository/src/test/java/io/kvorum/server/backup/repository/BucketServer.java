@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** As much of S3 as the store uses, in memory and without signatures, with faults on demand. The real one is {@code e2e/backup}'s. */
+/** As much of S3 as the store uses, in memory and without signatures, with faults on demand. The real one is {@code e2e/tools/backup}'s. */
 final class BucketServer implements AutoCloseable {
   private static final String BUCKET = "/bucket";
   private static final DateTimeFormatter HTTP_DATE = DateTimeFormatter.RFC_1123_DATE_TIME.withZone(ZoneOffset.UTC);

@@ -20,7 +20,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /**
- * The same on a real server, which {@code e2e/backup/s3.sh} starts; {@code e2e/ci backup} runs it. It takes {@code S3_ENDPOINT}, {@code S3_BUCKET}, the credentials and perhaps {@code
+ * The same on a real server, which {@code e2e/tools/backup/s3.sh} starts; {@code e2e/ci backup} runs it. It takes {@code S3_ENDPOINT}, {@code S3_BUCKET}, the credentials and perhaps {@code
  * S3_CA_FILE} from the environment. Its name keeps it out of the ordinary build.
  */
 class S3StoreCheck extends BucketContract {

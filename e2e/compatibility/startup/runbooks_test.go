@@ -1,0 +1,190 @@
+package startup
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// A runbookMember runs as the Debian package runs it, with only --config-file.
+type runbookMember struct {
+	*trial
+	name, client, peerURL string
+	process               *process
+}
+
+func newRunbookMember(tr *trial, name string) *runbookMember {
+	return &runbookMember{trial: tr, name: name, client: tr.url("http"), peerURL: tr.url("http")}
+}
+
+func (m *runbookMember) configure(members, more string) {
+	urls := strings.NewReplacer("CLIENT", m.client, "PEER", m.peerURL).Replace(configURLs)
+	m.write(m.name+".yaml", fmt.Sprintf("name: %s\ndata-dir: %[1]s.data\n%sinitial-cluster: %s\n%s", m.name, urls, members, more))
+}
+
+func (m *runbookMember) entry() string { return m.name + "=" + m.peerURL }
+
+func (m *runbookMember) run(flags ...string) {
+	m.process = m.start(append([]string{"--config-file", m.name + ".yaml"}, flags...)...)
+}
+
+func (m *runbookMember) awaitHealth() {
+	m.Helper()
+	if m.process.outcome(m.client, nil) != starts {
+		m.Fatalf("%s did not start:\n%s", m.name, tail(m.process.output()))
+	}
+}
+
+func (m *runbookMember) awaitWarning(text string) {
+	m.Helper()
+	warning := regexp.MustCompile(`"level":"warn".*` + regexp.QuoteMeta(text))
+	m.await("the warning "+text, func() bool { return warning.MatchString(m.process.output()) })
+}
+
+// ctl runs etcdctl. It repeats a command until it succeeds, because a membership change is refused until the cluster is stable.
+func (m *runbookMember) ctl(args ...string) (output string) {
+	m.Helper()
+	m.await("etcdctl "+strings.Join(args, " "), func() (ok bool) {
+		output, ok = m.command(peer("etcdctl"), append([]string{"--endpoints", m.client}, args...)...)
+		return ok
+	})
+	return output
+}
+
+func (m *runbookMember) requireState(members int) {
+	m.Helper()
+	list, value := m.ctl("member", "list"), m.ctl("get", "key", "--print-value-only")
+	if strings.Count(list, "started") != members || value != "value\n" {
+		m.Fatalf("expected %d members and the key's value, but got %q and:\n%s", members, value, list)
+	}
+}
+
+// runbookKeys returns the keys that the runbook tells its reader to add to the file.
+func runbookKeys(t *testing.T) string {
+	manual, err := os.ReadFile("../../../docs/troubleshooting.md")
+	must(t, err)
+	_, runbook, _ := strings.Cut(string(manual), "## Recover from quorum loss")
+	keys := regexp.MustCompile(`force-new-cluster(-token)?: [\w-]+\n`).FindAllString(runbook, -1)
+	if len(keys) != 2 {
+		t.Fatalf("the runbook should show two keys of the configuration file, but has %q", keys)
+	}
+	return strings.Join(keys, "")
+}
+
+// runbookRecover follows the runbook, but leaves its keys in the file. It returns the two members of the new cluster.
+func runbookRecover(t *testing.T, keys string) (*runbookMember, *runbookMember) {
+	tr := kvorumOnly(t)
+	a, lost, added := newRunbookMember(tr, "a"), newRunbookMember(tr, "lost"), newRunbookMember(tr, "added")
+	a.configure(a.entry(), "")
+	a.run()
+	a.awaitHealth()
+	a.ctl("put", "key", "value")
+	// This voter never runs, so the cluster has lost its quorum.
+	a.ctl("member", "add", lost.name, "--peer-urls", lost.peerURL)
+	a.process.end(syscall.SIGTERM)
+
+	a.configure(a.entry(), keys)
+	a.run("--force-new-cluster")
+	a.awaitWarning("ignoring --force-new-cluster, because a configuration file is used; set force-new-cluster in the file")
+	a.awaitHealth()
+	a.requireState(1)
+
+	id := strings.Fields(a.ctl("member", "add", added.name, "--learner", "--peer-urls", added.peerURL))[1]
+	added.configure(a.entry()+","+added.entry(), "initial-cluster-state: existing\n")
+	added.run()
+	a.ctl("member", "promote", id)
+	added.awaitHealth()
+
+	// The keys are still in the file when the machine reboots.
+	a.process.end(syscall.SIGKILL)
+	a.run()
+	a.awaitHealth()
+	a.requireState(2)
+	a.awaitWarning("force-new-cluster, because ")
+	return a, added
+}
+
+func TestQuorumLossRunbookWithAFile(t *testing.T) { runbookRecover(t, runbookKeys(t)) }
+
+// etcd's guides have no token.
+func TestLongQuorumLossRunbookTwice(t *testing.T) {
+	for name, keys := range map[string]string{"with a token": runbookKeys(t), "without a token": "force-new-cluster: true\n"} {
+		t.Run(name, func(t *testing.T) {
+			a, added := runbookRecover(t, keys)
+			added.process.end(syscall.SIGKILL)
+			a.process.end(syscall.SIGKILL)
+			if strings.Contains(keys, "token") {
+				a.configure(a.entry(), strings.TrimSpace(keys)+"-again\n")
+			} else {
+				a.configure(a.entry(), "")
+				a.run()
+				a.await("the member to listen", func() bool { return strings.Contains(a.process.output(), "now serving") })
+				a.process.end(syscall.SIGKILL)
+				a.configure(a.entry(), keys)
+			}
+			a.run()
+			a.awaitHealth()
+			a.requireState(1)
+		})
+	}
+}
+
+func TestLongRestoreRunbooksWithAFile(t *testing.T) {
+	tr := kvorumOnly(t)
+	m := newRunbookMember(tr, "m")
+	kvorum := func(args ...string) {
+		if output, ok := tr.command(tr.program, args...); !ok {
+			t.Fatalf("kvorum %v:\n%s", args, output)
+		}
+	}
+	m.configure(m.entry(), "wal-dir: m.wal\n")
+	m.run()
+	m.awaitHealth()
+	m.ctl("put", "key", "value")
+	m.ctl("snapshot", "save", "snapshot.db")
+	kvorum("backup", "--endpoints", m.client, "--destination", tr.path("backups"))
+	ids := map[string]bool{m.ctl("member", "list"): true}
+	for _, command := range [][]string{{"import", "snapshot.db"}, {"restore", "--destination", tr.path("backups"), "--latest"}} {
+		m.process.end(syscall.SIGTERM)
+		for _, directory := range []string{"m.data", "m.wal"} {
+			must(t, os.Rename(tr.path(directory), tr.path(directory+".before-"+command[0])))
+		}
+		m.configure(m.entry(), "wal-dir: m.wal\ninitial-cluster-token: "+command[0]+"\n")
+		kvorum(append(command, "--config-file", "m.yaml")...)
+		m.run()
+		m.awaitHealth()
+		m.requireState(1)
+		ids[m.ctl("member", "list")] = true
+	}
+	if len(ids) != 3 {
+		t.Errorf("each token in the file should give the member another id: %v", ids)
+	}
+}
+
+// Kvorum 0.4.0 read "data-dir: 010" as the directory 8, and stored root's password with the newline of its file.
+func TestLongFilesOfAnEarlierRelease(t *testing.T) {
+	tr := kvorumOnly(t)
+	m := newRunbookMember(tr, "m")
+	tr.write("password", "secret\n")
+	m.configure(m.entry(), "data-dir: '8'\nwal-dir: '45045'\n")
+	cmd := exec.Command(tr.program, "--config-file", "m.yaml")
+	cmd.Env = []string{"KVORUM_AUTH_ROOT_PASSWORD_FILE=password"}
+	m.process = tr.spawn(cmd)
+	m.awaitHealth()
+	m.awaitWarning("root's password includes the newline")
+	m.ctl("--user", "root:secret\n", "put", "key", "value")
+	m.process.end(syscall.SIGTERM)
+
+	m.configure(m.entry(), "data-dir: 010\nwal-dir: 12:30:45\n")
+	m.run()
+	m.awaitHealth()
+	m.awaitWarning("using the directory that Kvorum before 0.5.0 derived")
+	output, _ := tr.command(tr.program, "get", "key", "--endpoints", m.client, "--user", "root", "--password-file", "password", "--command-timeout", "1m")
+	if output != "key\nvalue\n" {
+		t.Errorf("the member should keep its data, and the password file should log in:\n%s", output)
+	}
+}

@@ -1,0 +1,103 @@
+package main
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func selected(t *testing.T, args ...string) selection {
+	t.Helper()
+	s, err := parse(args)
+	if err != nil {
+		t.Fatal(err)
+	}
+	chosen, err := s.choose(func() (change, error) { return change{}, nil })
+	if err != nil {
+		t.Fatal(err)
+	}
+	return chosen
+}
+
+func (s selection) has(name string) bool { return s.suitesOf[name] != nil }
+
+func TestCIRunsEveryStepToItsEndOnAnyMachine(t *testing.T) {
+	for _, args := range [][]string{{"--ci", "--slot", "24h"}, {"--ci", "all"}} {
+		chosen := selected(t, args...)
+		for _, name := range []string{"mvnw-test", "java-integration", "java-exhaustive", "real-node", "histories", "space", "hostile", "differential-3", "etcd-tests"} {
+			if !chosen.has(name) {
+				t.Errorf("%s does not run %s", args, name)
+			}
+		}
+		for _, cores := range []float64{0, 1, 2, 16} {
+			s := newSchedule(chosen.steps, cores)
+			for started := s.next(); len(started) > 0; started = s.next() {
+				for _, j := range started {
+					s.finish(j, outcome{})
+				}
+			}
+			if s.count(passed) != len(chosen.suitesOf) {
+				t.Errorf("%s on %g cores ran %d of %d steps", args, cores, s.count(passed), len(chosen.suitesOf))
+			}
+		}
+	}
+}
+
+func TestASuiteBringsWhatItNeedsAndNothingElse(t *testing.T) {
+	chosen := selected(t, "hostile")
+	if !chosen.has("hostile") || !chosen.has("package") || chosen.has("etcd") || chosen.has("mvnw-test") {
+		t.Errorf("hostile selects %v", chosen.suitesOf)
+	}
+}
+
+func TestASuiteThatCannotRunIsNamedUnlessItIsExcluded(t *testing.T) {
+	withoutRoot := func(probe string) bool { return probe != root.probe }
+	lacks := selected(t, "--ci", "--slot", "24h").lacks(withoutRoot)
+	if len(lacks) != 1 || !strings.HasSuffix(lacks[0].String(), "--skip docker,histories,k8s,planted,scenarios,space,startup,timer") {
+		t.Fatalf("without root the run lacks %s", lacks)
+	}
+	chosen := selected(t, "--ci", "--slot", "24h", "--skip", "docker,histories,k8s", "--skip=space,startup,timer")
+	if lacks := chosen.lacks(withoutRoot); lacks != nil || len(chosen.excluded) != 8 {
+		t.Errorf("with %s excluded the run lacks %s", chosen.excluded, lacks)
+	}
+}
+
+func TestAMistypedOrEmptySelectionIsAnError(t *testing.T) {
+	p := newPlan(settings{})
+	for _, c := range [][2][]string{{{"hostil"}, nil}, {{"hostile"}, {"k9s"}}, {{"hostile"}, {""}}, {{"hostile"}, {"reliability"}}} {
+		if _, err := p.choose(c[0], c[1]); err == nil {
+			t.Errorf("%q without %q is accepted", c[0], c[1])
+		}
+	}
+}
+
+func TestTheListDescribesEachSuiteAndSaysWhetherItNeedsRoot(t *testing.T) {
+	withoutRoot := func(probe string) bool { return probe != root.probe }
+	var out strings.Builder
+	list(&out, newPlan(settings{}))
+	rows := map[string][]string{}
+	for line := range strings.Lines(out.String()) {
+		fields := strings.Fields(line)
+		rows[fields[0]] = fields[1:]
+	}
+	for _, s := range newPlan(settings{}).suites {
+		needsRoot := "no"
+		if selected(t, s.name).lacks(withoutRoot) != nil {
+			needsRoot = "yes"
+		}
+		if row := rows[s.name]; len(row) < 3 || row[0] != s.lane || row[1] != needsRoot {
+			t.Errorf("the row of %s is %q; it should have the lane %s, %q for root, and a description", s.name, row, s.lane, needsRoot)
+		}
+	}
+}
+
+func TestTheWorkflowRunsEveryLane(t *testing.T) {
+	workflow, err := os.ReadFile("../../../.github/workflows/ci.yml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if matrix := "lane: [" + strings.Join(slices.Concat(javaLanes, endToEndLanes), ", ") + "]"; !strings.Contains(string(workflow), matrix) {
+		t.Errorf("the workflow has no %q", matrix)
+	}
+}

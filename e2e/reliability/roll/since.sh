@@ -1,0 +1,10 @@
+#!/bin/bash
+# since.sh COMMIT PROGRAM: builds the release of a commit. PROGRAM has to open what it stores (stored_test.go), and members roll to PROGRAM and back
+# under load (run.py). The releases are 2f309a73, d7a6619, 6336d31, and 6848120, which says that it is etcd 3.6.
+set -euo pipefail
+program=$(realpath "$2")
+cd "$(dirname "$0")"
+older=$(./build.sh "$1")
+go test . -count=1 -v -old "$older" -server "$program"
+[ -z "${PEERS_BIN:-}" ] || go test ../../compatibility/mixed -count=1 -v -run PreviousRelease -previous "$older" -server "$program" -peers "$PEERS_BIN"
+python3 run.py "$older" "$program"
