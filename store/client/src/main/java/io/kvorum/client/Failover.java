@@ -23,6 +23,7 @@ public final class Failover implements AutoCloseable {
   private final Credentials credentials;
   private final Duration loginTimeout;
   private final Map<Address, Connection> connections = new HashMap<>();
+  private boolean closed;
 
   /** Whether a request may be sent twice. */
   public enum Kind {
@@ -98,6 +99,9 @@ public final class Failover implements AutoCloseable {
 
   /** Returns the connection to an endpoint, for calls that must not fail over. */
   public synchronized Connection connection(Address endpoint) throws IOException {
+    if (closed) {
+      throw Status.UNAVAILABLE.withDescription("the client is closed").asRuntimeException();
+    }
     if (!connections.containsKey(endpoint)) {
       connections.put(
           endpoint, new Connection(connector.builder(endpoint).build(), credentials, loginTimeout));
@@ -112,9 +116,11 @@ public final class Failover implements AutoCloseable {
     }
   }
 
-  /** Cancels all calls and closes the connections. */
+  /** Cancels all calls and closes the connections. Later calls fail with UNAVAILABLE. */
   @Override
   public synchronized void close() {
+    closed = true;
     connections.values().forEach(Connection::close);
+    connections.clear();
   }
 }

@@ -23,6 +23,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -116,6 +117,15 @@ class FailoverTest extends KVGrpc.KVImplBase {
     fault = failure;
     send(kind, withPolicy);
     assertThat(received).hasValue(2);
+  }
+
+  @Test
+  void noConnectionIsOpenedAfterTheClose() {
+    fault = "NO_LEADER";
+    failover.close();
+
+    assertThatThrownBy(() -> send(Kind.WRITE, true)).hasMessageStartingWith("UNAVAILABLE");
+    assertThat(received).hasValue(0);
   }
 
   /** The policy wants to retry everything. */

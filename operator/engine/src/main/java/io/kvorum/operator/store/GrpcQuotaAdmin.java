@@ -38,7 +38,7 @@ final class GrpcQuotaAdmin implements QuotaAdmin {
   @Override
   public QuotaState quotas(List<Endpoint> through) {
     try {
-      return GrpcStoreAdmin.any(through, this::list);
+      return GrpcStoreAdmin.read(through, this::list);
     } catch (StoreException unanswered) {
       return new QuotaState.Unknown();
     }
@@ -83,7 +83,7 @@ final class GrpcQuotaAdmin implements QuotaAdmin {
     Optional<StoreException> first = Optional.empty();
     for (QuotaChange change : changes) {
       try {
-        GrpcStoreAdmin.any(
+        store.write(
             through,
             member -> store.call(member, QuotasGrpc::newBlockingStub, stub -> send(stub, change)));
       } catch (StoreException e) {

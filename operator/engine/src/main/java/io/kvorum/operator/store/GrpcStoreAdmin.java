@@ -108,38 +108,38 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
 
   @Override
   public long addLearner(List<Endpoint> through, String peerUrl) throws StoreException {
-    for (Member member : any(through, this::members)) {
+    for (Member member : read(through, this::members)) {
       if (member.getPeerURLsList().contains(peerUrl)) {
         return member.getID();
       }
     }
     MemberAddRequest request = MemberAddRequest.newBuilder().addPeerURLs(peerUrl).setIsLearner(true).build();
-    return any(through, endpoint -> call(endpoint, ClusterGrpc::newBlockingStub, stub -> stub.memberAdd(request).getMember().getID()));
+    return write(through, endpoint -> call(endpoint, ClusterGrpc::newBlockingStub, stub -> stub.memberAdd(request).getMember().getID()));
   }
 
   @Override
   public void promote(List<Endpoint> through, long memberId) throws StoreException {
     MemberPromoteRequest request = MemberPromoteRequest.newBuilder().setID(memberId).build();
-    anyBut(
+    writeUnlessDone(
         EtcdError.NOT_A_LEARNER, through, endpoint -> call(endpoint, ClusterGrpc::newBlockingStub, stub -> stub.memberPromote(request)));
   }
 
   @Override
   public void removeMember(List<Endpoint> through, long memberId) throws StoreException {
     MemberRemoveRequest request = MemberRemoveRequest.newBuilder().setID(memberId).build();
-    anyBut(EtcdError.MEMBER_NOT_FOUND, through, endpoint -> call(endpoint, ClusterGrpc::newBlockingStub, stub -> stub.memberRemove(request)));
+    writeUnlessDone(EtcdError.MEMBER_NOT_FOUND, through, endpoint -> call(endpoint, ClusterGrpc::newBlockingStub, stub -> stub.memberRemove(request)));
   }
 
   @Override
   public void moveLeader(Endpoint leader, long to) throws StoreException {
     MoveLeaderRequest request = MoveLeaderRequest.newBuilder().setTargetID(to).build();
-    any(List.of(leader), endpoint -> call(endpoint, MaintenanceGrpc::newBlockingStub, stub -> stub.moveLeader(request)));
+    write(List.of(leader), endpoint -> call(endpoint, MaintenanceGrpc::newBlockingStub, stub -> stub.moveLeader(request)));
   }
 
   @Override
   public void compact(List<Endpoint> through, long revision) throws StoreException {
     CompactionRequest request = CompactionRequest.newBuilder().setRevision(revision).build();
-    anyBut(EtcdError.COMPACTED, through, endpoint -> call(endpoint, KVGrpc::newBlockingStub, stub -> stub.compact(request)));
+    writeUnlessDone(EtcdError.COMPACTED, through, endpoint -> call(endpoint, KVGrpc::newBlockingStub, stub -> stub.compact(request)));
   }
 
   @Override
@@ -149,10 +149,7 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
   }
 
   private void defragmentNow(Endpoint member) throws StoreException {
-    any(
-        List.of(member),
-        endpoint ->
-            call(endpoint, MaintenanceGrpc::newBlockingStub, DEFRAGMENT_LIMIT, stub -> stub.defragment(DefragmentRequest.getDefaultInstance())));
+    write(List.of(member), endpoint -> call(endpoint, MaintenanceGrpc::newBlockingStub, DEFRAGMENT_LIMIT, stub -> stub.defragment(DefragmentRequest.getDefaultInstance())));
   }
 
   @Override
@@ -163,12 +160,12 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
             .setMemberID(alarm.memberId())
             .setAlarm(AlarmType.valueOf(alarm.kind().name()))
             .build();
-    any(through, endpoint -> call(endpoint, MaintenanceGrpc::newBlockingStub, stub -> stub.alarm(request)));
+    write(through, endpoint -> call(endpoint, MaintenanceGrpc::newBlockingStub, stub -> stub.alarm(request)));
   }
 
   @Override
   public void reload(Endpoint member) throws StoreException {
-    any(List.of(member), endpoint -> call(endpoint, AdminGrpc::newBlockingStub, stub -> stub.reload(ReloadRequest.getDefaultInstance())));
+    write(List.of(member), endpoint -> call(endpoint, AdminGrpc::newBlockingStub, stub -> stub.reload(ReloadRequest.getDefaultInstance())));
   }
 
   @Override
@@ -187,7 +184,7 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
       throw new StoreException(StoreException.Reason.REFUSED, "root has no password, so nobody could log in");
     }
     boolean enabled =
-        any(
+        read(
             through,
             endpoint -> call(endpoint, AuthGrpc::newBlockingStub, stub -> stub.authStatus(AuthStatusRequest.getDefaultInstance()).getEnabled()));
     if (enabled) {
@@ -196,18 +193,18 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
     AuthUserAddRequest user = AuthUserAddRequest.newBuilder().setName(ROOT).setPassword(password).build();
     AuthRoleAddRequest role = AuthRoleAddRequest.newBuilder().setName(ROOT).build();
     AuthUserGrantRoleRequest grant = AuthUserGrantRoleRequest.newBuilder().setUser(ROOT).setRole(ROOT).build();
-    anyBut(EtcdError.USER_NAME_ALREADY_EXISTS, through, endpoint -> call(endpoint, AuthGrpc::newBlockingStub, PASSWORD_LIMIT, stub -> stub.userAdd(user)));
+    writeUnlessDone(EtcdError.USER_NAME_ALREADY_EXISTS, through, endpoint -> call(endpoint, AuthGrpc::newBlockingStub, PASSWORD_LIMIT, stub -> stub.userAdd(user)));
     // Root may be left from when authentication was on before, with the password of then.
     AuthUserChangePasswordRequest change = AuthUserChangePasswordRequest.newBuilder().setName(ROOT).setPassword(password).build();
-    any(through, endpoint -> call(endpoint, AuthGrpc::newBlockingStub, PASSWORD_LIMIT, stub -> stub.userChangePassword(change)));
-    anyBut(EtcdError.ROLE_NAME_ALREADY_EXISTS, through, endpoint -> call(endpoint, AuthGrpc::newBlockingStub, stub -> stub.roleAdd(role)));
-    any(through, endpoint -> call(endpoint, AuthGrpc::newBlockingStub, stub -> stub.userGrantRole(grant)));
-    any(through, endpoint -> call(endpoint, AuthGrpc::newBlockingStub, stub -> stub.authEnable(AuthEnableRequest.getDefaultInstance())));
+    write(through, endpoint -> call(endpoint, AuthGrpc::newBlockingStub, PASSWORD_LIMIT, stub -> stub.userChangePassword(change)));
+    writeUnlessDone(EtcdError.ROLE_NAME_ALREADY_EXISTS, through, endpoint -> call(endpoint, AuthGrpc::newBlockingStub, stub -> stub.roleAdd(role)));
+    write(through, endpoint -> call(endpoint, AuthGrpc::newBlockingStub, stub -> stub.userGrantRole(grant)));
+    write(through, endpoint -> call(endpoint, AuthGrpc::newBlockingStub, stub -> stub.authEnable(AuthEnableRequest.getDefaultInstance())));
   }
 
   @Override
   public void disableAuth(List<Endpoint> through) throws StoreException {
-    any(through, endpoint -> call(endpoint, AuthGrpc::newBlockingStub, stub -> stub.authDisable(AuthDisableRequest.getDefaultInstance())));
+    write(through, endpoint -> call(endpoint, AuthGrpc::newBlockingStub, stub -> stub.authDisable(AuthDisableRequest.getDefaultInstance())));
   }
 
   @Override
@@ -333,14 +330,39 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
     return new LoginResult(Login.NONE, answered);
   }
 
+  /**
+   * Sends a write to one member only, because a write that may have arrived is never retried. The next reconcile observes whether it was applied. A read
+   * chooses that member, so that one that is down or has no leader does not block all writes.
+   */
+  <T> T write(List<Endpoint> through, Function<Endpoint, T> what) throws StoreException {
+    Endpoint member = through.size() == 1 ? through.getFirst() : read(through, this::requireReachable);
+    try {
+      return what.apply(member);
+    } catch (StatusRuntimeException e) {
+      throw failure(member, e);
+    }
+  }
+
+  private Endpoint requireReachable(Endpoint member) {
+    try {
+      members(member);
+    } catch (StatusRuntimeException e) {
+      // A refusal shows that the member answers, and the write will report its own.
+      if (reason(e.getStatus()) == StoreException.Reason.UNAVAILABLE) {
+        throw e;
+      }
+    }
+    return member;
+  }
+
   /** Asks one member after the other until one answers for good, at most three. */
-  static <T> T any(List<Endpoint> through, Function<Endpoint, T> what) throws StoreException {
+  static <T> T read(List<Endpoint> through, Function<Endpoint, T> what) throws StoreException {
     StoreException last = new StoreException(StoreException.Reason.UNAVAILABLE, "there is no member to connect to");
     for (Endpoint endpoint : through.subList(0, Math.min(3, through.size()))) {
       try {
         return what.apply(endpoint);
       } catch (StatusRuntimeException e) {
-        last = new StoreException(reason(e.getStatus()), endpoint.member() + ": " + e.getStatus().getDescription());
+        last = failure(endpoint, e);
         if (last.reason() != StoreException.Reason.UNAVAILABLE) {
           throw last;
         }
@@ -349,15 +371,19 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
     throw last;
   }
 
-  /** As {@link #any}; this refusal means that it is done already. */
-  static void anyBut(EtcdError done, List<Endpoint> through, Function<Endpoint, ?> what) throws StoreException {
+  /** As {@link #write}; this refusal means that it is done already. */
+  void writeUnlessDone(EtcdError done, List<Endpoint> through, Function<Endpoint, ?> what) throws StoreException {
     try {
-      any(through, what);
+      write(through, what);
     } catch (StoreException e) {
       if (!e.getMessage().endsWith(done.text())) {
         throw e;
       }
     }
+  }
+
+  private static StoreException failure(Endpoint member, StatusRuntimeException e) {
+    return new StoreException(reason(e.getStatus()), member.member() + ": " + e.getStatus().getDescription());
   }
 
   private static StoreException.Reason reason(Status status) {

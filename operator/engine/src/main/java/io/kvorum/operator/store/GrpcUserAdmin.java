@@ -56,7 +56,7 @@ public final class GrpcUserAdmin implements UserAdmin {
 
   @Override
   public Users read(List<Endpoint> through) throws StoreException {
-    return GrpcStoreAdmin.any(through, this::read);
+    return GrpcStoreAdmin.read(through, this::read);
   }
 
   private Users read(Endpoint endpoint) {
@@ -118,7 +118,7 @@ public final class GrpcUserAdmin implements UserAdmin {
             .setRangeEnd(permission.end())
             .setPermType(io.kvorum.protocol.authpb.Permission.Type.valueOf(permission.access().name()));
     AuthRoleGrantPermissionRequest request = AuthRoleGrantPermissionRequest.newBuilder().setName(role).setPerm(perm).build();
-    GrpcStoreAdmin.any(through, endpoint -> call(endpoint, stub -> stub.roleGrantPermission(request)));
+    store.write(through, endpoint -> call(endpoint, stub -> stub.roleGrantPermission(request)));
   }
 
   @Override
@@ -138,7 +138,7 @@ public final class GrpcUserAdmin implements UserAdmin {
   @Override
   public void giveRole(List<Endpoint> through, String user, String role) throws StoreException {
     AuthUserGrantRoleRequest request = AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build();
-    GrpcStoreAdmin.any(through, endpoint -> call(endpoint, stub -> stub.userGrantRole(request)));
+    store.write(through, endpoint -> call(endpoint, stub -> stub.userGrantRole(request)));
   }
 
   @Override
@@ -150,7 +150,7 @@ public final class GrpcUserAdmin implements UserAdmin {
   @Override
   public boolean accepts(List<Endpoint> through, String user, String password) throws StoreException {
     AuthenticateRequest request = AuthenticateRequest.newBuilder().setName(user).setPassword(password).build();
-    return GrpcStoreAdmin.any(
+    return GrpcStoreAdmin.read(
         through,
         endpoint -> {
           try {
@@ -167,7 +167,7 @@ public final class GrpcUserAdmin implements UserAdmin {
   @Override
   public void changePassword(List<Endpoint> through, String user, String password) throws StoreException {
     AuthUserChangePasswordRequest request = AuthUserChangePasswordRequest.newBuilder().setName(user).setPassword(password).build();
-    GrpcStoreAdmin.any(through, endpoint -> call(endpoint, stub -> stub.userChangePassword(request)));
+    store.write(through, endpoint -> call(endpoint, stub -> stub.userChangePassword(request)));
   }
 
   @Override
@@ -183,7 +183,7 @@ public final class GrpcUserAdmin implements UserAdmin {
   }
 
   private void done(EtcdError already, List<Endpoint> through, Function<AuthBlockingStub, ?> what) throws StoreException {
-    GrpcStoreAdmin.anyBut(already, through, endpoint -> call(endpoint, what));
+    store.writeUnlessDone(already, through, endpoint -> call(endpoint, what));
   }
 
   private <T> T call(Endpoint endpoint, Function<AuthBlockingStub, T> what) {

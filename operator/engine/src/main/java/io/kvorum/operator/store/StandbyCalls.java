@@ -84,7 +84,7 @@ final class StandbyCalls implements AutoCloseable {
   private Call run(
       List<Endpoint> through, String request, Function<StandbyGrpc.StandbyBlockingStub, ?> what) {
     try {
-      GrpcStoreAdmin.any(
+      store.write(
           through.stream().limit(1).toList(),
           leader -> store.call(leader, StandbyGrpc::newBlockingStub, LIMIT, what));
       return new Call(request, Outcome.DONE, "");
