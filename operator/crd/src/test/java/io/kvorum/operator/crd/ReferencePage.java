@@ -27,7 +27,11 @@ final class ReferencePage {
       The [API reference](../operator/reference.md) has all others.
       """;
   private static final String LEGEND =
-      "\n`[]` stands for each item of a list. The page is generated from the CRDs in `crds/`.\n";
+      """
+
+      A field without a type is an object if it has fields, and otherwise a string.
+      `[]` stands for each item of a list. The page is generated from the CRDs in `crds/`.
+      """;
   private static final Set<String> INTERNAL_CLUSTER_STATUS = Set.of("currentAction", "memory");
 
   private final boolean internal;
@@ -57,19 +61,19 @@ final class ReferencePage {
     String kind = definition.getSpec().getNames().getKind();
     JSONSchemaProps schema =
         definition.getSpec().getVersions().getFirst().getSchema().getOpenAPIV3Schema();
-    String tables = table(kind, "spec", schema) + table(kind, "status", schema);
-    if (!tables.isEmpty()) {
-      text.append("\n## " + kind + "\n\n" + schema.getDescription() + "\n" + tables);
+    String sections = section(kind, "spec", schema) + section(kind, "status", schema);
+    if (!sections.isEmpty()) {
+      text.append("\n## " + kind + "\n\n" + schema.getDescription() + "\n" + sections);
     }
   }
 
-  private String table(String kind, String part, JSONSchemaProps schema) {
+  private String section(String kind, String part, JSONSchemaProps schema) {
     List<Field> fields =
         fields(part, schema.getProperties().get(part)).stream()
             .filter(field -> isInternal(kind, part, field) == internal)
             .toList();
-    String head = "\n| Field of `" + part + "` | Type | Description |\n|---|---|---|\n";
-    return fields.isEmpty() ? "" : head + rows(kind, part, "", fields);
+    String head = "\n### " + kind + "." + part + "\n\n";
+    return fields.isEmpty() ? "" : head + items(kind, part, "", fields);
   }
 
   private static boolean isInternal(String kind, String part, Field field) {
@@ -78,23 +82,23 @@ final class ReferencePage {
         || (clusterStatus && INTERNAL_CLUSTER_STATUS.contains(field.name()));
   }
 
-  private String rows(String kind, String part, String prefix, List<Field> fields) {
-    StringBuilder rows = new StringBuilder();
+  private String items(String kind, String part, String prefix, List<Field> fields) {
+    StringBuilder items = new StringBuilder();
     for (Field field : fields) {
       String path = prefix + field.name();
       String link = "[`%s.%s.%s`](#%s)".formatted(kind, part, path, kind.toLowerCase(Locale.ROOT));
       // A link would be no shorter than a single field.
       String earlier =
           field.children().size() > 1 ? printed.putIfAbsent(field.children(), link) : null;
-      rows.append("| `%s` | %s | %s".formatted(path, field.type(), field.description()));
+      items.append("- `%s`%s: %s".formatted(path, field.type(), field.description()));
       if (earlier == null) {
-        rows.append(" |\n")
-            .append(rows(kind, part, path + (field.list() ? "[]." : "."), field.children()));
+        String below = items(kind, part, path + (field.list() ? "[]." : "."), field.children());
+        items.append("\n").append(below.indent(2));
       } else {
-        rows.append(" It has the fields of ").append(earlier).append(". |\n");
+        items.append(" It has the fields of ").append(earlier).append(".\n");
       }
     }
-    return rows.toString();
+    return items.toString();
   }
 
   private static List<Field> fields(String path, JSONSchemaProps schema) {
@@ -109,16 +113,21 @@ final class ReferencePage {
       if (CrdGeneration.explainedBy(path + "." + name) == null) {
         boolean required = schema.getRequired() != null && schema.getRequired().contains(name);
         boolean list = field.getItems() != null;
-        fields.add(
-            new Field(
-                name,
-                type(field) + (required ? ", required" : ""),
-                field.getDescription().replace("|", "\\|"),
-                list,
-                fields(path + "." + name, list ? field.getItems().getSchema() : field)));
+        List<Field> children =
+            fields(path + "." + name, list ? field.getItems().getSchema() : field);
+        String type = label(type(field), !children.isEmpty(), required);
+        fields.add(new Field(name, type, field.getDescription(), list, children));
       }
     }
     return fields;
+  }
+
+  /** Returns what follows a field's name, without the types that the legend implies. */
+  private static String label(String type, boolean hasChildren, boolean required) {
+    if (type.equals("string") || (type.equals("object") && hasChildren)) {
+      return required ? " (required)" : "";
+    }
+    return " (" + type + (required ? ", required)" : ")");
   }
 
   private static String type(JSONSchemaProps field) {
