@@ -110,27 +110,72 @@ func runbookRecover(t *testing.T, keys string) (*runbookMember, *runbookMember) 
 
 func TestQuorumLossRunbookWithAFile(t *testing.T) { runbookRecover(t, runbookKeys(t)) }
 
-// etcd's guides have no token.
-func TestLongQuorumLossRunbookTwice(t *testing.T) {
+// A template gives the keys to every member, and to later recoveries. etcd's guides have no token.
+func TestLongRecoveryKeysInASharedFile(t *testing.T) {
 	for name, keys := range map[string]string{"with a token": runbookKeys(t), "without a token": "force-new-cluster: true\n"} {
 		t.Run(name, func(t *testing.T) {
 			a, added := runbookRecover(t, keys)
-			added.process.end(syscall.SIGKILL)
-			a.process.end(syscall.SIGKILL)
-			if strings.Contains(keys, "token") {
-				a.configure(a.entry(), strings.TrimSpace(keys)+"-again\n")
-			} else {
-				a.configure(a.entry(), "")
-				a.run()
-				a.await("the member to listen", func() bool { return strings.Contains(a.process.output(), "now serving") })
-				a.process.end(syscall.SIGKILL)
-				a.configure(a.entry(), keys)
+			restart := func(keys string) {
+				added.configure(a.entry()+","+added.entry(), "initial-cluster-state: existing\n"+keys)
+				added.run()
 			}
+			a.process.end(syscall.SIGKILL)
+			added.process.end(syscall.SIGKILL)
+			restart(keys)
+			added.awaitWarning("ignored force-new-cluster, because ")
 			a.run()
-			a.awaitHealth()
-			a.requireState(1)
+			added.awaitHealth()
+			added.requireState(2)
+
+			// The second recovery is on the added member, and the template of the first comes back afterwards.
+			a.process.end(syscall.SIGKILL)
+			added.process.end(syscall.SIGKILL)
+			restart("force-new-cluster: true\nforce-new-cluster-token: second\n")
+			added.awaitHealth()
+			added.requireState(1)
+			added.ctl("member", "add", "third", "--learner", "--peer-urls", added.url("http"))
+			before := added.ctl("member", "list", "-w", "fields")
+			added.process.end(syscall.SIGKILL)
+			restart(keys)
+			added.awaitHealth()
+			term := regexp.MustCompile(`"RaftTerm".*`)
+			if after := added.ctl("member", "list", "-w", "fields"); term.ReplaceAllString(after, "") != term.ReplaceAllString(before, "") {
+				t.Errorf("the keys of the first recovery have changed the cluster from\n%s\nto\n%s", before, after)
+			}
 		})
 	}
+}
+
+func TestLongRecoveryKeysInAHealthyCluster(t *testing.T) {
+	tr := kvorumOnly(t)
+	a, b, copied := newRunbookMember(tr, "a"), newRunbookMember(tr, "b"), newRunbookMember(tr, "copied")
+	members := a.entry() + "," + b.entry()
+	for _, m := range []*runbookMember{a, b} {
+		m.configure(members, "")
+		m.run()
+	}
+	a.ctl("put", "key", "value")
+	b.awaitHealth()
+	b.requireState(2)
+	b.process.end(syscall.SIGTERM)
+	for _, keys := range []string{runbookKeys(t), "force-new-cluster: true\n"} {
+		b.configure(members, keys)
+		b.run()
+		if b.process.outcome(b.client, nil) == starts || !strings.Contains(b.process.output(), "has not lost its quorum") {
+			t.Fatalf("a member of a healthy cluster should refuse %q:\n%s", keys, tail(b.process.output()))
+		}
+	}
+	must(t, os.CopyFS(tr.path("copied.data"), os.DirFS(tr.path("b.data"))))
+	b.configure(members, "")
+	b.run()
+	b.awaitHealth()
+
+	// A copy with its own peer URL may become a cluster beside the original.
+	copied.configure(copied.entry(), runbookKeys(t))
+	copied.run()
+	copied.awaitHealth()
+	copied.requireState(1)
+	b.requireState(2)
 }
 
 func TestLongRestoreRunbooksWithAFile(t *testing.T) {

@@ -31,6 +31,7 @@ public final class Members implements MemberState {
   private volatile ClusterView view;
   private volatile History history = History.UNKNOWN;
   private volatile boolean historyWanted;
+  private volatile List<Long> usedForceSettings = List.of();
 
   /** Hears on the raft thread that something about the members changed. Must not block. */
   @FunctionalInterface
@@ -228,9 +229,10 @@ public final class Members implements MemberState {
    * has the id of the genesis then, which may be a new one. Only before consensus starts.
    *
    * @param historyId a new one, because the dropped members may have committed entries that this one lacks
+   * @param usedSettings what the checkpoints of all later members say about used settings
    * @throws IllegalStateException if this member is none of the cluster's
    */
-  public void forceSingle(long historyId) {
+  public void forceSingle(long historyId, List<Long> usedSettings) {
     ClusterView now = view;
     Member self = now.member(genesis.memberId());
     if (self == null) {
@@ -240,6 +242,7 @@ public final class Members implements MemberState {
       now = id == self.id() ? now.withMember(self.promoted()) : now.without(id);
     }
     history = new History(historyId, history.origin() == 0 ? now.clusterId() : history.origin());
+    usedForceSettings = List.copyOf(usedSettings);
     view = now.withClusterId(genesis.clusterId());
   }
 
@@ -255,12 +258,14 @@ public final class Members implements MemberState {
         .setDowngrade(now.downgrade())
         .setHistoryId(history.id())
         .setHistoryOrigin(history.origin())
+        .addAllUsedForceSettings(usedForceSettings)
         .addAllFounders(now.founders().stream().map(Member::context).toList());
   }
 
   @Override
   public void restore(MachineState checkpoint) {
     history = new History(checkpoint.getHistoryId(), checkpoint.getHistoryOrigin());
+    usedForceSettings = checkpoint.getUsedForceSettingsList();
     if (checkpoint.getFeatureLevel() > FeatureLevel.SUPPORTED) {
       throw new IllegalStateException(
           "the data has feature level " + checkpoint.getFeatureLevel() + ", but this version supports at most " + FeatureLevel.SUPPORTED + "; upgrade this member");

@@ -1,21 +1,16 @@
 package io.kvorum.server.runtime;
 
-import io.kvorum.mvcc.MvccStore;
-import io.kvorum.protocol.internal.MachineState;
-import io.kvorum.raft.Entry;
-import io.kvorum.raft.EntryType;
 import io.kvorum.raft.SnapshotMeta;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.server.apply.Machine;
-import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.GenesisFile;
 import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.cluster.Members;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.logging.Log;
+import io.kvorum.server.peer.GrpcPeerDirectory;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -32,8 +27,6 @@ import java.util.List;
  */
 final class ForcedCluster {
   private static final Log LOG = Log.of(ForcedCluster.class);
-  private static final String MARKER = "forced";
-  private static final long READ_BYTES = 1 << 20;
 
   private ForcedCluster() {}
 
@@ -41,42 +34,22 @@ final class ForcedCluster {
   static StartException withoutData(Path dataDirectory) {
     return new StartException(
         "failed to start",
-        "--force-new-cluster cannot be used, because " + dataDirectory + " holds no data. Check --data-dir and its volume, or use the flag on a member that has the data");
+        "--force-new-cluster cannot be used, because " + dataDirectory + " holds no data. Check --data-dir and its volume, and use the setting only on one member that has the data");
   }
 
-  /**
-   * Whether this start drops the other members. A setting that was left behind must not drop those that were added after it was used, because they would
-   * continue as a second cluster. The cluster id shows that a token was used. Without a token, the file {@code forced} shows it, until a start without the setting.
-   */
-  static boolean isDue(ServerConfig.Cluster options, Genesis genesis, Path memberDirectory, MvccStore.Checkpoint checkpoint, SegmentedLog log) throws IOException {
-    Path marker = memberDirectory.resolve(MARKER);
-    if (!options.forceNew()) {
-      Files.deleteIfExists(marker);
-      return false;
+  /** Checks a first use before anything is written, and returns the genesis that counts afterwards. */
+  static Genesis prepare(ServerConfig config, Genesis genesis, DataDirectory directory, FirstStart firstStart, PeerNetwork network)
+      throws IOException, StartException, DataDirectory.RefusedException {
+    ForceGuard guard = ForceGuard.of(config.cluster(), genesis.memberId(), directory);
+    if (!guard.isFirstUse()) {
+      return genesis;
     }
-    MachineState state = MachineState.parseFrom(checkpoint.machineState());
-    boolean used = options.forceNewToken().isEmpty() ? options.forceNewOnce() && Files.exists(marker) : state.getClusterId() == genesis.clusterId();
-    if (!used) {
-      return true;
+    if (genesis.contacts().size() > 1 && firstStart.isBlank()) {
+      throw withoutData(config.dataDir());
     }
-    boolean grown = state.getMembersCount() > 1;
-    for (long next = Math.max(checkpoint.index() + 1, log.firstIndex()); !grown && next <= log.lastIndex(); ) {
-      List<Entry> entries = log.entries(next, log.lastIndex() + 1, READ_BYTES);
-      grown = entries.stream().anyMatch(entry -> entry.type() == EntryType.MEMBERSHIP);
-      next += entries.size();
-    }
-    if (grown && options.forceNewToken().isEmpty()) {
-      LOG.warn("ignored force-new-cluster, because an earlier start has used it and members were added since; remove it from the configuration, or set a new"
-          + " force-new-cluster-token to drop the other members again");
-    } else if (grown) {
-      LOG.warn("ignored --force-new-cluster, because its token has been used already; remove both flags, or choose another token to drop the other members again");
-    }
-    return !grown;
-  }
-
-  /** Records durably that the cluster was forced, before any member can be added. */
-  static void markUsed(Path memberDirectory) throws IOException {
-    PrivateFiles.replace(memberDirectory.resolve(MARKER), new byte[0]);
+    guard.requireLostQuorum(genesis, StoreOpener.peerUrls(config, directory, genesis), new GrpcPeerDirectory(network.channels()));
+    String token = config.cluster().forceNewToken();
+    return token.isEmpty() ? genesis : newIdentity(genesis, token, directory);
   }
 
   /**
@@ -86,7 +59,7 @@ final class ForcedCluster {
    * @return the genesis that counts now
    * @throws StartException when the directory belongs to something else
    */
-  static Genesis newIdentity(Genesis genesis, String token, DataDirectory directory) throws IOException, StartException {
+  private static Genesis newIdentity(Genesis genesis, String token, DataDirectory directory) throws IOException, StartException {
     Genesis forced = genesis.withClusterId(MemberIds.forcedCluster(genesis.memberId(), token));
     try {
       new GenesisFile(directory.member()).write(forced);
@@ -103,7 +76,7 @@ final class ForcedCluster {
    * @return where the state machine stands then
    * @throws StartException when the member was removed from its cluster
    */
-  static SnapshotMeta force(long memberId, Machine machine, Members members, SegmentedLog log, long checkpointTerm, long historyId) throws IOException, StartException {
+  static SnapshotMeta force(long memberId, Machine machine, Members members, SegmentedLog log, long checkpointTerm, long historyId, List<Long> usedSettings) throws IOException, StartException {
     long last = log.lastIndex();
     Replay.run(machine, members, log, last);
     if (members.view().member(memberId) == null) {
@@ -113,7 +86,7 @@ final class ForcedCluster {
               + " or save this member's data with `kvorum export DATADIR FILE` and make a new cluster from it with `kvorum import FILE`");
     }
     int before = members.view().members().size();
-    members.forceSingle(historyId);
+    members.forceSingle(historyId, usedSettings);
     long index = machine.appliedIndex();
     long term = index <= last ? log.term(index) : checkpointTerm;
     SnapshotMeta standing = machine.checkpoint(new SnapshotMeta(index, term, members.view().membership()));

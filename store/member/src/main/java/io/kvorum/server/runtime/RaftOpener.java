@@ -14,7 +14,6 @@ import io.kvorum.server.cluster.Members;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.peer.PeerTransport;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Random;
 import java.util.Set;
@@ -70,18 +69,22 @@ record RaftOpener(
     SegmentedLog log = opened.log();
     Members members = replica.members();
     long checkpointTerm = opened.store().checkpoint().term();
-    Path directory = opened.directory().member();
-    boolean force =
-        ForcedCluster.isDue(config.cluster(), genesis, directory, opened.store().checkpoint(), log);
+    var guard = ForceGuard.of(config.cluster(), genesis.memberId(), opened.store().checkpoint());
+    boolean force = guard.isDue(opened.store().checkpoint().index(), log);
     lostData.checkStart(force);
     if (force) {
       var history = HistoryId.forNewHistory(new SecureRandom());
       SnapshotMeta alone =
           ForcedCluster.force(
-              genesis.memberId(), replica.machine(), members, log, checkpointTerm, history);
+              genesis.memberId(),
+              replica.machine(),
+              members,
+              log,
+              checkpointTerm,
+              history,
+              guard.usedSettings());
       log.acceptLostEntries();
       lostData.forced();
-      ForcedCluster.markUsed(directory);
       return alone;
     }
     long checkpoint = replica.machine().appliedIndex();

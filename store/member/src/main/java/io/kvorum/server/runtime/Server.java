@@ -99,7 +99,7 @@ public final class Server implements AutoCloseable {
   /** Starts a member again that was closed because its {@link #failure} was this damage, and repairs it meanwhile. */
   public static Server restart(CurrentConfig current, Optional<String> rootPassword, StoreDamagedException damage) throws StartException, IOException {
     ServerConfig config = current.get();
-    if (config.cluster().forceNew() && config.cluster().forceNewToken().isEmpty()) {
+    if (config.cluster().forceNew() && !config.cluster().forceNewOnce() && config.cluster().forceNewToken().isEmpty()) {
       throw new StartException("cannot repair damaged data", damage.getMessage() + "; the repair needs a restart, which would drop all other members; start this member without --force-new-cluster");
     }
     if (!DataDirectory.isMember(config.dataDir())) {
@@ -157,11 +157,10 @@ public final class Server implements AutoCloseable {
       }
       directory.repairIdentity(repairs);
       Genesis genesis = new GenesisLoader(config, directory, network, firstStart).load();
-      if (config.cluster().forceNew() && !config.cluster().forceNewToken().isEmpty()) {
-        genesis = ForcedCluster.newIdentity(genesis, config.cluster().forceNewToken(), directory);
-      } else {
-        directory.identify(MemberIds.hex(genesis.clusterId()), MemberIds.hex(genesis.memberId()));
+      if (config.cluster().forceNew()) {
+        genesis = ForcedCluster.prepare(config, genesis, directory, firstStart, network);
       }
+      directory.identify(MemberIds.hex(genesis.clusterId()), MemberIds.hex(genesis.memberId()));
       LOG.info(
           "starting an etcd server", StartupLogFields.appendTo(config,
           "etcd-version", io.kvorum.server.base.Version.ETCD, "kvorum-version", io.kvorum.server.base.Version.kvorum(),

@@ -116,8 +116,9 @@ final class StoreOpener {
   }
 
   private void replace(StoreCorruptException damage, MvccOptions options) throws IOException {
-    List<String> urls = peerUrls();
-    if (urls.isEmpty() || config.cluster().forceNew()) {
+    List<String> urls = peerUrls(config, directory, genesis);
+    if (urls.isEmpty()
+        || ForceGuard.of(config.cluster(), genesis.memberId(), directory).isFirstUse()) {
       throw damage;
     }
     String file = directory.store().toString();
@@ -191,7 +192,9 @@ final class StoreOpener {
     }
   }
 
-  private List<String> peerUrls() throws IOException {
+  /** Where other members may be, as far as that is known before the store opens. */
+  static List<String> peerUrls(ServerConfig config, DataDirectory directory, Genesis genesis)
+      throws IOException {
     Optional<List<Member>> known =
         StoreDirectory.machineState(directory.store()).flatMap(StoreOpener::membersOf);
     Stream<String> listed =
