@@ -76,6 +76,25 @@ cp $metrics broken.prom
 sed -n '/^## Test a restore/,/^## Alert/p' "$page" | sed -n '/^```sh/,/^```$/p' | grep -v '^```' | destination=/var/backups/kvorum bash -e >restore.log 2>&1
 ok "a run repairs a deletion by age, and the manual's restore works"
 
+kvorum put by root >/dev/null
+kvorum backup --endpoints http://127.0.0.1:2379 --destination /var/backups/kvorum >root.log 2>&1
+run
+chown root /var/backups/kvorum/backups/*-full.json
+not run 2>/dev/null
+advice() { journalctl -u kvorum-backup -o cat | sed -n 's/.*run as root: //p' | grep -m 1 chown; }
+await advice >advice.sh
+sh advice.sh
+run
+ok "a backup by root does not stop the timer, and the advice for root's files works"
+
+cp $settings settings
+sed -i s/--keep-last/--keep-lats/ $settings
+not run 2>/dev/null
+[ "$(metric last_run_success)" = 0 ]
+cp settings $settings
+run
+ok "a mistyped option shows in the metrics"
+
 success=$(metric last_success_timestamp_seconds)
 systemctl kill --signal=STOP kvorum.service
 systemctl start --no-block kvorum-backup.service
@@ -88,7 +107,7 @@ systemctl kill --signal=CONT kvorum.service
 cp $metrics failed.prom
 ok "a run that hangs and is killed keeps the time of the last success"
 
-series() { sed -n "s/^\(kvorum[a-z_]*\) \(.*\)/      - {series: \1, values: \2x300}/p" "$1" | sed -E '/timestamp/s/values: [0-9]+/values: 0/'; }
+series() { sed -n "s/^\(kvorum[a-z_]*\) \(.*\)/      - {series: \1, values: \2x${samples:-2000}}/p" "$1" | sed -E '/timestamp/s/values: [0-9]{2,}/values: 1/'; }
 firing() { # metrics file, minutes, names of the alerts
 	printf '  - interval: 1m\n    input_series:\n%s\n    promql_expr_test:\n' "$(series "$1")"
 	printf '      - expr: count by (alertname) (ALERTS{alertstate="firing"})\n        eval_time: %sm\n        exp_samples:\n' "$2"
@@ -102,6 +121,9 @@ sed '/^kvorum_backup_broken/s/ .*/ 0/' broken.prom >healthy.prom
 	firing broken.prom 30 Broken
 	firing failed.prom 90 Broken Failing TooOld
 	firing /dev/null 30 TooOld
+	firing healthy.prom 1600 TooOld Unverified
+	firing <(sed '/^kvorum_backup_last_found_empty/s/ .*/ 99/' healthy.prom) 30 Lost
+	samples=5 firing healthy.prom 40 MetricsMissing TooOld
 } >alerts.yaml
 promtool test rules alerts.yaml >/dev/null
 ok "the manual's alerts fire on these metrics"

@@ -323,7 +323,7 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /** File systems and provisioning tools leave hidden files, such as {@code .snapshot} and {@code .keep}. A member has none in its store. */
-  private static boolean hasVisibleFiles(Path directory) throws IOException {
+  public static boolean hasVisibleFiles(Path directory) throws IOException {
     try (Stream<Path> files = Files.list(directory)) {
       return files.map(file -> file.getFileName().toString()).anyMatch(name -> !name.startsWith(".") && !name.equals(LOST_AND_FOUND));
     }

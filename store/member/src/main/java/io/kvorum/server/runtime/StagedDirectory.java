@@ -6,13 +6,16 @@ import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.GenesisFile;
 import io.kvorum.server.cluster.MemberIds;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * A data directory in the making: everything is written to {@code DIR.importing} beside it and renamed when it is whole and durable, so that a member never starts on half of it. What a
@@ -39,13 +42,18 @@ public final class StagedDirectory implements AutoCloseable {
   /**
    * Begins.
    *
-   * @param target must not exist, or be an empty directory
+   * @param target must not exist, or hold only hidden files and directories without data
    * @throws DataDirectory.RefusedException when it is not, or another process is at it
    */
   public static StagedDirectory create(Path target) throws IOException, DataDirectory.RefusedException {
     Path whole = target.toAbsolutePath().normalize();
-    if (Files.exists(whole) && !(Files.isDirectory(whole) && DataDirectory.isEmpty(whole, SUFFIX))) {
+    if (Files.exists(whole) && !(Files.isDirectory(whole) && isBlank(whole))) {
       throw new DataDirectory.RefusedException("data-dir " + target + " is not empty");
+    }
+    for (Path part : Stream.of("member", "member/wal", "member/snap", "member/log", "member/store").map(whole::resolve).filter(Files::exists).toList()) {
+      if (!Files.getAttribute(part, "unix:dev").equals(Files.getAttribute(whole, "unix:dev"))) {
+        throw new DataDirectory.RefusedException(part + " is a mount point, which cannot be replaced; use another data-dir, and then move its files here");
+      }
     }
     Path beside = beside(whole);
     Path inside = whole.resolve(SUFFIX);
@@ -55,10 +63,30 @@ public final class StagedDirectory implements AutoCloseable {
         FileTrees.delete(left);
       }
     }
-    Path staging = Files.isWritable(whole) ? inside : beside;
+    Path staging = Files.isWritable(whole) || Files.exists(whole) && !DataDirectory.isEmpty(whole) ? inside : beside;
     StagedDirectory staged = new StagedDirectory(whole, staging);
     staged.open();
     return staged;
+  }
+
+  /** Hidden entries at the top stay as they are. Below, only directories and empty hidden files may exist, so that replacing {@code member} loses nothing. */
+  private static boolean isBlank(Path root) throws IOException {
+    try (Stream<Path> entries = Files.list(root)) {
+      for (Path entry : entries.filter(path -> !isHidden(path) && !path.endsWith("lost+found")).toList()) {
+        try (Stream<Path> files = Files.walk(entry)) {
+          if (!files.allMatch(file -> Files.isDirectory(file, LinkOption.NOFOLLOW_LINKS) || isHidden(file) && file.toFile().length() == 0)) {
+            return false;
+          }
+        } catch (UncheckedIOException unreadable) {
+          throw unreadable.getCause();
+        }
+      }
+    }
+    return true;
+  }
+
+  private static boolean isHidden(Path path) {
+    return path.getFileName().toString().startsWith(".");
   }
 
   /** Refuses to start a new, empty cluster in a directory that a restore or an import was meant to fill. */
@@ -124,7 +152,11 @@ public final class StagedDirectory implements AutoCloseable {
       force(path);
     }
     if (staging.startsWith(target)) {
-      Files.move(directory.member(), target.resolve(directory.member().getFileName()), StandardCopyOption.ATOMIC_MOVE);
+      Path member = target.resolve("member");
+      if (Files.exists(member) && isBlank(target)) {
+        FileTrees.delete(member);
+      }
+      Files.move(directory.member(), member, StandardCopyOption.ATOMIC_MOVE);
       Files.delete(staging);
     } else {
       Files.move(staging, target, StandardCopyOption.ATOMIC_MOVE);

@@ -297,6 +297,9 @@ final class CommandDispatcher {
               .err()
               .println(
                   called + ": " + Redaction.usageError(mistake.getMessage(), arguments, unplaced));
+          if (line.getCommand() instanceof BackupRunCommand scheduled) {
+            scheduled.reportStart();
+          }
           // Users of etcdutl give a snapshot as an argument.
           if (line.getCommand() instanceof RepositoryCommand reader) {
             line.getUnmatchedArguments().stream()

@@ -5,9 +5,10 @@ import com.google.gson.JsonObject;
 import io.kvorum.mvcc.FailPoint;
 import io.kvorum.server.backup.repository.ContentCorruptException;
 import io.kvorum.server.backup.repository.Repository;
-import io.kvorum.server.config.GoSyntax;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -36,35 +37,35 @@ public final class BackupDeleteCommand extends RepositoryCommand {
 
   @Override
   protected JsonObject run() throws IOException {
+    Duration period = RetentionOptions.duration("--grace", grace);
     try (Repository repository = Repository.manage(destination.openForWriting(environment, failPoint), destination.settings(failPoint))) {
-      List<String> deleted = new ArrayList<>(repository.delete(id, cascade));
-      Repository.Collected collected = collect(repository);
+      List<String> deleted = new ArrayList<>(repository.delete(id, cascade, period));
+      Repository.Collected collected = collect(repository, period);
       boolean deferred = !deleted.contains(id) && repository.hasBackup(id);
       if (deferred) {
         tell("the storage still locks backup %s; a later backup delete in this destination removes it once the lock has ended", id);
       } else if (!deleted.contains(id)) {
         deleted.add(id);
       }
-      tell("deleted %s, and %d files of %d bytes that no backup needs", deleted.isEmpty() ? "no backup" : String.join(", ", deleted), collected.objects(), collected.bytes());
+      tell("deleted %s", deleted.isEmpty() ? "no backup" : String.join(", ", deleted));
       JsonObject json = new JsonObject();
       json.addProperty("id", id);
       JsonArray ids = new JsonArray();
       deleted.forEach(ids::add);
       json.add("deleted", ids);
       json.addProperty("deferred", deferred);
-      json.addProperty("objects", collected.objects());
-      json.addProperty("bytes", collected.bytes());
+      RetentionOptions.report(collected, "deleted ", line -> tell("%s", line), json);
       return json;
     }
   }
 
   /** The backup is already deleted, so another unreadable manifest only postpones the garbage collection. */
-  private Repository.Collected collect(Repository repository) throws IOException {
+  private Repository.Collected collect(Repository repository, Duration period) throws IOException {
     try {
-      return repository.collect(GoSyntax.duration(grace));
+      return repository.collect(period);
     } catch (ContentCorruptException unreadable) {
       err.println("backup delete: warning: " + unreadable.getMessage());
-      return new Repository.Collected(0, 0, 0);
+      return new Repository.Collected(0, 0, 0, 0, Instant.now());
     }
   }
 }

@@ -50,7 +50,7 @@ public final class BackupListCommand extends RepositoryCommand {
       json.addProperty("brokenBackups", broken.size());
       json.addProperty("unreadableManifests", listing.damaged().size());
       if (!broken.isEmpty()) {
-        err.println("backup list: warning: " + broken.size() + " of " + backups.size() + " backups cannot be restored; take a new backup, and do not delete files of a repository by age");
+        err.println("backup list: warning: " + broken.size() + " of " + RetentionOptions.count(backups.size(), "backup") + " cannot be restored; take a new backup" + BackupRun.adviceIfMissing(broken.values()));
       }
       // Tells the operator that `kvorum backup` of this image refuses another cluster's repository. It comes last, because Kubernetes keeps the end of a long result.
       json.addProperty("guardsRepository", true);

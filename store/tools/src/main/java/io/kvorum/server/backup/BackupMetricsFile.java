@@ -24,8 +24,13 @@ final class BackupMetricsFile {
         "last_run_success",
         "1 if the last run has finished all its steps, and 0 if it has failed or is still"
             + " running."),
-    LAST_SUCCESS("last_success_timestamp_seconds", "When the last backup was completed, or 0."),
+    LAST_SUCCESS(
+        "last_success_timestamp_seconds",
+        "When the last backup was completed that did not fail a verification, or 0."),
     LAST_VERIFIED("last_verified_timestamp_seconds", "When a backup was last verified, or 0."),
+    LAST_FOUND_EMPTY(
+        "last_found_empty_timestamp_seconds",
+        "When a run last found that all earlier backups were gone, or 0."),
     BROKEN("broken_backups", "How many backups of this cluster cannot be restored.");
 
     private final String metric;
@@ -39,8 +44,8 @@ final class BackupMetricsFile {
 
   private BackupMetricsFile() {}
 
-  /** Sets gauges, and replaces the file atomically. */
-  static void update(Path path, Map<Gauge, Long> changes) throws IOException {
+  /** Sets gauges, replaces the file atomically, and returns all values. */
+  static Map<Gauge, Long> update(Path path, Map<Gauge, Long> changes) throws IOException {
     // The user may have named a link, which a rename would replace.
     Path file = Files.exists(path) ? path.toRealPath() : path.toAbsolutePath();
     if (Files.exists(file) && !Files.isRegularFile(file)) {
@@ -65,6 +70,7 @@ final class BackupMetricsFile {
     } finally {
       Files.deleteIfExists(temporary);
     }
+    return values;
   }
 
   private static Map<Gauge, Long> read(Path file) throws IOException {

@@ -25,6 +25,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -128,7 +129,9 @@ final class BackupRun {
         if (!ofThisMember || source == null || !sources.others()) {
           throw gap;
         }
-        settings.err.println("backup: " + gap.getMessage() + "; trying another member");
+        if (gap.reason() != Reason.DELTA_GAP || settings.schedule.isEmpty()) {
+          settings.err.println("backup: " + gap.getMessage().replace("; take a full backup", "") + "; trying another member");
+        }
       } finally {
         if (source != null) {
           source.close();
@@ -162,7 +165,7 @@ final class BackupRun {
       problem = repository.broken(known).get(last.id());
     }
     if (problem != null) {
-      becomeFull("the newest chain is broken: " + problem + ". If something deletes old files in the destination, use kvorum backup prune instead");
+      becomeFull("the newest chain is broken: " + problem + adviceIfMissing(List.of(problem)));
       return Optional.empty();
     }
     Chain chain = DeltaBase.endingAt(known, last);
@@ -172,6 +175,11 @@ final class BackupRun {
       return Optional.empty();
     }
     return Optional.of(chain);
+  }
+
+  /** Returns a sentence about deletion by age, if that can explain one of these problems. */
+  static String adviceIfMissing(Collection<String> problems) {
+    return problems.stream().anyMatch(problem -> problem.contains(" is missing")) ? ". If something deletes old files in the destination, use kvorum backup prune instead" : "";
   }
 
   /** In a shared or copied repository, the chain to continue may not be the one that was written last. Returns whether there were more backups. */
@@ -244,7 +252,7 @@ final class BackupRun {
       return published;
     } catch (BackupException failed) {
       IOException explained = DiskFullErrors.explain(failed, objects.location(), "a full backup", member.getSizes().getHistory(), "--destination");
-      throw explained == failed ? failed : new BackupException(failed.reason(), explained.getMessage(), failed);
+      throw explained == failed ? failed : new BackupException(failed.reason(), explained.getMessage().replace("free some space", "free some space with kvorum backup prune or delete"), failed);
     }
   }
 

@@ -2,15 +2,19 @@ package io.kvorum.server.backup;
 
 import com.google.gson.JsonObject;
 import io.kvorum.mvcc.FailPoint;
+import io.kvorum.protocol.v1.DescribeResponse;
 import io.kvorum.server.backup.BackupMetricsFile.Gauge;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.BackupManifest;
 import io.kvorum.server.backup.repository.ChainSelector;
+import io.kvorum.server.backup.repository.FileErrors;
+import io.kvorum.server.backup.repository.HistoryBackups;
 import io.kvorum.server.backup.repository.PrunePlan;
 import io.kvorum.server.backup.repository.Pruning;
 import io.kvorum.server.backup.repository.PublishedBackup;
 import io.kvorum.server.backup.repository.Repository;
+import io.kvorum.server.cluster.MemberIds;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -19,6 +23,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Command;
@@ -27,7 +32,7 @@ import picocli.CommandLine.Option;
 
 /**
  * {@code kvorum backup run}: one run of a timer. It decides from the repository alone, so runs may
- * be missed, and those of several hosts may overlap. A step that fails ends the run.
+ * be missed, and those of several hosts may overlap.
  *
  * <ol>
  *   <li>The metrics say that the run has not succeeded, which stays true if it hangs or is killed.
@@ -35,6 +40,9 @@ import picocli.CommandLine.Option;
  *   <li>It verifies the new backup, unless a backup of its chain was verified recently.
  *   <li>It prunes the backups of this cluster.
  * </ol>
+ *
+ * <p>A step that fails ends the run, unless the destination's disk is full. Then the run gives up
+ * its upload, prunes first, and tries once more if that has freed space.
  */
 @Command(
     name = "run",
@@ -72,16 +80,22 @@ public final class BackupRunCommand extends ClusterBackupCommand {
   private Path metricsFile;
 
   private Optional<IOException> metricsFailure = Optional.empty();
+  private Map<Gauge, Long> metrics = Map.of();
 
   public BackupRunCommand(
       PrintStream out, PrintStream err, Map<String, String> environment, FailPoint failPoint) {
     super("backup run", out, err, environment, failPoint);
   }
 
+  /** Sets the metrics of a run that has not succeeded, also of one whose options were refused. */
+  public void reportStart() {
+    report(Map.of(Gauge.LAST_RUN, Instant.now().getEpochSecond(), Gauge.RUN_SUCCESS, 0L));
+  }
+
   @Override
   protected JsonObject run() throws IOException {
     Instant now = Instant.now();
-    report(Map.of(Gauge.LAST_RUN, now.getEpochSecond(), Gauge.RUN_SUCCESS, 0L));
+    reportStart();
     FullSchedule schedule = new FullSchedule(RetentionOptions.duration("--full-every", fullEvery));
     Duration verifyAfter = RetentionOptions.duration("--verify-every", verifyEvery);
     PrunePlan plan = retention.plan(schedule::periodStart);
@@ -94,18 +108,7 @@ public final class BackupRunCommand extends ClusterBackupCommand {
             BackupManifest.Type.DELTA,
             Optional.of(schedule),
             name,
-            (repository, backup, result) -> {
-              report(Map.of(Gauge.LAST_SUCCESS, backup.manifest().completedAt().getEpochSecond()));
-              result.addProperty(
-                  "verified",
-                  !verifyAfter.isZero() && verifyIfDue(repository, backup, verifyAfter));
-              Pruning.Result pruned =
-                  new Pruning(repository, plan, Instant.now())
-                      .run(all -> ChainSelector.clusterOf(all, backup), grace, false);
-              result.add(
-                  "pruned", RetentionOptions.report(pruned, false, line -> tell("%s", line)));
-              report(Map.of(Gauge.BROKEN, (long) pruned.broken(), Gauge.RUN_SUCCESS, 1L));
-            });
+            new Steps(verifyAfter, plan, grace));
     if (metricsFailure.isPresent()) {
       throw new IOException(
           "backup %s is complete, but the metrics file %s cannot be written; check that its directory exists and is writable"
@@ -113,6 +116,128 @@ public final class BackupRunCommand extends ClusterBackupCommand {
           metricsFailure.get());
     }
     return json;
+  }
+
+  /** What follows the backup, or its failure. */
+  private final class Steps implements FollowUp {
+    private final Duration verifyAfter;
+    private final PrunePlan plan;
+    private final Duration grace;
+    private boolean retried;
+
+    /** Until the cluster is known, only a destination with a single one has a clear scope. */
+    private Pruning.Scope scope = all -> ChainSelector.oneCluster(all, Optional.empty(), "");
+
+    Steps(Duration verifyAfter, PrunePlan plan, Duration grace) {
+      this.verifyAfter = verifyAfter;
+      this.plan = plan;
+      this.grace = grace;
+    }
+
+    @Override
+    public void run(Repository repository, PublishedBackup backup, JsonObject result)
+        throws IOException {
+      scope = all -> ChainSelector.clusterOf(all, backup);
+      if (!retried
+          && metrics.getOrDefault(Gauge.LAST_SUCCESS, 0L) > 0
+          && repository.backups().backups().size() == 1) {
+        err.println(
+            "backup run: warning: the backups of earlier runs are gone; check whether the"
+                + " destination was emptied or is not mounted");
+        report(Map.of(Gauge.LAST_FOUND_EMPTY, Instant.now().getEpochSecond()));
+      }
+      result.addProperty(
+          "verified", !verifyAfter.isZero() && verifyIfDue(repository, backup, verifyAfter));
+      report(Map.of(Gauge.LAST_SUCCESS, backup.manifest().completedAt().getEpochSecond()));
+      Pruning.Result pruned = new Pruning(repository, plan, Instant.now()).run(scope, grace, false);
+      result.add("pruned", RetentionOptions.report(pruned, false, line -> tell("%s", line)));
+      report(Map.of(Gauge.BROKEN, (long) pruned.broken(), Gauge.RUN_SUCCESS, 1L));
+    }
+
+    @Override
+    public void recover(Repository repository, Sources sources, IOException failure)
+        throws IOException {
+      boolean ofDestination =
+          failure instanceof BackupException known
+              && known.reason() == Reason.DESTINATION_UNAVAILABLE;
+      try {
+        if (!DiskFullErrors.isDiskFull(failure)
+            || !(ofDestination || destination.sharesDiskWith(scratch()))) {
+          throw failure;
+        }
+        makeRoom(repository, sources, failure);
+      } finally {
+        countBroken(repository);
+      }
+    }
+
+    /** Prunes with the usual grace period, because another host may be taking a backup. */
+    private void makeRoom(Repository repository, Sources sources, IOException full)
+        throws IOException {
+      int abandoned = repository.abandonUploads();
+      DescribeResponse member;
+      try (Source source = sources.best("")) {
+        member = source.describe();
+      }
+      String cluster = MemberIds.hex(member.getHeader().getClusterId());
+      scope =
+          all ->
+              all.stream()
+                  .filter(group -> group.mayBeOf(cluster, member.getHistoryId()))
+                  .reduce((_, newer) -> newer)
+                  .map(own -> ChainSelector.clusterOf(all, own.backups().getLast()))
+                  .orElse(List.of());
+      Pruning.Result pruned;
+      try {
+        pruned = new Pruning(repository, plan, Instant.now()).run(scope, grace, false);
+      } catch (BackupException refused) {
+        throw new BackupException(
+            refused.reason(),
+            full.getMessage() + ". Pruning has failed too: " + refused.getMessage(),
+            full);
+      }
+      RetentionOptions.report(pruned, false, line -> tell("%s", line));
+      if (!retried && pruned.collected().objects() + pruned.collected().partial() > abandoned) {
+        retried = true;
+        err.println("backup run: the disk was full; trying again after pruning");
+        return;
+      }
+      boolean enough = pruned.collected().waitingBytes() > 0;
+      String rules = enough ? retention.flags() + " --full-every=" + fullEvery : " --keep-last=1";
+      List<HistoryBackups> all = HistoryBackups.group(repository.backups().backups());
+      List<HistoryBackups> own = scope.choose(all);
+      if (!own.isEmpty() && own.size() < all.size()) {
+        rules +=
+            " --cluster="
+                + (own.getLast().historyId().isEmpty() ? cluster : own.getLast().historyId());
+      }
+      throw new BackupException(
+          Reason.DESTINATION_UNAVAILABLE,
+          "%s. Files of pruned backups stay for the grace period. To delete them now%s, make sure that no backup is running, and run: %s"
+              .formatted(
+                  full.getMessage(),
+                  enough
+                      ? ""
+                      : ", together with all chains but the newest (raise --keep-last to keep"
+                          + " more)",
+                  repository.command("prune" + rules + " --grace=0")),
+          full);
+    }
+
+    private void countBroken(Repository repository) {
+      try {
+        Repository.Listing listing = repository.backups();
+        Map<String, String> broken = repository.broken(listing.backups());
+        long count =
+            scope.choose(HistoryBackups.group(listing.backups())).stream()
+                .flatMap(history -> history.backups().stream())
+                .filter(backup -> broken.containsKey(backup.id()))
+                .count();
+        report(Map.of(Gauge.BROKEN, count + listing.damaged().size()));
+      } catch (IOException | IllegalArgumentException unknown) {
+        // The earlier count stays, and the run reports its own failure.
+      }
+    }
   }
 
   /** Returns whether it has verified the backup. */
@@ -146,11 +271,12 @@ public final class BackupRunCommand extends ClusterBackupCommand {
       return;
     }
     try {
-      BackupMetricsFile.update(metricsFile, changes);
+      metrics = BackupMetricsFile.update(metricsFile, changes);
       metricsFailure = Optional.empty();
     } catch (IOException failed) {
       if (metricsFailure.isEmpty()) {
-        err.println("backup run: warning: cannot write " + metricsFile + ": " + failed);
+        err.println(
+            "backup run: warning: cannot write " + metricsFile + ": " + FileErrors.reason(failed));
       }
       metricsFailure = Optional.of(failed);
     }

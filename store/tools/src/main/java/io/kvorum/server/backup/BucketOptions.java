@@ -67,7 +67,7 @@ public final class BucketOptions {
       description = "name of the Azure storage account (default: AZURE_STORAGE_ACCOUNT)")
   private String azureAccount;
 
-  /** Returns the options that a command needs to read from the same storage. */
+  /** Returns the options that a command needs for the same storage. */
   public List<String> flags() {
     List<String> flags = new ArrayList<>(pathStyle ? List.of("--s3-path-style") : List.of());
     Optional.ofNullable(endpoint).ifPresent(url -> flags.add("--s3-endpoint=" + url));
@@ -76,6 +76,8 @@ public final class BucketOptions {
     Optional.ofNullable(credentialsFile)
         .ifPresent(file -> flags.add("--s3-credentials-file=" + file));
     Optional.ofNullable(azureAccount).ifPresent(name -> flags.add("--azure-account=" + name));
+    Optional.ofNullable(sse).ifPresent(name -> flags.add("--s3-sse=" + name));
+    Optional.ofNullable(kmsKeyId).ifPresent(id -> flags.add("--s3-sse-kms-key-id=" + id));
     return flags;
   }
 

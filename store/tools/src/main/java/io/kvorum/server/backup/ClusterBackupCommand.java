@@ -71,6 +71,12 @@ abstract class ClusterBackupCommand extends RepositoryCommand {
   @FunctionalInterface
   interface FollowUp {
     void run(Repository repository, PublishedBackup backup, JsonObject result) throws IOException;
+
+    /** Handles a failure of the backup or of {@link #run}, and returns only to try both again. */
+    default void recover(Repository repository, Sources sources, IOException failure)
+        throws IOException {
+      throw failure;
+    }
   }
 
   ClusterBackupCommand(
@@ -124,18 +130,31 @@ abstract class ClusterBackupCommand extends RepositoryCommand {
     try (Repository repository =
         Repository.openOrCreate(
             objects, destination.key(), compressed, destination.settings(failPoint))) {
-      PublishedBackup backup;
-      try (ScratchDirectory temporary = ScratchDirectory.create(scratch, "backup", err)) {
-        BackupRun.Settings settings =
-            new BackupRun.Settings(
-                wanted, schedule, name, allowed, compressed, temporary.directory(), err, failPoint);
-        backup = new BackupRun(settings, repository, objects, sources).run();
+      while (true) {
+        try {
+          PublishedBackup backup;
+          try (ScratchDirectory temporary = ScratchDirectory.create(scratch, "backup", err)) {
+            BackupRun.Settings settings =
+                new BackupRun.Settings(
+                    wanted,
+                    schedule,
+                    name,
+                    allowed,
+                    compressed,
+                    temporary.directory(),
+                    err,
+                    failPoint);
+            backup = new BackupRun(settings, repository, objects, sources).run();
+          }
+          tell(backup);
+          JsonObject json = BackupCommand.json(backup);
+          extendLocks(repository, name, json);
+          followUp.run(repository, backup, json);
+          return json;
+        } catch (IOException failed) {
+          followUp.recover(repository, sources, failed);
+        }
       }
-      tell(backup);
-      JsonObject json = BackupCommand.json(backup);
-      extendLocks(repository, name, json);
-      followUp.run(repository, backup, json);
-      return json;
     }
   }
 

@@ -66,7 +66,8 @@ public final class DestinationOptions {
   }
 
   /** Returns the failure, or a better one if the destination is something else than a repository. */
-  BackupException explain(BackupException failure, InputAdvice advice, Map<String, String> environment) {
+  BackupException explain(BackupException failure, InputAdvice plain, Map<String, String> environment) {
+    InputAdvice advice = new InputAdvice(plain.wanted(), plain.memberFlags(), Optional.ofNullable(keyFile));
     String root = RepositoryLocation.parse(destination).root();
     Optional<Path> path = Destination.localPath(root);
     Optional<String> found = Optional.empty();
@@ -78,12 +79,18 @@ public final class DestinationOptions {
     return found.map(text -> new BackupException(Reason.NOT_FOUND, text, failure)).orElse(failure);
   }
 
+  /** Returns whether the destination is a directory on the same file system as another one. */
+  boolean sharesDiskWith(Path directory) throws IOException {
+    Optional<Path> path = Destination.localPath(RepositoryLocation.parse(destination).root());
+    return path.isPresent() && Files.getAttribute(path.get(), "unix:dev").equals(Files.getAttribute(directory, "unix:dev"));
+  }
+
   public Optional<EncryptionKey> key() throws IOException {
     return keyFile == null ? Optional.empty() : Optional.of(EncryptionKey.read(keyFile));
   }
 
   /** @throws IllegalArgumentException when the limit is negative */
   public Settings settings(FailPoint failPoint) {
-    return new Settings(RateLimit.of(throttle), InstantSource.system(), new SecureRandom(), failPoint);
+    return new Settings(RateLimit.of(throttle), InstantSource.system(), new SecureRandom(), failPoint, bucket.flags());
   }
 }

@@ -53,7 +53,7 @@ public final class DiskFullErrors {
   }
 
   /** Java reports ENOSPC and EDQUOT only through their text. */
-  private static boolean isDiskFull(Throwable failure) {
+  static boolean isDiskFull(Throwable failure) {
     Throwable cause = failure;
     for (int depth = 0; cause != null && depth < CAUSES_MAX; depth++, cause = cause.getCause()) {
       String message = String.valueOf(cause.getMessage());

@@ -28,8 +28,9 @@ import java.util.zip.ZipFile;
  * shell.
  *
  * @param memberFlags the flags of the new member, which {@code restore} and {@code import} share
+ * @param keyFile the {@code --encryption-key-file} of the command
  */
-public record InputAdvice(Wanted wanted, List<String> memberFlags) {
+public record InputAdvice(Wanted wanted, List<String> memberFlags, Optional<Path> keyFile) {
   /** At most so many entries of a directory or an archive are examined. */
   private static final int ENTRIES_MAX = 1_000;
 
@@ -51,6 +52,11 @@ public record InputAdvice(Wanted wanted, List<String> memberFlags) {
     Wanted(String text) {
       this.text = text;
     }
+  }
+
+  /** Creates the advice for a command without an encryption key. */
+  public InputAdvice(Wanted wanted, List<String> memberFlags) {
+    this(wanted, memberFlags, Optional.empty());
   }
 
   /** Returns nothing for the right input, and for one that is unknown or cannot be examined. */
@@ -125,7 +131,9 @@ public record InputAdvice(Wanted wanted, List<String> memberFlags) {
     if (root.isPresent()) {
       Optional<String> id = RepositoryLocation.parse(path.toString()).id();
       return Optional.of(
-          is(path, "a part of a backup repository")
+          path
+              + " is inside the backup repository "
+              + root.get()
               + restore(new RepositoryLocation(root.get().toString(), id), ""));
     }
     return Files.isDirectory(path) ? directory(path) : file(path);
@@ -269,13 +277,13 @@ public record InputAdvice(Wanted wanted, List<String> memberFlags) {
     }
     if (reader.isEmpty() || holdsTar(path, kind)) {
       String extract = kind == InputKind.ZIP ? "unzip -q %s -d %s" : "tar -xf %s -C %s";
-      return "; to unpack it and see how to use its content, run: mkdir %s && %s && %s"
+      return "; to unpack it and see how to use its content, run: mkdir -m 700 %s && %s && %s"
           .formatted(
               quote(unpacked),
               extract.formatted(quote(path), quote(unpacked)),
               importCommand(unpacked));
     }
-    return "; to unpack and import it, run: %s >%s && %s"
+    return "; to unpack and import it, run: (umask 077; %s >%s) && %s"
         .formatted(reader, quote(unpacked), importCommand(unpacked));
   }
 
@@ -319,7 +327,8 @@ public record InputAdvice(Wanted wanted, List<String> memberFlags) {
         + quote(location.root())
         + location.id().map(id -> " --id=" + id).orElse(" --latest")
         + member()
-        + flags;
+        + flags
+        + keyFile.map(file -> " --encryption-key-file=" + quote(file)).orElse("");
   }
 
   private String importing(Object snapshot) {

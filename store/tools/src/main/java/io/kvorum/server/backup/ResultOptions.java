@@ -3,10 +3,12 @@ package io.kvorum.server.backup;
 import com.google.gson.JsonObject;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
+import io.kvorum.server.backup.repository.FileErrors;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -64,6 +66,9 @@ public final class ResultOptions {
     } catch (NoSuchFileException missing) {
       code = FAILED;
       fail(result, command, Reason.FAILED, "no such file or directory: " + missing.getMessage());
+    } catch (AccessDeniedException denied) {
+      code = FAILED;
+      fail(result, command, Reason.FAILED, FileErrors.reason(denied) + " for " + denied.getFile());
     } catch (IOException | RuntimeException failed) {
       code = FAILED;
       fail(result, command, Reason.FAILED, failed.getMessage() == null ? failed.toString() : failed.getMessage());

@@ -5,9 +5,11 @@ import com.google.gson.JsonObject;
 import io.kvorum.client.retention.RetentionPolicy;
 import io.kvorum.server.backup.repository.PrunePlan;
 import io.kvorum.server.backup.repository.Pruning;
+import io.kvorum.server.backup.repository.Repository;
 import io.kvorum.server.config.GoSyntax;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -56,6 +58,13 @@ final class RetentionOptions {
         new RetentionPolicy(keepLast == null ? 0 : keepLast, age), periodStart, includeNamed);
   }
 
+  /** Returns the rules as options of a printed command. */
+  String flags() {
+    return (keepLast == null ? "" : " --keep-last=" + keepLast)
+        + (keepFor == null ? "" : " --keep-for=" + keepFor)
+        + (includeNamed ? " --include-named" : "");
+  }
+
   Duration grace() {
     return duration("--grace", grace);
   }
@@ -83,17 +92,12 @@ final class RetentionOptions {
         .deferred()
         .forEach(id -> lines.accept("the storage still locks " + id + "; a later run deletes it"));
     lines.accept(
-        "%s%d backups, and %d remain, of which %d are broken"
-            .formatted(verb, result.deleted().size(), result.kept(), result.broken()));
+        "%s%s, leaving %d (%d broken)"
+            .formatted(
+                verb, count(result.deleted().size(), "backup"), result.kept(), result.broken()));
     if (result.named() > 0) {
       lines.accept(
-          result.named()
-              + " backups have names of their own, and are pruned only with --include-named");
-    }
-    if (result.collected().objects() > 0) {
-      lines.accept(
-          "deleted %d files of %d bytes that no backup needs"
-              .formatted(result.collected().objects(), result.collected().bytes()));
+          count(result.named(), "named backup") + " can be pruned only with --include-named");
     }
     JsonObject json = new JsonObject();
     json.addProperty("dryRun", dryRun);
@@ -101,9 +105,32 @@ final class RetentionOptions {
     json.add("deferred", array(result.deferred()));
     json.addProperty("kept", result.kept());
     json.addProperty("brokenBackups", result.broken());
-    json.addProperty("objects", result.collected().objects());
-    json.addProperty("bytes", result.collected().bytes());
+    report(result.collected(), verb, lines, json);
     return json;
+  }
+
+  /** Says which space is freed now, and which after the grace period. */
+  static void report(
+      Repository.Collected collected, String verb, Consumer<String> lines, JsonObject json) {
+    json.addProperty("objects", collected.objects());
+    json.addProperty("bytes", collected.bytes());
+    if (collected.objects() > 0) {
+      lines.accept(
+          "%s%s of %d bytes that no backup needs"
+              .formatted(verb, count(collected.objects(), "file"), collected.bytes()));
+    }
+    if (collected.waitingBytes() > 0) {
+      Instant until = collected.waitingUntil().truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
+      json.addProperty("waitingBytes", collected.waitingBytes());
+      json.addProperty("waitingUntil", until.toString());
+      lines.accept(
+          "unused files of %d bytes stay for the grace period (--grace); a run, prune or delete after %s frees them all"
+              .formatted(collected.waitingBytes(), until));
+    }
+  }
+
+  static String count(int number, String noun) {
+    return number + " " + noun + (number == 1 ? "" : "s");
   }
 
   private static JsonArray array(List<String> ids) {

@@ -133,7 +133,7 @@ public final class RestoreCommand extends RepositoryCommand {
   }
 
   private JsonObject restore(Path dataDir, Genesis genesis) throws IOException, DataDirectory.RefusedException {
-    if (walDir != null && Files.isDirectory(walDir) && !DataDirectory.isEmpty(walDir)) {
+    if (walDir != null && Files.isDirectory(walDir) && DataDirectory.hasVisibleFiles(walDir)) {
       throw new DataDirectory.RefusedException("--wal-dir " + walDir + " is not empty");
     }
     try (Repository repository = Repository.open(destination.open(environment, FailPoint.NONE), destination.key(), destination.settings(FailPoint.NONE))) {

@@ -3,6 +3,7 @@ package io.kvorum.server.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
+import io.kvorum.server.base.FileTrees;
 import io.kvorum.server.runtime.LoneMember;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -185,6 +186,21 @@ class ScheduledBackupTest {
   }
 
   @Test
+  void aDryRunCountsTheFilesAndSaysWhenTheyAreDeleted() {
+    BackupWorld world = new BackupWorld(temp.resolve("repository"));
+    run(world, 0, "--full-every=1ms", "--keep-last=9", "--verify-every=0");
+    run(world, 0, "--full-every=1ms", "--keep-last=9", "--verify-every=0");
+    JsonObject later = world.run(0, "backup", "prune", "--keep-last=1", "--dry-run");
+    JsonObject now = world.run(0, "backup", "prune", "--keep-last=1", "--dry-run", "--grace=0");
+    JsonObject done = world.run(0, "backup", "prune", "--keep-last=1", "--grace=0");
+    assertThat(done.get("bytes").getAsLong()).isPositive();
+    assertThat(List.of(now.get("bytes"), later.get("waitingBytes")))
+        .containsOnly(done.get("bytes"));
+    assertThat(Instant.parse(later.get("waitingUntil").getAsString()))
+        .isAfter(Instant.now().plus(Duration.ofHours(23)));
+  }
+
+  @Test
   void aFullBackupIsDueOncePerPeriodAndAfterAClockWasWrong() {
     FullSchedule daily = new FullSchedule(Duration.ofDays(1));
     Instant previous = Instant.parse("2026-03-01T00:05:00Z");
@@ -270,15 +286,27 @@ class ScheduledBackupTest {
         RARELY,
         "--keep-last=1",
         "--encryption-key-file=" + temp.resolve("missing"));
+    assertThat(world.err()).contains("no such file").doesNotContain("Exception");
     assertThat(Files.readAllLines(file))
         .containsAll(times)
         .contains("kvorum_backup_last_run_success 0");
 
     flipLastByte(world.files("segments").getFirst());
+    Files.writeString(file, "kvorum_backup_last_success_timestamp_seconds 7\n");
     run(world, 4, metrics, RARELY, "--keep-last=1", "--verify-every=1ms");
-    assertThat(type(run(world, 0, metrics, RARELY, "--keep-last=1"))).isEqualTo("full");
     assertThat(Files.readAllLines(file))
-        .contains("kvorum_backup_last_run_success 1", "kvorum_backup_broken_backups 0");
+        .contains(
+            "kvorum_backup_last_success_timestamp_seconds 7", "kvorum_backup_broken_backups 2");
+    assertThat(type(run(world, 0, metrics, RARELY, "--keep-last=1"))).isEqualTo("full");
+    assertThat(world.err()).doesNotContain("deletes old files");
+    String neverEmptied = "kvorum_backup_last_found_empty_timestamp_seconds 0";
+    assertThat(Files.readAllLines(file))
+        .contains(
+            "kvorum_backup_last_run_success 1", "kvorum_backup_broken_backups 0", neverEmptied);
+
+    FileTrees.delete(world.repository);
+    run(world, 0, metrics, RARELY, "--keep-last=1");
+    assertThat(file).content().containsPattern("last_found_empty_timestamp_seconds [0-9]{10}");
   }
 
   @Test

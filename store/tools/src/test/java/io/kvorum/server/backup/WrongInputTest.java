@@ -63,9 +63,10 @@ class WrongInputTest {
   }
 
   /** Returns the words of the first printed command, or of the one after the last {@code &&}. */
-  private static List<String> words(String message, boolean last) throws Exception {
+  static List<String> words(String message, boolean last) throws Exception {
     String[] commands = message.substring(message.lastIndexOf("run: ") + 5).split(" && ", -1);
-    String command = commands[last ? commands.length - 1 : 0].split(" >", -1)[0];
+    String command =
+        commands[last ? commands.length - 1 : 0].split(" >", -1)[0].replace("(umask 077; ", "");
     Process shell = new ProcessBuilder("sh", "-c", "printf '%s\\n' " + command).start();
     List<String> words = new String(shell.getInputStream().readAllBytes(), UTF_8).lines().toList();
     assertThat(shell.waitFor()).isZero();
@@ -102,10 +103,28 @@ class WrongInputTest {
       assertThat(words(importing(input), true)).isEqualTo(latest);
     }
     assertThat(words(restoring(repository.resolve("backups")), true)).isEqualTo(latest);
+    BackupWorld keyed =
+        new BackupWorld(
+            repository.resolve("backups"),
+            "--encryption-key-file=" + Files.writeString(temp.resolve("key"), "ab".repeat(32)));
+    assertThat(keyed.run(1, "restore", "--latest", dataDir).get("message").getAsString())
+        .doesNotContain("not a backup repository")
+        .endsWith(" --encryption-key-file=" + temp.resolve("key"));
     assertThat(words(importing(repository.resolve("backups/before.json")), true))
         .contains("--id=before", repository.toString());
     Files.delete(repository.resolve("repository.json"));
     assertThat(words(importing(repository), true)).isEqualTo(latest);
+  }
+
+  @Test
+  void theAdviceForAnUnreadableManifestHasTheStorageOptions() throws Exception {
+    Path repository = BackupWorld.copyOfMixed("restored", home);
+    Files.writeString(repository.resolve("backups/before.json"), "{");
+    BackupWorld world =
+        new BackupWorld(repository, "--s3-endpoint=http://127.0.0.1:9", "--s3-region=a b");
+    String message = world.run(4, "backup", "prune", "--keep-last=1").get("message").getAsString();
+    assertThat(words(message.replace("with: ", "run: "), true))
+        .contains("--s3-endpoint=http://127.0.0.1:9", "--s3-region=a b", "--cascade");
   }
 
   @Test
@@ -140,6 +159,7 @@ class WrongInputTest {
     Path file =
         Files.write(home.resolve(name), Arrays.copyOf(HexFormat.of().parseHex(magic), 1_024));
     for (String message : both(file)) {
+      assertThat(message).containsAnyOf("(umask 077; ", "mkdir -m 700 ");
       assertThat(message).contains(program).doesNotContain("truncated", "skip-hash-check");
       assertThat(words(message, true))
           .containsExactly(

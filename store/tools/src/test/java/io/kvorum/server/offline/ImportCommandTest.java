@@ -177,6 +177,21 @@ class ImportCommandTest {
   }
 
   @Test
+  void what_provisioning_leaves_counts_as_empty_and_data_does_not() throws IOException {
+    int count = 0;
+    for (String left : new String[] {".keep", "member/", "member/.keep", "member/snap/", "wal/lost+found/", "member/snap/db", "member/.touch/README"}) {
+      Path data = temp.resolve("provisioned" + count++);
+      Files.createDirectories(left.endsWith("/") ? data.resolve(left) : data.resolve(left).getParent());
+      boolean used = left.matches(".*(db|README)");
+      if (!left.endsWith("/")) {
+        Files.writeString(data.resolve(left), used ? "data" : "");
+      }
+      assertThat(run(file.toString(), "--data-dir=" + data)).as(left + ": " + err.toString(UTF_8)).isEqualTo(used ? 1 : 0);
+      assertThat(data.resolve(used ? left : "member/genesis")).exists();
+    }
+  }
+
+  @Test
   void a_directory_in_use_is_left_alone() throws IOException {
     Path data = Files.createDirectory(temp.resolve("used"));
     Files.writeString(data.resolve("something"), "of others");

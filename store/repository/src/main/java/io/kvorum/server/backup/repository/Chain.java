@@ -181,7 +181,11 @@ public record Chain(List<PublishedBackup> backups) {
     if (best.isPresent()) {
       return best.get().shortened(target);
     }
-    String ranges = chains.isEmpty() ? "nothing, because there is no full backup" : chains.stream().map(Chain::range).distinct().collect(Collectors.joining("; "));
+    if (chains.isEmpty()) {
+      String lost = backups.isEmpty() ? "" : ". The deltas need one whose manifest was deleted or damaged; put it back from a copy, or read a bucket's earlier versions with --as-of";
+      throw new BackupException(Reason.NOT_FOUND, "nothing can be restored, because there is no full backup" + lost);
+    }
+    String ranges = chains.stream().map(Chain::range).distinct().collect(Collectors.joining("; "));
     throw new BackupException(Reason.NOT_FOUND, "no chain of backups contains " + target + "; covered: " + ranges);
   }
 

@@ -1,5 +1,6 @@
 package io.kvorum.server.backup.repository;
 
+import io.kvorum.client.ShellWords;
 import io.kvorum.mvcc.FailPoint;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,6 +18,7 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -84,6 +86,7 @@ public final class FolderStore implements ObjectStore {
       makeDirectories(target.getParent());
       Path temporary = Files.createTempFile(partial, "put-", null);
       try {
+        keepOwner(temporary);
         failPoint.reached(BackupFailPoints.FOLDER_BEFORE_WRITE);
         write(temporary, content);
         failPoint.reached(BackupFailPoints.FOLDER_BEFORE_RENAME);
@@ -97,6 +100,31 @@ public final class FolderStore implements ObjectStore {
       failPoint.reached(BackupFailPoints.FOLDER_AFTER_DIRECTORY_SYNC);
     } catch (BackupException e) {
       throw e;
+    } catch (IOException e) {
+      throw unavailable(name, e);
+    }
+  }
+
+  /** Gives what root has created to the owner of the repository, who could not read it otherwise. */
+  private void keepOwner(Path created) throws IOException {
+    Path model = Files.exists(file(RepositoryFile.NAME)) ? file(RepositoryFile.NAME) : root;
+    if (created.startsWith(root) && (int) Files.getAttribute(created, "unix:uid") == 0 && (int) Files.getAttribute(model, "unix:uid") != 0) {
+      try {
+        for (String id : List.of("unix:gid", "unix:uid")) {
+          Files.setAttribute(created, id, Files.getAttribute(model, id), LinkOption.NOFOLLOW_LINKS);
+        }
+      } catch (FileSystemException refused) {
+        // Root may lack CAP_CHOWN. The backup matters more, and the owner's next error names the remedy.
+      }
+    }
+  }
+
+  /** Sets the time of an object, if it exists. This needs no free space. */
+  void touch(String name, Instant now) throws IOException {
+    try {
+      Files.setLastModifiedTime(file(name), FileTime.from(now));
+    } catch (NoSuchFileException missing) {
+      // A broken backup can be deleted too.
     } catch (IOException e) {
       throw unavailable(name, e);
     }
@@ -227,7 +255,7 @@ public final class FolderStore implements ObjectStore {
   }
 
   /** Each directory that is made is durable in the one above it. */
-  private static void makeDirectories(Path directory) throws IOException {
+  private void makeDirectories(Path directory) throws IOException {
     if (Files.isDirectory(directory)) {
       return;
     }
@@ -236,7 +264,7 @@ public final class FolderStore implements ObjectStore {
       makeDirectories(parent);
     }
     try {
-      Files.createDirectory(directory);
+      keepOwner(Files.createDirectory(directory));
     } catch (FileAlreadyExistsException e) {
       if (!Files.isDirectory(directory)) {
         throw e;
@@ -261,13 +289,25 @@ public final class FolderStore implements ObjectStore {
     return new BackupException(BackupException.Reason.DESTINATION_UNAVAILABLE, root.resolve(name) + ": " + describe(cause), cause);
   }
 
-  /** File system exceptions often carry nothing but the path. */
-  private static String describe(IOException failure) {
+  private String describe(IOException failure) {
     return switch (failure) {
-      case AccessDeniedException denied -> "the user " + System.getProperty("user.name") + " has no permission for " + denied.getFile();
+      case AccessDeniedException denied -> FileErrors.reason(denied) + " for " + denied.getFile() + ownerAdvice();
       case FileAlreadyExistsException file -> file.getFile() + " is not a directory";
       case FileSystemException other when other.getReason() != null -> other.getMessage();
-      default -> failure.getClass().getSimpleName() + (failure.getMessage() == null ? "" : ": " + failure.getMessage());
+      default -> FileErrors.reason(failure);
     };
+  }
+
+  /** It never advises taking the directory from another user, whose timer would stop. */
+  private String ownerAdvice() {
+    String user = System.getProperty("user.name");
+    try {
+      String owner = Files.getOwner(root).getName();
+      return owner.equals(user) || owner.equals("root")
+          ? "; if this user takes the backups, run as root: " + ShellWords.join(List.of("chown", "-R", user, root + "/"))
+          : "; run the command as the user " + owner;
+    } catch (IOException noDirectory) {
+      return "";
+    }
   }
 }

@@ -20,7 +20,7 @@ final class LostRepositoryFile {
    */
   static Optional<RepositoryFile> derive(
       ObjectStore store, Optional<EncryptionKey> key, Settings settings) throws IOException {
-    Manifests manifests = new Manifests(store, Optional.empty());
+    Manifests manifests = new Manifests(store, Optional.empty(), settings);
     List<PublishedBackup> backups = manifests.recent().backups();
     if (backups.isEmpty()) {
       return Optional.empty();
@@ -30,7 +30,7 @@ final class LostRepositoryFile {
     if (manifests.isAuthenticated(newest)) {
       if (key.isPresent()) {
         try {
-          new Manifests(store, key).require(newest);
+          new Manifests(store, key, settings).require(newest);
         } catch (ContentCorruptException other) {
           throw new BackupException(
               Reason.WRONG_KEY, "the encryption key does not belong to this repository", other);

@@ -64,6 +64,7 @@ final class Manifests {
 
   private final ObjectStore store;
   private final Optional<EncryptionKey> key;
+  private final List<String> flags;
 
   /** What was read: a manifest is written once, so an object that looks the same is the same. */
   private final Map<StoredObject, PublishedBackup> read = new ConcurrentHashMap<>();
@@ -83,9 +84,10 @@ final class Manifests {
     }
   }
 
-  Manifests(ObjectStore store, Optional<EncryptionKey> key) {
+  Manifests(ObjectStore store, Optional<EncryptionKey> key, Settings settings) {
     this.store = store;
     this.key = key;
+    this.flags = settings.flags();
   }
 
   static String object(String id) throws BackupException {
@@ -318,7 +320,12 @@ final class Manifests {
   }
 
   private String remedy(String id) {
-    return "repair the file, or delete the backup with: kvorum backup delete --id " + id + " --destination " + ShellWords.quote(store.location());
+    return "repair the file, or delete the backup and its deltas with: " + command("delete --id " + id) + " --cascade";
+  }
+
+  /** Returns a subcommand of {@code kvorum backup} for this repository, as a user can paste it. */
+  String command(String words) {
+    return ("kvorum backup " + words + " --destination " + ShellWords.quote(store.location()) + " " + ShellWords.join(flags)).strip();
   }
 
   /** The objects that a manifest names, with their sizes before encryption. */

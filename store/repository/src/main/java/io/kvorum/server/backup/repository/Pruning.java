@@ -10,13 +10,13 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Deletes the backups that a {@link PrunePlan} does not keep.
  *
  * <ol>
- *   <li>It refuses if a manifest is unreadable, or if the cluster's newest backup is broken. Only a
- *       new backup frees the space of old ones.
+ *   <li>It refuses if a manifest is unreadable, or if the cluster's newest backup is broken.
  *   <li>It deletes one backup at a time, deltas first. An interruption leaves a shorter chain.
  *   <li>It skips a backup that another process has deleted, or has continued with a delta.
  *   <li>It collects garbage. The grace period protects the files of a running backup.
@@ -64,13 +64,17 @@ public record Pruning(Repository repository, PrunePlan plan, Instant now) {
     unusable.addAll(waiting);
     Set<String> verified = repository.verifiedAt(kept).keySet();
     List<PublishedBackup> deletable = plan.deletable(histories, unusable, verified, now);
-    Repository.Collected collected = new Repository.Collected(0, 0, 0);
+    Repository.Collected collected;
     Set<PublishedBackup> gone = new LinkedHashSet<>(deletable);
     List<String> deferred = List.of();
-    if (!dryRun) {
+    if (dryRun) {
+      collected =
+          repository.collectable(
+              grace, gone.stream().map(PublishedBackup::id).collect(Collectors.toSet()));
+    } else {
       for (PublishedBackup backup : deletable) {
         if (!waiting.contains(backup.id())) {
-          delete(backup.id());
+          delete(backup.id(), grace);
         }
       }
       collected = repository.collect(grace);
@@ -89,26 +93,29 @@ public record Pruning(Repository repository, PrunePlan plan, Instant now) {
         collected);
   }
 
-  private static void requireRestorableNewest(
+  private void requireRestorableNewest(
       List<PublishedBackup> backups, Map<String, String> broken, Set<String> waiting)
       throws BackupException {
-    for (PublishedBackup backup : backups.reversed()) {
-      if (waiting.contains(backup.id())) {
-        continue;
-      }
-      if (broken.containsKey(backup.id())) {
-        throw new BackupException(
-            Reason.CONTENT_CORRUPT,
-            "nothing was deleted, because the newest backup, %s, cannot be restored: %s; take a backup first"
-                .formatted(backup.id(), broken.get(backup.id())));
-      }
-      return;
+    List<String> newest =
+        backups.reversed().stream()
+            .map(PublishedBackup::id)
+            .filter(id -> !waiting.contains(id))
+            .takeWhile(broken::containsKey)
+            .toList();
+    if (!newest.isEmpty()) {
+      throw new BackupException(
+          Reason.CONTENT_CORRUPT,
+          "nothing was deleted, because the newest backup, %s, cannot be restored: %s; take a backup first. If there is no space for one, make sure that no backup is running, and run: %s --cascade --grace=0"
+              .formatted(
+                  newest.getFirst(),
+                  broken.get(newest.getFirst()),
+                  repository.command("delete --id " + newest.getLast())));
     }
   }
 
-  private void delete(String id) throws IOException {
+  private void delete(String id, Duration grace) throws IOException {
     try {
-      repository.delete(id, false);
+      repository.delete(id, false, grace);
     } catch (BackupException overtaken) {
       if (overtaken.reason() != Reason.NOT_FOUND && overtaken.reason() != Reason.IN_USE) {
         throw overtaken;

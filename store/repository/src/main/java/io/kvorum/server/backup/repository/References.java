@@ -23,6 +23,11 @@ record References(Set<String> published, Map<String, Instant> released, Map<Stri
 
   /** Looks at the backups first: one that is being deleted is in one of the two lists then. */
   static References read(ObjectStore store, Manifests manifests) throws IOException {
+    return read(store, manifests, Set.of(), Instant.MIN);
+  }
+
+  /** Reads them as if some backups had been deleted now. */
+  static References read(ObjectStore store, Manifests manifests, Set<String> deleted, Instant now) throws IOException {
     Listing there = manifests.list();
     Map<String, String> damaged = new TreeMap<>();
     for (Map.Entry<String, String> each : there.damaged().entrySet()) {
@@ -30,10 +35,10 @@ record References(Set<String> published, Map<String, Instant> released, Map<Stri
     }
     NameFilter filter = new NameFilter(store);
     Set<String> published = new HashSet<>();
-    for (PublishedBackup backup : there.backups()) {
-      filter.forEach(manifests.objectsUnlessDeleted(backup), published::add);
-    }
     Map<String, Instant> released = new HashMap<>();
+    for (PublishedBackup backup : there.backups()) {
+      filter.forEach(manifests.objectsUnlessDeleted(backup), deleted.contains(backup.id()) ? name -> released.put(name, now) : published::add);
+    }
     manifests
         .forEach(
             manifests.stored(Manifests.DELETED),
@@ -71,6 +76,12 @@ record References(Set<String> published, Map<String, Instant> released, Map<Stri
 
   /** Whether the object is named, or was written or named after that time. */
   boolean hold(StoredObject object, Instant since) {
-    return published.contains(object.name()) || object.modified().isAfter(since) || released.getOrDefault(object.name(), Instant.MIN).isAfter(since);
+    return published.contains(object.name()) || lastUse(object).isAfter(since);
+  }
+
+  /** Returns when the grace period of an object began, if no backup names it. */
+  Instant lastUse(StoredObject object) {
+    Instant deleted = released.getOrDefault(object.name(), Instant.MIN);
+    return deleted.isAfter(object.modified()) ? deleted : object.modified();
   }
 }

@@ -14,6 +14,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Backups in an {@link ObjectStore}: content-addressed objects ({@link Kind}) and one manifest for each backup, which is published last.
@@ -71,6 +73,9 @@ public final class Repository implements AutoCloseable {
   /** Locked objects that this run reuses, and since when. */
   private final Map<String, Instant> reused = new HashMap<>();
 
+  /** The objects that this run has added and not yet published. */
+  private final Set<String> added = ConcurrentHashMap.newKeySet();
+
   private RepositoryFile file;
 
   /** As of the first time that they were asked for; asked for again before publishing. */
@@ -81,7 +86,7 @@ public final class Repository implements AutoCloseable {
     this.file = file;
     this.key = key;
     this.settings = settings;
-    this.manifests = new Manifests(store, key);
+    this.manifests = new Manifests(store, key, settings);
     this.damage = new Damage(store);
   }
 
@@ -292,8 +297,29 @@ public final class Repository implements AutoCloseable {
       store.delete(name);
       store.put(name, outgoing);
     }
+    if (there.isEmpty()) {
+      added.add(name);
+    }
     damage.mended(name);
     return new Kept(hex, encoding.contentBytes, compressedBytes, bytes);
+  }
+
+  /**
+   * Ends the grace period of what a failed run has added to a directory, so that the next collection removes it. Another run that relies on such an object has either published before, and
+   * the collection sees its manifest, or it sees the changed time in one of the two checks of {@link #publish}, and fails.
+   *
+   * @return how many objects these are
+   */
+  public int abandonUploads() throws IOException {
+    if (!(store instanceof FolderStore folder)) {
+      return 0;
+    }
+    List<String> names = List.copyOf(added);
+    added.clear();
+    for (String name : names) {
+      folder.touch(name, Instant.EPOCH);
+    }
+    return names.size();
   }
 
   /** Relies on an object that cannot be replaced, unless it is damaged. */
@@ -431,7 +457,8 @@ public final class Repository implements AutoCloseable {
     }
     checkPrevious(manifest);
     references = null;
-    for (StoredObject object : requireObjects(manifest)) {
+    List<StoredObject> checked = requireObjects(manifest);
+    for (StoredObject object : checked) {
       if (!isSafe(object, PUBLISH_WITHIN)) {
         throw new BackupException(Reason.FAILED, store.uri(object.name()) + ": written more than " + PUBLISH_WITHIN + " ago and not used by any backup, so it may be deleted; run the backup again");
       }
@@ -441,7 +468,12 @@ public final class Repository implements AutoCloseable {
     store.putUnlessLocked(Manifests.object(manifest.id()), Content.of(document));
     settings.failPoint().reached(BackupFailPoints.AFTER_PUBLISH);
     try {
-      requireObjects(manifest);
+      List<StoredObject> again = requireObjects(manifest);
+      for (int i = 0; i < again.size(); i++) {
+        if (again.get(i).modified().plus(GRACE).isBefore(checked.get(i).modified())) {
+          throw new BackupException(Reason.FAILED, store.uri(again.get(i).name()) + ": another backup has found the disk full and is deleting this file; run the backup again");
+        }
+      }
       checkPrevious(manifest);
     } catch (BackupException e) {
       if (e.reason() != Reason.DESTINATION_UNAVAILABLE && !store.deleteUnlessLocked(Manifests.object(manifest.id()))) {
@@ -450,6 +482,7 @@ public final class Repository implements AutoCloseable {
       throw e;
     }
     references = null;
+    added.clear();
     return same(manifests.require(manifest.id()), document);
   }
 
@@ -570,8 +603,13 @@ public final class Repository implements AutoCloseable {
    * @throws BackupException {@code IN_USE} while another backup goes on from it and {@code cascade} is not set; {@code NOT_FOUND}
    */
   public List<String> delete(String id, boolean cascade) throws IOException {
+    return delete(id, cascade, GRACE);
+  }
+
+  /** As above, before a {@link #collect} with this grace period. */
+  public List<String> delete(String id, boolean cascade, Duration grace) throws IOException {
     references = null;
-    return retention().delete(id, cascade);
+    return retention().delete(id, cascade, grace);
   }
 
   /**
@@ -581,7 +619,17 @@ public final class Repository implements AutoCloseable {
    * @throws ContentCorruptException when there is a manifest that cannot be read: nobody knows what it names
    */
   public Collected collect(Duration grace) throws IOException {
-    return retention().collect(grace);
+    return retention().collect(grace, false, Set.of());
+  }
+
+  /** Returns what {@link #collect} would remove after the deletion of these backups, and changes nothing. */
+  Collected collectable(Duration grace, Set<String> deleted) throws IOException {
+    return retention().collect(grace, true, deleted);
+  }
+
+  /** Returns a subcommand of {@code kvorum backup} for this repository, as a user can paste it. */
+  public String command(String words) {
+    return manifests.command(words);
   }
 
   /**
@@ -590,8 +638,10 @@ public final class Repository implements AutoCloseable {
    * @param objects that nothing named
    * @param bytes of these, as stored
    * @param partial interrupted writes
+   * @param waitingBytes of the objects that only the grace period keeps
+   * @param waitingUntil when the last of these can be removed
    */
-  public record Collected(int objects, long bytes, int partial) {}
+  public record Collected(int objects, long bytes, int partial, long waitingBytes, Instant waitingUntil) {}
 
   private Retention retention() {
     return new Retention(store, manifests, damage, settings);

@@ -76,7 +76,7 @@ record RepositoryFile(String id, Instant createdAt, Optional<String> keyCheck, b
   void check(Optional<EncryptionKey> key) throws BackupException {
     if (keyCheck.isPresent() != key.isPresent()) {
       throw new BackupException(
-          Reason.WRONG_KEY, keyCheck.isPresent() ? "the repository is encrypted, but no encryption key was given" : "the repository is not encrypted, but an encryption key was given");
+          Reason.WRONG_KEY, keyCheck.isPresent() ? "the repository is encrypted, but no encryption key was given; add --encryption-key-file" : "the repository is not encrypted, but an encryption key was given");
     }
     if (!accepts(key)) {
       throw new BackupException(Reason.WRONG_KEY, "the encryption key does not belong to this repository");

@@ -19,6 +19,9 @@ import java.util.Set;
  * <p>Deleting one backup: 1. refuse if another one goes on from it; 2. copy its manifest to {@code deleted/}; 3. remove it from {@code backups/}; 4. look again for one that goes on from it and was
  * published meanwhile: if there is one, put the manifest back and refuse. A crash after 2 leaves the backup there and a copy that a later collection removes; deleting it again goes on.
  *
+ * <p>Step 2 starts the grace period of the backup's objects. A full disk must not prevent a deletion, so a directory that cannot take the copy renews the times of these objects instead.
+ * Without a grace period, step 2 is skipped, which also works in a full bucket.
+ *
  * <p>If the storage refuses step 3, the backup and those that it depends on stay whole, and their deletion is deferred to a later collection.
  */
 final class Retention {
@@ -36,7 +39,7 @@ final class Retention {
     this.deferred = new DeferredDeletions(store);
   }
 
-  List<String> delete(String id, boolean cascade) throws IOException {
+  List<String> delete(String id, boolean cascade, Duration grace) throws IOException {
     Listing listing = manifests.list();
     if (store.find(Manifests.object(id)).isEmpty()) {
       throw new BackupException(Reason.NOT_FOUND, store.uri(Manifests.object(id)) + ": there is no such backup");
@@ -51,7 +54,7 @@ final class Retention {
     List<String> deleted = new ArrayList<>();
     boolean locked = false;
     for (String each : order) {
-      locked = locked || waiting.contains(each) || !remove(each);
+      locked = locked || waiting.contains(each) || !remove(each, grace);
       if (!locked) {
         deleted.add(each);
       } else if (!waiting.contains(each)) {
@@ -112,6 +115,19 @@ final class Retention {
     return true;
   }
 
+  private void startGracePeriod(String id, byte[] document) throws IOException {
+    try {
+      keepCopy(id, document);
+    } catch (BackupException refused) {
+      if (!(store instanceof FolderStore folder)) {
+        throw refused;
+      }
+      for (String object : Manifests.named(manifests.find(id).stream().toList())) {
+        folder.touch(object, settings.clock().instant());
+      }
+    }
+  }
+
   /** The grace period counts from the time of the copy, so an older, locked one does not do. */
   private void keepCopy(String id, byte[] document) throws IOException {
     if (!store.putUnlessLocked(Manifests.DELETED + Manifests.file(id), Content.of(document))) {
@@ -142,15 +158,15 @@ final class Retention {
   }
 
   /** Returns false if the manifest is locked. */
-  private boolean remove(String id) throws IOException {
+  private boolean remove(String id, Duration grace) throws IOException {
     String name = Manifests.object(id);
     Optional<byte[]> document = readableDocument(id);
     boolean readable = document.isPresent();
     if (!readable && store.find(name).isEmpty()) {
       return true;
     }
-    if (readable) {
-      keepCopy(id, document.get());
+    if (readable && !grace.isZero()) {
+      startGracePeriod(id, document.get());
     }
     settings.failPoint().reached(BackupFailPoints.BEFORE_REMOVE);
     if (!readable) {
@@ -177,26 +193,37 @@ final class Retention {
     }
   }
 
-  Collected collect(Duration grace) throws IOException {
-    finishDeferred();
+  /** @param deleted the backups that a dry run takes as deleted */
+  Collected collect(Duration grace, boolean dryRun, Set<String> deleted) throws IOException {
+    if (!dryRun) {
+      finishDeferred();
+    }
     ReuseMarkers reused = new ReuseMarkers(store, settings.clock());
-    Instant before = settings.clock().instant().minus(grace);
+    Instant now = settings.clock().instant();
+    Instant before = now.minus(grace);
     List<StoredObject> objects = new ArrayList<>();
     for (Kind kind : Kind.values()) {
       store.list(kind.prefix()).stream().filter(object -> Kind.isContent(object.name())).forEach(objects::add);
     }
     List<StoredObject> copies = manifests.stored(Manifests.DELETED);
-    References references = References.read(store, manifests);
+    References references = References.read(store, manifests, deleted, now);
     // What is no manifest of a backup may be another program's.
     Set<String> unreadable = Set.copyOf(references.damaged().keySet());
     copies.stream().filter(copy -> !copy.modified().isAfter(before)).forEach(copy -> references.damaged().remove(copy.name()));
     for (Map.Entry<String, String> damaged : references.damaged().entrySet()) {
       throw new ContentCorruptException(damaged.getKey(), damaged.getValue());
     }
+    List<StoredObject> waiting = objects.stream().filter(object -> !references.published().contains(object.name()) && references.hold(object, before)).toList();
+    long waitingBytes = waiting.stream().mapToLong(StoredObject::bytes).sum();
+    Instant waitingUntil = waiting.stream().map(references::lastUse).max(Instant::compareTo).orElse(before).plus(grace);
+    List<StoredObject> garbage = objects.stream().filter(object -> !references.hold(object, before)).toList();
+    if (dryRun) {
+      return new Collected(garbage.size(), garbage.stream().mapToLong(StoredObject::bytes).sum(), 0, waitingBytes, waitingUntil);
+    }
     int count = 0;
     long bytes = 0;
-    for (StoredObject object : objects) {
-      if (!references.hold(object, before) && !reused.protects(object.name())) {
+    for (StoredObject object : garbage) {
+      if (!reused.protects(object.name())) {
         settings.failPoint().reached(BackupFailPoints.BEFORE_COLLECT);
         // A run may have sent it again since it was listed.
         Optional<StoredObject> still = store.find(object.name());
@@ -211,6 +238,6 @@ final class Retention {
     reused.removeExpired();
     damage.retain(objects);
     new Verifications(store).forgetDeleted(manifests);
-    return new Collected(count, bytes, store.removePartial(before));
+    return new Collected(count, bytes, store.removePartial(before), waitingBytes, waitingUntil);
   }
 }

@@ -3,6 +3,7 @@ package io.kvorum.server.backup.repository;
 import io.kvorum.mvcc.FailPoint;
 import java.security.SecureRandom;
 import java.time.InstantSource;
+import java.util.List;
 
 /**
  * What a repository takes from outside.
@@ -11,9 +12,10 @@ import java.time.InstantSource;
  * @param clock compared with the times of objects when their age matters
  * @param random for the ids of repositories and the salts of the encryption
  * @param failPoint told the names of {@link BackupFailPoints}
+ * @param flags the options beside {@code --destination} that a printed command needs for this repository
  */
-public record Settings(RateLimit limit, InstantSource clock, SecureRandom random, FailPoint failPoint) {
+public record Settings(RateLimit limit, InstantSource clock, SecureRandom random, FailPoint failPoint, List<String> flags) {
   public static Settings of(RateLimit limit) {
-    return new Settings(limit, InstantSource.system(), new SecureRandom(), FailPoint.NONE);
+    return new Settings(limit, InstantSource.system(), new SecureRandom(), FailPoint.NONE, List.of());
   }
 }

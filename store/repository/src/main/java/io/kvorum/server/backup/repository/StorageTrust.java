@@ -94,8 +94,7 @@ final class StorageTrust {
       throw e;
     } catch (IOException | GeneralSecurityException e) {
       throw new BackupException(
-          Reason.DESTINATION_UNAVAILABLE,
-          "CA file " + file + ": " + e.getClass().getSimpleName() + ": " + e.getMessage());
+          Reason.DESTINATION_UNAVAILABLE, "CA file " + file + ": " + FileErrors.reason(e));
     }
   }
 }

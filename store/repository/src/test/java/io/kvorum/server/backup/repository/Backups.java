@@ -41,7 +41,7 @@ final class Backups {
   }
 
   static Settings settings(InstantSource clock, FailPoint failPoint) {
-    return new Settings(RateLimit.NONE, clock, new SecureRandom(), failPoint);
+    return new Settings(RateLimit.NONE, clock, new SecureRandom(), failPoint, List.of());
   }
 
   static byte[] bytes(long seed, int length) {

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -67,6 +68,16 @@ class FolderStoreTest extends ObjectStoreContract {
     try (ObjectStore store = new FolderStore(file, FailPoint.NONE)) {
       assertReason(Reason.DESTINATION_UNAVAILABLE, () -> store.put("a", Content.of(new byte[1])));
       assertThatThrownBy(() -> store.put("a", Content.of(new byte[1]))).hasMessageContaining(file.toString());
+    }
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "user.name", matches = "root", disabledReason = "needs root")
+  void what_root_writes_belongs_to_the_owner_of_the_repository() throws IOException {
+    Files.setAttribute(folder, "unix:uid", 12_345);
+    new FolderStore(folder, FailPoint.NONE).put("deleted/1/a.json", Content.of(new byte[1]));
+    for (String name : new String[] {".partial", "deleted", "deleted/1", "deleted/1/a.json"}) {
+      assertThat(Files.getAttribute(folder.resolve(name), "unix:uid")).as(name).isEqualTo(12_345);
     }
   }
 

@@ -1,6 +1,7 @@
 package io.kvorum.server.backup.repository;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.mvcc.FailPoint;
@@ -120,6 +121,25 @@ class RepositoryCrashTest {
     try (var places = Files.list(folder)) {
       for (Path place : places.filter(path -> path.getFileName().toString().startsWith("collect")).toList()) {
         assertThat(Backups.content(place)).as(place.toString()).containsExactly("repository.json");
+      }
+    }
+  }
+
+  @Test
+  void a_run_never_succeeds_with_files_that_another_has_abandoned() throws IOException {
+    try (Repository failed = open(folder, FailPoint.NONE, Duration.ZERO)) {
+      Backups.full(failed, "f1", 1, 1, 2);
+      FailPoint abandon =
+          point -> {
+            if (point.equals(BackupFailPoints.BEFORE_PUBLISH)) {
+              assertThatCode(failed::abandonUploads).doesNotThrowAnyException();
+            }
+          };
+      try (Repository other = open(folder, abandon, Duration.ZERO)) {
+        assertThatThrownBy(() -> backup(other)).hasMessageContaining("is deleting this file");
+        assertThat(failed.collect(Repository.GRACE).objects()).isEqualTo(3);
+        backup(other);
+        assertThat(other.broken(other.backups().backups())).isEmpty();
       }
     }
   }

@@ -1,0 +1,148 @@
+package io.kvorum.server.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonObject;
+import io.kvorum.server.runtime.LoneMember;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Three full backups of 1 MB each, with files that are days old, on a tmpfs without space. */
+@Tag("integration")
+@EnabledOnOs(value = OS.LINUX, disabledReason = "it mounts a tmpfs")
+@EnabledIfSystemProperty(named = "user.name", matches = "root", disabledReason = "needs root")
+class FullDestinationTest {
+  @TempDir Path temp;
+  private LoneMember member;
+  private BackupWorld world;
+  private Path scratch;
+  private String oldest;
+
+  @BeforeEach
+  void fillDestination() throws Exception {
+    shell("mkdir disk && mount -t tmpfs -o size=8m kvorum-test disk");
+    world = new BackupWorld(temp.resolve("disk/backups"));
+    scratch = temp;
+    member = new LoneMember(temp.resolve("data"));
+    BackupWorld.put(member.channel, "large", 1_000_000);
+    oldest = run(0, "--keep-last=9").get("id").getAsString();
+    run(0, "--keep-last=9");
+    run(0, "--keep-last=9");
+    waitTwoDays();
+  }
+
+  @AfterEach
+  void unmount() throws Exception {
+    shell("umount -l disk");
+    member.close();
+  }
+
+  private void waitTwoDays() throws Exception {
+    shell("find disk -type f -exec touch -d '2 days ago' {} + && ! cat /dev/zero >>disk/filler");
+  }
+
+  private void shell(String script) throws Exception {
+    assertThat(new ProcessBuilder("sh", "-c", script).directory(temp.toFile()).start().waitFor())
+        .isZero();
+  }
+
+  private JsonObject run(int code, String retention) {
+    BackupWorld.put(member.channel, "k", 100);
+    return world.run(
+        code,
+        "backup",
+        "run",
+        "--endpoints=" + member.url,
+        "--scratch=" + scratch,
+        "--full-every=1ms",
+        "--verify-every=0",
+        retention);
+  }
+
+  private void assertRestorable(int backups) {
+    JsonObject listed = world.run(0, "backup", "list");
+    assertThat(listed.getAsJsonArray("backups")).hasSize(backups);
+    assertThat(listed.get("brokenBackups").getAsInt()).isZero();
+    world.run(0, "verify", "--latest", "--checksums-only");
+  }
+
+  private List<String> paste(JsonObject failure) throws Exception {
+    List<String> words = WrongInputTest.words(failure.get("message").getAsString(), true);
+    int at = words.indexOf("--destination");
+    world.runAt(words.get(at + 1), 0, words.subList(1, at).toArray(String[]::new));
+    return words;
+  }
+
+  @Test
+  void deletionsNeedNoSpaceAndKeepTheGracePeriod() throws Exception {
+    long bytes = world.bytes();
+    world.run(0, "backup", "delete", "--id=" + oldest);
+    shell("! cat /dev/zero >>disk/filler");
+    world.run(0, "backup", "prune", "--keep-last=1");
+    assertThat(world.bytes()).isEqualTo(bytes);
+    waitTwoDays();
+    world.run(0, "backup", "prune", "--keep-last=1");
+    assertThat(world.bytes()).isLessThan(bytes / 2);
+    assertRestorable(1);
+  }
+
+  @Test
+  void theTimerAloneRecoversAfterTheGracePeriod() throws Exception {
+    assertThat(run(1, "--keep-last=1").get("message").getAsString()).contains("grace period");
+    assertRestorable(1);
+    waitTwoDays();
+    run(0, "--keep-last=1");
+    assertRestorable(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void thePrintedCommandMakesRoomIfRetentionKeepsEverything(boolean sameDisk) throws Exception {
+    if (sameDisk) {
+      // Only data files, which a member writes when it stops, pass through the scratch directory.
+      member.close();
+      member = new LoneMember(temp.resolve("data"));
+      scratch = Files.createDirectory(temp.resolve("disk/scratch"));
+    }
+    JsonObject failure = run(1, "--keep-last=9");
+    assertRestorable(3);
+    paste(failure);
+    assertRestorable(1);
+    run(0, "--keep-last=9");
+  }
+
+  @Test
+  void thePrintedCommandKeepsTheRetentionIfThatFreesEnough() throws Exception {
+    assertThat(paste(run(1, "--keep-for=1ms"))).contains("--keep-for=1ms");
+    run(0, "--keep-for=1ms");
+  }
+
+  @Test
+  void aFailedRunGivesBackTheSpaceOfItsUpload() throws Exception {
+    member.close();
+    member = new LoneMember(temp.resolve("data"));
+    shell("truncate -s -500k disk/filler");
+    long bytes = world.bytes();
+    run(1, "--keep-last=9");
+    assertThat(world.bytes()).isEqualTo(bytes);
+    assertRestorable(3);
+  }
+
+  @Test
+  void aBrokenNewestBackupDoesNotBlockTheRecovery() throws Exception {
+    shell("truncate -s 10 disk/backups/state/* && ! cat /dev/zero >>disk/filler");
+    assertThat(run(4, "--keep-last=1").get("message").getAsString())
+        .contains("no space left", "backup delete --id " + oldest, "--cascade --grace=0");
+  }
+}
