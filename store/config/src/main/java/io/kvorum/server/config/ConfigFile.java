@@ -5,6 +5,7 @@ import io.kvorum.server.config.FileSection.Entry;
 import io.kvorum.server.config.Parsed.Notice;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -71,6 +72,10 @@ final class ConfigFile {
           Map.entry("client.auth.username", "discovery-user"),
           Map.entry("client.auth.password", "discovery-password"));
 
+  /** A key that sets a flag. Of two such keys, the one with the higher rank counts. */
+  private record Source(String path, int rank) {}
+
+  private final Map<String, Source> sources = new HashMap<>();
   private final FlagTable table;
   private final FlagValues values;
   private final List<Notice> notices;
@@ -168,10 +173,13 @@ final class ConfigFile {
     if (!YamlScalar.isNull(section.content()) && !(section.content() instanceof MappingNode)) {
       throw new ConfigException("invalid " + section.key());
     }
+    List<String> known = new ArrayList<>(SECURITY_KEYS);
+    known.add(prefix.isEmpty() ? "client-crl-file" : "crl-file");
     for (Entry entry : inside(section)) {
       String name = names.getOrDefault(entry.key(), prefix + entry.key());
       if (name.equals(TlsChecks.CLIENT_ALLOWED_CN)) {
-        values.setList(name, list(name, entry.content()));
+        boolean unset = YamlScalar.isNull(entry.content());
+        values.setList(name, unset ? List.of() : list(name, entry.content()));
       } else if (name.equals("skip-client-san-verification")) {
         // A client port never compares addresses with certificates.
         notices.add(IgnoredOptions.withoutEffect(entry.path()));
@@ -186,7 +194,7 @@ final class ConfigFile {
                   "top-level-key",
                   name));
         }
-        set(name, entry, SECURITY_KEYS);
+        set(name, entry, known);
       }
     }
   }
@@ -303,6 +311,29 @@ final class ConfigFile {
   }
 
   /**
+   * Returns whether an earlier key for the same flag counts instead. As in etcd, a section's own
+   * key wins over the top level, which wins over a key in the wrong section.
+   */
+  private boolean isOverridden(String name, Entry entry, Collection<String> known) {
+    int rank = !entry.path().contains(".") ? 1 : known.contains(entry.key()) ? 2 : 0;
+    Source own = new Source(entry.path(), rank);
+    Source earlier = sources.getOrDefault(name, own);
+    boolean overridden = earlier.rank() > rank;
+    sources.put(name, overridden ? earlier : own);
+    if (earlier.rank() != rank) {
+      notices.add(
+          Notice.warn(
+              "ignoring a key of the configuration file, because another key sets the same option;"
+                  + " remove one of them",
+              "key",
+              (overridden ? own : earlier).path(),
+              "used-key",
+              sources.get(name).path()));
+    }
+    return overridden;
+  }
+
+  /**
    * Sets the flag of this name.
    *
    * @param known the keys of the entry's section, for a suggestion if there is no such flag
@@ -322,7 +353,14 @@ final class ConfigFile {
     }
     String text = flagText(flag, entry.content());
     // An empty value stands for the default, but etcd derives its ids from an empty token too.
-    if (text.isEmpty() && !name.equals("initial-cluster-token")) {
+    // An empty name in a list of allowed names does not turn that list off.
+    boolean emptyCounts =
+        name.equals("initial-cluster-token")
+            || (name.contains("-allowed-")
+                && (entry.content() instanceof SequenceNode items
+                    ? !items.getValue().isEmpty()
+                    : entry.content() instanceof ScalarNode && !name.equals(entry.key())));
+    if ((text.isEmpty() && !emptyCounts) || isOverridden(name, entry, known)) {
       return;
     }
     try {

@@ -196,6 +196,11 @@ final class FlagValues {
     return value.isEmpty() ? List.of() : Urls.parse(value);
   }
 
+  /** Whether a list was given that has items, but only empty ones. */
+  boolean hasOnlyEmptyItems(String name) {
+    return strings(name).isEmpty() && (isGiven(name) || !lists.getOrDefault(name, List.of()).isEmpty());
+  }
+
   /** Unique strings in order. */
   List<String> strings(String name) {
     List<String> found = new ArrayList<>();

@@ -21,6 +21,10 @@ public final class Spelling {
     }
     String typed =
         written.toLowerCase(Locale.ROOT).replace('_', '-').replaceFirst("^experimental-", "");
+    // By its letters alone, this is nearer to cert-file.
+    if (typed.matches("crl(-?file)?") && names.contains("client-crl-file")) {
+      return Optional.of("client-crl-file");
+    }
     return names.stream()
         .filter(
             name ->

@@ -36,8 +36,7 @@ final class TlsChecks {
   }
 
   TlsSettings client(ServerConfig.Listen listen) throws ConfigException {
-    List<String> allowedNames = values.strings(CLIENT_ALLOWED_CN);
-    TlsSettings tls = settings("", allowedNames, values.strings("client-cert-allowed-hostname"), true);
+    TlsSettings tls = settings("", CLIENT_ALLOWED_CN, "client-cert-allowed-hostname", true);
     warnPlain(tls, listen.clientUrls());
     warnPlain(tls, listen.clientHttpUrls());
     for (List<String> urls : List.of(listen.clientUrls(), listen.clientHttpUrls(), listen.metricsUrls())) {
@@ -51,8 +50,7 @@ final class TlsChecks {
   }
 
   TlsSettings peer(ServerConfig.Listen listen) throws ConfigException {
-    TlsSettings tls =
-        settings("peer-", values.strings("peer-cert-allowed-cn"), values.strings("peer-cert-allowed-hostname"), values.bool("peer-skip-client-san-verification"));
+    TlsSettings tls = settings("peer-", "peer-cert-allowed-cn", "peer-cert-allowed-hostname", values.bool("peer-skip-client-san-verification"));
     warnPlain(tls, listen.peerUrls());
     for (String url : listen.peerUrls()) {
       if (isHttps(url) && tls.isEmpty() && !tls.auto()) {
@@ -62,11 +60,21 @@ final class TlsChecks {
     return consistent(tls, "peer", listen.peerUrls());
   }
 
-  private TlsSettings settings(String prefix, List<String> allowedNames, List<String> allowedHostnames, boolean skipSan) {
+  /** As in etcd, a list whose names are all empty still restricts who may connect. */
+  private List<String> allowed(String prefix, String option) {
+    boolean usesTls = !values.text(prefix + "cert-file").isEmpty() || values.bool(prefix + "auto-tls");
+    if (!usesTls || !values.hasOnlyEmptyItems(option)) {
+      return values.strings(option);
+    }
+    notices.add(Notice.warn("this option allows only the empty name, so certificates with a name are refused; list the names, or remove the option", "option", option));
+    return List.of("");
+  }
+
+  private TlsSettings settings(String prefix, String namesOption, String hostnamesOption, boolean skipSan) {
     return new TlsSettings(
         values.text(prefix + "cert-file"), values.text(prefix + "key-file"), values.text(prefix + "client-cert-file"), values.text(prefix + "client-key-file"),
         values.text(prefix + "trusted-ca-file"), values.text(prefix.isEmpty() ? "client-crl-file" : "peer-crl-file"), values.bool(prefix + "client-cert-auth"),
-        allowedNames, allowedHostnames, skipSan, values.bool(prefix + "auto-tls"), values.number("self-signed-cert-validity"),
+        allowed(prefix, namesOption), allowed(prefix, hostnamesOption), skipSan, values.bool(prefix + "auto-tls"), values.number("self-signed-cert-validity"),
         values.strings("cipher-suites"), values.text("tls-min-version").isEmpty() ? "TLS1.2" : values.text("tls-min-version"), values.text("tls-max-version"));
   }
 

@@ -9,6 +9,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** How keys of the configuration file are matched, and what happens to those that match nothing. */
 class ConfigKeysTest {
@@ -66,6 +69,77 @@ class ConfigKeysTest {
   void of_two_spellings_the_lower_case_one_counts_wherever_it_stands() {
     assertThat(parse("name: a\nName: b").config().name()).isEqualTo("a");
     assertThat(parse("Name: b\nname: a").config().name()).isEqualTo("a");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          client-transport-security: {trusted-ca-file: a}    | trusted-ca-file: b
+          peer-transport-security: {client-cert-auth: true}  | Peer-Client-Cert-Auth: false
+          peer-transport-security: {allowed-cn: [a]}         | peer-cert-allowed-cn: [b]
+          clienttlsinfo: {crlfile: a}                        | client-crl-file: b
+          socket-options: {reuse-port: true}                 | socket-reuse-port: false
+          name: a                                            | client-transport-security: {name: b}
+          """)
+  void the_key_that_etcd_reads_wins_in_any_order(String read, String ignored) {
+    for (String yaml : List.of(read + "\n" + ignored, ignored + "\n" + read)) {
+      assertThat(parse(yaml).config()).isEqualTo(parse(read).config());
+      assertThat(parse(yaml).notices())
+          .filteredOn(notice -> notice.event().contains("sets the same option"))
+          .singleElement()
+          .satisfies(
+              notice ->
+                  assertThat(notice.keysAndValues().get(1).toString())
+                      .startsWith(ignored.split(":", 2)[0]));
+    }
+  }
+
+  @Test
+  void an_empty_key_of_a_section_leaves_the_top_level_key_in_force() {
+    String top = "trusted-ca-file: a\n";
+    assertThat(parse(top + "client-transport-security: {trusted-ca-file: ''}").config())
+        .isEqualTo(parse(top).config());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"['']", "['', '']", "[~]", "''", "','"})
+  void a_list_of_empty_names_does_not_allow_every_name(String list) {
+    for (String key : List.of("allowed-cn", "allowed-hostname")) {
+      String section = "-transport-security: {auto-tls: true, " + key + ": %s}\n";
+      String yaml = "client" + section + "peer" + section;
+      Parsed.Serve parsed = parse(yaml.formatted(list, list));
+      var security = parsed.config().security();
+      for (TlsSettings tls : List.of(security.client(), security.peer())) {
+        assertThat(key.endsWith("cn") ? tls.allowedNames() : tls.allowedHostnames())
+            .containsExactly("");
+      }
+      assertThat(parsed.notices()).filteredOn(n -> n.event().contains("empty name")).hasSize(2);
+      assertThat(parse(yaml.formatted("", "[]")).config().security())
+          .isEqualTo(parse("auto-tls: true\npeer-auto-tls: true").config().security());
+    }
+  }
+
+  @Test
+  void an_empty_flag_allows_only_the_empty_name_but_an_empty_variable_is_unset() {
+    var parser = new ConfigParser(FlagTable.create(), _ -> "");
+    var flag = parser.parse(List.of("--peer-auto-tls", "--peer-cert-allowed-cn="), Map.of());
+    assertThat(((Parsed.Serve) flag).config().security().peer().allowedNames()).containsExactly("");
+    var unset = parser.parse(List.of("--peer-auto-tls"), Map.of("ETCD_PEER_CERT_ALLOWED_CN", ""));
+    assertThat(((Parsed.Serve) unset).config().security().peer().allowedNames()).isEmpty();
+    List<String> withoutTls = List.of("--peer-cert-allowed-cn=", "--peer-cert-allowed-hostname=");
+    assertThat(parser.parse(withoutTls, Map.of())).isInstanceOf(Parsed.Serve.class);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "client-transport-security: {crl-file: a}, client-crl-file",
+    "peer-transport-security: {crlfile: a}, crl-file",
+    "crl-file: a, client-crl-file"
+  })
+  void a_wrong_key_for_a_crl_leads_to_the_right_one(String yaml, String meant) {
+    assertThat(parse(yaml).notices().toString()).contains("did you mean " + meant + "?");
   }
 
   @Test
