@@ -1,5 +1,6 @@
 package io.kvorum.server.runtime;
 
+import static io.kvorum.client.ShellWords.quote;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.raft.FailPoint;
@@ -212,10 +213,11 @@ final class ConversionFiles {
 
   /** The shell command that gives the directories back to etcd, and deletes nothing. */
   String rollbackCommand() throws IOException {
-    Path kept = root.resolve("member.kvorum");
+    String name = unusedName();
+    Path kept = root.resolve("member." + name);
     List<String> steps = new ArrayList<>();
     if (separateLog) {
-      String own = quote(log.resolve("kvorum"));
+      String own = quote(log.resolve(name));
       steps.add("mkdir " + own);
       steps.add("find " + quote(log) + "/ -maxdepth 1 -type f -exec mv {} " + own + " ';'");
       steps.add("mv " + quote(log.resolve(SET_ASIDE)) + "/* " + quote(log));
@@ -240,15 +242,23 @@ final class ConversionFiles {
     return String.join(" && ", steps);
   }
 
+  /** Returns the first of kvorum, kvorum.2 and so on that no earlier rollback has used. */
+  private String unusedName() {
+    for (int number = 1; ; number++) {
+      String name = number == 1 ? "kvorum" : "kvorum." + number;
+      if (Stream.of(
+              root.resolve("member." + name), member.resolve("member." + name), log.resolve(name))
+          .noneMatch(path -> Files.exists(path, LinkOption.NOFOLLOW_LINKS))) {
+        return name;
+      }
+    }
+  }
+
   /** The directories that hold etcd's files after the conversion. */
   List<String> setAside() {
     return (separateLog ? Stream.of(member, log) : Stream.of(member))
         .map(directory -> directory.resolve(SET_ASIDE).toString())
         .toList();
-  }
-
-  private static String quote(Path path) {
-    return "'" + path.toString().replace("'", "'\\''") + "'";
   }
 
   private void moveInto(Path directory, List<Path> files) throws IOException {

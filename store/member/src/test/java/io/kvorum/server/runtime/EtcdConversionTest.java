@@ -156,12 +156,14 @@ final class EtcdConversionTest {
       convert(FailPoint.NONE);
       assertConverted();
 
-      String command =
-          new ConversionFiles(config.dataDir(), config.walDir(), FailPoint.NONE).rollbackCommand();
-      assertThat(new ProcessBuilder("sh", "-c", command).start().waitFor()).as(command).isZero();
-      assertThat(files()).containsAllEntriesOf(before);
-      convert(FailPoint.NONE);
-      assertConverted();
+      for (int round = 0; round < (crashed ? 1 : 3); round++) {
+        var files = new ConversionFiles(config.dataDir(), config.walDir(), FailPoint.NONE);
+        String command = files.rollbackCommand();
+        assertThat(new ProcessBuilder("sh", "-c", command).start().waitFor()).as(command).isZero();
+        assertThat(files()).containsAllEntriesOf(before);
+        convert(FailPoint.NONE);
+        assertConverted();
+      }
     }
     assertThat(step).isGreaterThan(10);
   }
