@@ -332,8 +332,14 @@ func TestStandbyFollowsOverMutualTLSWithACertificateAsLogin(t *testing.T) {
 }
 
 func TestStandbyWithoutACompleteCopyIsNotExported(t *testing.T) {
-	s := standbyOf(t, 1, newSwitch(t).member).Members[0]
-	awaitLogged(t, s, "the standby cannot follow its source")
+	// The source responds, but refuses a snapshot to a user without the root role.
+	o := running(t, etcd(), 1).Members[0]
+	enableAuth(t, o)
+	etcdctl(t, o, "--user", "root:root", "role", "grant-permission", "app", "--prefix", "read", "")
+	password := filepath.Join(t.TempDir(), "password")
+	must(t, os.WriteFile(password, []byte("app"), 0o600))
+	s := standbyOf(t, 1, o, "--standby-user=app", "--standby-password-file", password).Members[0]
+	awaitLogged(t, s, "standby-keys")
 	must(t, s.Stop(limit))
 	out, err := exec.CommandContext(t.Context(), *server, "export", s.Dir, filepath.Join(t.TempDir(), "export.db")).CombinedOutput()
 	if err == nil || !strings.Contains(string(out), "no consistent data") {

@@ -78,6 +78,11 @@ func TestFailedFirstStarts(t *testing.T) {
 		{name: "busy port on a directory of etcd", try: firstOfEtcd(firstBusy("--listen-client-urls"))},
 		{name: "missing certificate on a directory of etcd", try: firstOfEtcd(missingCertificate)},
 		{name: "missing key for tokens on a directory of etcd", try: firstOfEtcd(firstFlags(firstBadToken))},
+		{name: "bad audit log on a directory of etcd", try: firstOfEtcd(firstFlags("--audit-log-path", "s.db/audit"))},
+		{name: "bad Unix socket on a directory of etcd", try: firstOfEtcd(firstFlags("--listen-client-urls", "unix:///missing/socket"))},
+		{name: "busy reusable port on a directory of etcd", try: firstOfEtcd(func(m *dirMember) []string {
+			return append(firstBusy("--listen-client-urls")(m), "--socket-reuse-port")
+		})},
 	})
 }
 
@@ -170,16 +175,52 @@ func TestLongInterruptedFirstStarts(t *testing.T) {
 		}},
 		{name: "a waiting member does not found a cluster of one without its flags", run: func(tr *trial) {
 			a := newDirMember(tr, "a")
-			var ids []string
-			for _, flags := range [][]string{dirCluster(a, newDirMember(tr, "b")), nil} {
-				p := a.launch(tr.program, flags...)
-				p.dirAwaitLog("now serving peer")
-				p.end(syscall.SIGKILL)
-				ids = append(ids, firstClusterID(p))
+			first := a.waits(dirCluster(a, newDirMember(tr, "b"))...)
+			a.keeps(first, "--initial-cluster", "default=http://localhost:2380")
+		}},
+		{name: "a waiting member stays in a cluster that can form without it", run: func(tr *trial) {
+			a := newDirMember(tr, "a")
+			first := a.waits(append(dirCluster(a, newDirMember(tr, "b"), newDirMember(tr, "c")), "--wal-dir", "wal")...)
+			a.keeps(first, "--wal-dir", "other")
+		}},
+		{name: "a waiting member takes a corrected cluster and WAL directory", run: func(tr *trial) {
+			a := newDirMember(tr, "a")
+			a.waits(append(dirCluster(a, newDirMember(tr, "b")), "--wal-dir", "wal")...)
+			a.expect(dirEmpty, a.result("--wal-dir", "other"))
+			// Now that it has data, it needs both of its directories.
+			a.expect(refuses, a.result("--wal-dir", "wal"))
+			a.sh("mv a unmounted")
+			a.expect(refuses, a.result("--wal-dir", "other"))
+			a.sh("mv unmounted a")
+			a.expect(dirHasKey, a.result("--wal-dir", "other"))
+		}},
+		{name: "a waiting member's WAL is reused only by its own data directory", run: func(tr *trial) {
+			a, b := newDirMember(tr, "a", "--wal-dir", "wal"), newDirMember(tr, "b", "--wal-dir", "wal")
+			a.waits(dirCluster(a, b)...)
+			b.expect(refuses, b.result())
+			a.sh("rm -r a")
+			a.expect(dirEmpty, a.result())
+		}},
+		{name: "a member that moves its blank WAL joins its cluster", run: func(tr *trial) {
+			a, b := newDirMember(tr, "a"), newDirMember(tr, "b")
+			a.flags, b.flags = dirCluster(a, b), dirCluster(a, b)
+			a.waits()
+			b.launch(tr.program)
+			a.expect(dirEmpty, a.result("--wal-dir", "wal"))
+			if strings.Contains(tr.output(), "damaged") {
+				tr.Errorf("the new WAL counts as damaged:\n%s", tr.output())
 			}
-			if ids[0] != ids[1] {
-				tr.Errorf("the cluster id has changed: %v", ids)
+		}},
+		{name: "a source that never responds leaves no standby", run: func(tr *trial) {
+			m := newDirMember(tr, "m")
+			p := m.launch(tr.program, "--standby-of", tr.url("http"))
+			p.dirAwaitLog("cannot follow its source")
+			p.outcome(m.client, nil)
+			if out, _ := m.command(peer("etcdctl"), "--endpoints", m.client, "put", "key", "value"); !strings.Contains(out, "read-only standby") {
+				tr.Errorf("the write was not refused: %s", out)
 			}
+			p.end(syscall.SIGKILL)
+			m.expect(dirEmpty, m.result())
 		}},
 		{name: "a member restored by etcdutl stays out of the running cluster", run: func(tr *trial) {
 			a, b := newDirMember(tr, "a"), newDirMember(tr, "b")
@@ -191,6 +232,21 @@ func TestLongInterruptedFirstStarts(t *testing.T) {
 			b.launch(tr.program).dirAwaitLog("began with different data")
 		}},
 	})
+}
+
+// waits starts a member that finds no cluster, and kills it.
+func (m *dirMember) waits(flags ...string) *process {
+	p := m.launch(m.program, flags...)
+	p.dirAwaitLog("now serving peer")
+	p.end(syscall.SIGKILL)
+	return p
+}
+
+// keeps expects the next start to stay in the cluster of the first one, and to say so.
+func (m *dirMember) keeps(first *process, flags ...string) {
+	if next := m.waits(flags...); firstClusterID(next) != firstClusterID(first) || !strings.Contains(next.output(), "keeping the initial cluster") {
+		m.Errorf("the cluster id has changed, or the warning is missing:\n%s", next.output())
+	}
 }
 
 func firstClusterID(p *process) string {

@@ -195,12 +195,15 @@ public final class DataDirectory implements AutoCloseable {
 
   /** Notes where the log is, just before Raft starts. From then on, a first start is not undone ({@link FirstStart}). */
   public void logBegun() throws IOException, RefusedException {
-    Properties content = new MarkerFile(member()).read();
-    boolean inside = logDirectory.equals(member().resolve("log"));
-    String place = inside ? INSIDE : logDirectory.toAbsolutePath().normalize().toString();
+    noteLog(member(), logDirectory);
+  }
+
+  static void noteLog(Path member, Path log) throws IOException, RefusedException {
+    Properties content = new MarkerFile(member).read();
+    String place = log.equals(member.resolve("log")) ? INSIDE : log.toAbsolutePath().normalize().toString();
     if (!place.equals(content.getProperty(LOG))) {
       content.setProperty(LOG, place);
-      new MarkerFile(member()).write(content);
+      new MarkerFile(member).write(content);
     }
   }
 
@@ -241,7 +244,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  private static void make(Path directory) throws IOException {
+  static void make(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       try {
         Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));

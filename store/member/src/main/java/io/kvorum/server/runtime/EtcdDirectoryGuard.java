@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -42,7 +43,8 @@ final class EtcdDirectoryGuard {
           + "To move to etcd, run kvorum export and then etcdutl snapshot restore.\n";
 
   private static final String WAL_GUARD_TEXT =
-      "This directory holds the Raft log of Kvorum. This file stops etcd from deleting it.\n";
+      "This directory holds the Raft log of Kvorum. This file stops etcd from deleting it.\n"
+          + "Its data directory is %s\n";
 
   private final Path root;
   private final Path member;
@@ -139,6 +141,18 @@ final class EtcdDirectoryGuard {
     return !EtcdWalDirectory.list(directory).isEmpty();
   }
 
+  /** Whether the guard of a separate WAL directory names this data directory as its last user. */
+  boolean ownsWal() throws IOException {
+    Path guard = log.resolve(WAL_GUARD);
+    return Files.isRegularFile(guard)
+        && Files.size(guard) == walGuard().length
+        && Arrays.equals(Files.readAllBytes(guard), walGuard());
+  }
+
+  private byte[] walGuard() {
+    return WAL_GUARD_TEXT.formatted(root.toAbsolutePath().normalize()).getBytes(UTF_8);
+  }
+
   /** Removes the guards, from a directory that holds no data of Kvorum. */
   void remove() throws IOException {
     Files.deleteIfExists(log.resolve(WAL_GUARD));
@@ -158,8 +172,8 @@ final class EtcdDirectoryGuard {
    */
   void guard() {
     try {
-      if (!isLog(member.resolve("log")) && !Files.exists(log.resolve(WAL_GUARD))) {
-        PrivateFiles.replace(log.resolve(WAL_GUARD), WAL_GUARD_TEXT.getBytes(UTF_8));
+      if (!isLog(member.resolve("log")) && !ownsWal()) {
+        PrivateFiles.replace(log.resolve(WAL_GUARD), walGuard());
       }
       Path explanation = member.resolve(".touch").resolve("README");
       if (!Files.exists(explanation)) {

@@ -3,6 +3,8 @@ package io.kvorum.server.runtime;
 import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.segment.ReadOnlyRevisionLog;
 import io.kvorum.raft.FailPoint;
+import io.kvorum.raft.log.LogOptions;
+import io.kvorum.raft.log.LogVolume;
 import io.kvorum.raft.log.ReadOnlyLog;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.server.logging.Log;
@@ -15,6 +17,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -81,6 +84,48 @@ final class FirstStart {
     }
   }
 
+  /**
+   * Deals with the blank WAL of a first start that never found its cluster. It is deleted if its
+   * data directory is gone, and moved if {@code --wal-dir} has changed.
+   */
+  void releaseBlankWal() throws IOException, DataDirectory.RefusedException {
+    if (new ConversionFiles(root, null, FailPoint.NONE).isInterrupted()) {
+      return;
+    }
+    EtcdDirectoryGuard guard = new EtcdDirectoryGuard(root, log);
+    if (!DataDirectory.isMember(root)) {
+      // A process that starts at the same time writes its genesis before its WAL.
+      if (guard.ownsWal() && isBlank(log) && Files.notExists(member.resolve("genesis"))) {
+        delete(log, SegmentedLog::isOwn);
+      }
+      return;
+    }
+    if (DataDirectory.hasLog(log) || !Files.exists(member.resolve(LostDataGuard.UNANNOUNCED))) {
+      return;
+    }
+    try (FileChannel _ = DataDirectory.lock(root, member.resolve(DataDirectory.LOCK))) {
+      Path old = Objects.requireNonNullElse(DataDirectory.knownLog(root), member.resolve("log"));
+      boolean own =
+          old.equals(member.resolve("log")) || new EtcdDirectoryGuard(root, old).ownsWal();
+      if (own && DataDirectory.hasStarted(root) && new FirstStart(root, old).isBlank()) {
+        // The second copy of the state knows a vote that a damaged WAL has lost.
+        var copy = WalDamage.stateCopy(member);
+        try (var wal = SegmentedLog.open(old, LogOptions.defaults(), LogVolume.UNLIMITED, copy)) {
+          if (wal.damage().isPresent()) {
+            return;
+          }
+        }
+        guard.requireAbsent();
+        DataDirectory.make(log);
+        guard.guard();
+        delete(member, WalDamage.STATE_COPY::equals);
+        SegmentedLog.open(log, LogOptions.defaults()).close();
+        DataDirectory.noteLog(member, log);
+        delete(old, name -> SegmentedLog.isOwn(name) || name.equals(EtcdDirectoryGuard.WAL_GUARD));
+      }
+    }
+  }
+
   /** Removes what this start has created, if it has failed as a first start. */
   void undo() {
     try {
@@ -115,20 +160,24 @@ final class FirstStart {
   boolean isBlank() throws IOException, DataDirectory.RefusedException {
     boolean beganEmpty =
         Files.exists(member.resolve(LostDataGuard.UNANNOUNCED)) || !DataDirectory.hasIdentity(root);
-    if (!beganEmpty || Files.exists(member.resolve(LostDataGuard.LOST_DATA))) {
+    boolean walLost = DataDirectory.hasStarted(root) && !DataDirectory.hasLog(log);
+    if (!beganEmpty || walLost || Files.exists(member.resolve(LostDataGuard.LOST_DATA))) {
       return false;
     }
     try {
-      ReadOnlyLog wal = ReadOnlyLog.open(log);
       RevisionLog.Manifest checkpoint = ReadOnlyRevisionLog.readCheckpoint(member.resolve("store"));
-      return wal.hardState().term() == 0
-          && wal.lastIndex() == 0
-          && wal.appliedIndex() == 0
-          && checkpoint.index() == 0
-          && checkpoint.revision() <= 1;
+      return isBlank(log) && checkpoint.index() == 0 && checkpoint.revision() <= 1;
     } catch (IOException unreadable) {
       return false;
     }
+  }
+
+  private static boolean isBlank(Path walDirectory) throws IOException {
+    ReadOnlyLog wal = ReadOnlyLog.open(walDirectory);
+    return wal.hardState().term() == 0
+        && wal.lastIndex() == 0
+        && wal.appliedIndex() == 0
+        && !wal.isEndLost();
   }
 
   /** Deletes the genesis, the WAL and the store of a blank member. The caller holds the lock. */

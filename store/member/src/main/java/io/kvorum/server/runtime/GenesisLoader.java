@@ -19,10 +19,12 @@ import java.util.Optional;
  * Reads the genesis of a starting member, or creates it from the flags and the other members.
  *
  * <p>A member that has only waited for its cluster has promised nothing, so corrected flags replace
- * its genesis. Flags that name no other member do not, because they are also the default.
+ * its genesis. Flags that name no other member do so only if they cannot split a cluster: they must
+ * not be the default, and the first cluster must have needed this member's vote to form.
  */
 final class GenesisLoader {
   private static final Log LOG = Log.of(GenesisLoader.class);
+  private static final String DEFAULT_MEMBERS = "default=http://localhost:2380";
 
   private final ServerConfig config;
   private final DataDirectory directory;
@@ -106,20 +108,36 @@ final class GenesisLoader {
     // A member that has joined a running cluster must not found one because a flag was left out.
     boolean founder = known.founders().stream().anyMatch(member -> member.id() == known.memberId());
     if (!(cluster.discovery() instanceof Discovery.Listed)
-        || cluster.initial().size() < 2
         || cluster.forceNew()
         || !(founder || cluster.existing())
         || !firstStart.isBlank()) {
       return Optional.empty();
+    }
+    if (cluster.initial().size() < 2) {
+      String given = config.options().given().getOrDefault("initial-cluster", "");
+      boolean named = !given.isEmpty() && !given.equals(DEFAULT_MEMBERS);
+      if (!named && known.contacts().size() == 1) {
+        return Optional.empty();
+      }
+      if (!named || !founder || known.contacts().size() > 2) {
+        return keep(
+            "--initial-cluster names no other member, which could split the cluster. Name all"
+                + " members, or delete this data directory to start a cluster of one; it holds no"
+                + " data");
+      }
     }
     try {
       return Optional.of(bootstrap(InitialMembers.flags(config)))
           .filter(
               now -> now.clusterId() != known.clusterId() || now.memberId() != known.memberId());
     } catch (BootstrapException unusable) {
-      LOG.info("keeping the initial cluster of the first start", "reason", unusable.getMessage());
-      return Optional.empty();
+      return keep(unusable.getMessage());
     }
+  }
+
+  private static Optional<Genesis> keep(String reason) {
+    LOG.warn("keeping the initial cluster of the first start", "reason", reason);
+    return Optional.empty();
   }
 
   /** For a member that joins, etcd peers matter only as the reason why it could not. */

@@ -116,6 +116,7 @@ public final class Server implements AutoCloseable {
     try {
       firstStart = new FirstStart(current.get().dataDir(), WalLocation.of(current.get()));
       firstStart.removeLeftovers();
+      firstStart.releaseBlankWal();
       server = compose(current, rootPassword, starting, firstStart, earlier);
       return server;
     } catch (BindException taken) {
@@ -154,6 +155,7 @@ public final class Server implements AutoCloseable {
       metricsUrls.stream().filter(ServerTls::isHttps).forEach(url -> starting.listenIfFree(url, PortTls.only(tls.client())));
       if (directory.awaitsFirstLeader()) {
         early.open(config, network, starting::listensOn);
+        Telemetry.requireAuditLog(config);
       }
       directory.repairIdentity(repairs);
       Genesis genesis = new GenesisLoader(config, directory, network, firstStart).load();
@@ -210,6 +212,7 @@ public final class Server implements AutoCloseable {
     try (PeerNetwork network = network(config, ServerTls.open(config));
         StartingPorts ports = new StartingPorts()) {
       ports.open(config, network, starting::listensOn);
+      Telemetry.requireAuditLog(config);
       EtcdPeerGuard.requireNone(network.etcdProbe(), peerUrls);
     } catch (IOException taken) {
       throw new StartException("failed to start", taken.getMessage());

@@ -11,8 +11,13 @@ import io.kvorum.server.front.HttpResponse;
 import io.kvorum.server.peer.EtcdProbe;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.StandardProtocolFamily;
 import java.net.StandardSocketOptions;
+import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -56,29 +61,40 @@ final class StartingPorts implements AutoCloseable {
       ports.add(
           GrpcPort.open(Urls.bindAddress(url), loops, List.of(), List.of(), starting, tls, BOUNDS));
     }
-    List<String> others =
-        Stream.of(
-                listen.reusePort() ? List.<String>of() : ServerTls.addresses(listen.clientUrls()),
-                listen.clientHttpUrls(),
-                listen.metricsUrls().stream().filter(held.negate()).toList())
-            .flatMap(List::stream)
-            .toList();
-    Set<InetSocketAddress> checked = new HashSet<>();
-    for (String url : others) {
-      if (Urls.bindAddress(url) instanceof InetSocketAddress address && address.getPort() != 0) {
-        requireFree(address, checked);
-      }
+    Set<SocketAddress> checked = new HashSet<>();
+    for (String url : ServerTls.addresses(listen.clientUrls())) {
+      requireFree(Urls.bindAddress(url), listen.reusePort() && loops.isEpoll(), checked);
+    }
+    Stream<String> metrics = listen.metricsUrls().stream().filter(held.negate());
+    for (String url : Stream.concat(listen.clientHttpUrls().stream(), metrics).toList()) {
+      requireFree(Urls.bindAddress(url), false, checked);
     }
   }
 
   /** The socket does not listen, so that no client connects and is then cut off. */
-  private static void requireFree(InetSocketAddress address, Set<InetSocketAddress> checked)
+  private void requireFree(SocketAddress address, boolean reusePort, Set<SocketAddress> checked)
       throws BindException {
-    if (!checked.add(address)) {
-      throw new BindException(address, new IOException("in use"));
-    }
-    try (SocketChannel socket = SocketChannel.open()) {
-      socket.setOption(StandardSocketOptions.SO_REUSEADDR, true).bind(address);
+    loops.bindable(address);
+    try {
+      if (address instanceof UnixDomainSocketAddress unix) {
+        // A socket that is left over is replaced later.
+        if (!Files.exists(unix.getPath(), LinkOption.NOFOLLOW_LINKS)) {
+          try (SocketChannel socket = SocketChannel.open(StandardProtocolFamily.UNIX)) {
+            socket.bind(address);
+          }
+          Files.delete(unix.getPath());
+        }
+      } else if (address instanceof InetSocketAddress tcp && tcp.getPort() != 0) {
+        if (!checked.add(address)) {
+          throw new IOException("in use");
+        }
+        try (SocketChannel socket = SocketChannel.open()) {
+          if (reusePort) {
+            socket.setOption(StandardSocketOptions.SO_REUSEPORT, true);
+          }
+          socket.setOption(StandardSocketOptions.SO_REUSEADDR, true).bind(address);
+        }
+      }
     } catch (IOException | IllegalArgumentException unusable) {
       throw new BindException(address, unusable);
     }

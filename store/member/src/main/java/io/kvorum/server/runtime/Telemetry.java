@@ -41,9 +41,7 @@ final class Telemetry implements AutoCloseable {
       try {
         audit = Optional.of(Audit.open(settings, config.name(), ledger, timer));
       } catch (IOException | InvalidPathException e) {
-        throw new StartException(
-            "cannot open the audit log",
-            e + "; set --audit-log-path to a file that this user can read and write, or to stdout");
+        throw unusable(e);
       }
     }
     return new Telemetry(
@@ -51,6 +49,23 @@ final class Telemetry implements AutoCloseable {
         config.tracing().isEmpty()
             ? Optional.empty()
             : Tracing.start(config.tracing().get(), System.getenv()));
+  }
+
+  /** Refuses an audit log that {@link #open} could not open. */
+  static void requireAuditLog(ServerConfig config) throws StartException {
+    try {
+      if (config.audit().isPresent()) {
+        Audit.check(config.audit().get());
+      }
+    } catch (IOException | InvalidPathException e) {
+      throw unusable(e);
+    }
+  }
+
+  private static StartException unusable(Exception e) {
+    return new StartException(
+        "cannot open the audit log",
+        e + "; set --audit-log-path to a file that this user can read and write, or to stdout");
   }
 
   /** Adds the interceptors of the features that are on. */

@@ -74,6 +74,9 @@ public final class StandbySupervisor implements AutoCloseable {
    */
   private final CopyOnWriteArrayList<RemoteCluster> connections = new CopyOnWriteArrayList<>();
 
+  /** A new cluster becomes a standby only then, so that a wrong --standby-of leaves no trace. */
+  private volatile boolean sourceResponded;
+
   /** When the leader last had no problem. */
   private volatile long healthyAt = System.nanoTime();
 
@@ -184,6 +187,7 @@ public final class StandbySupervisor implements AutoCloseable {
   public synchronized void reload() {
     if (!config.get().equals(settings)) {
       settings = config.get();
+      sourceResponded = false;
       lagWorkers = stop(lagWorkers);
       leaderWorkers = stop(leaderWorkers);
     }
@@ -207,12 +211,12 @@ public final class StandbySupervisor implements AutoCloseable {
       waiting.forEach(writable -> writable.complete(null));
       waiting.clear();
     }
-    if (raft.isLeader() && isPending() && isSupported()) {
+    if (raft.isLeader() && isPending() && isSupported() && sourceResponded) {
       propose(StandbyRequest.newBuilder().setStart(StandbyStart.newBuilder().setRevision(1)));
     }
     raiseFeatureLevel(raft.isLeader() && state.getActive());
     boolean active = state.getActive() && settings.hasSource();
-    if (!active) {
+    if (!isStandby() || !settings.hasSource()) {
       lagWorkers = stop(lagWorkers);
     } else if (lagWorkers.isEmpty()) {
       lagWorkers = startLagWorkers();
@@ -328,6 +332,7 @@ public final class StandbySupervisor implements AutoCloseable {
         long revision = local.revision();
         ResponseHeader header = source.header();
         lag.sourceReported(header.getRevision());
+        sourceResponded = true;
         // The revision of another cluster or history says nothing about what this member lacks.
         StoredStandby state = local.state();
         boolean followed =

@@ -97,7 +97,7 @@ public final class EventLoops implements AutoCloseable {
    *
    * @throws BindException for a Unix socket, when this system has none, or a file or directory has its name
    */
-  SocketAddress bindable(SocketAddress address) throws BindException {
+  public SocketAddress bindable(SocketAddress address) throws BindException {
     if (!(address instanceof UnixDomainSocketAddress unix)) {
       return address;
     }
@@ -135,7 +135,7 @@ public final class EventLoops implements AutoCloseable {
     return serverChannel;
   }
 
-  boolean isEpoll() {
+  public boolean isEpoll() {
     return serverChannel == EpollServerSocketChannel.class;
   }
 

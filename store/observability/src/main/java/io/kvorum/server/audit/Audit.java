@@ -10,6 +10,9 @@ import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.share.Ledger;
 import io.kvorum.server.watch.WatchGuard;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -49,6 +52,16 @@ public final class Audit implements AutoCloseable {
             System::nanoTime);
     timer.scheduleWithFixedDelay(log::report, 1, 1, TimeUnit.SECONDS);
     return new Audit(log, ledger);
+  }
+
+  /** Tests the output. A pipe is not opened, because closing it would end its reader. */
+  public static void check(AuditSettings settings) throws IOException {
+    Path path = Path.of(settings.path());
+    if (!Files.exists(path) || Files.isRegularFile(path) || Files.isDirectory(path)) {
+      AuditOutput.open(settings).close();
+    } else if (!Files.isWritable(path)) {
+      throw new AccessDeniedException(settings.path());
+    }
   }
 
   /**
