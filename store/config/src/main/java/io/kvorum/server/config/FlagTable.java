@@ -174,7 +174,7 @@ public final class FlagTable {
     add(SECURITY, "peer-crl-file", STRING, "", ACTIVE, "Path to the peer certificate revocation list file.");
     add(SECURITY, "peer-skip-client-san-verification", BOOL, "false", ACTIVE, "Skip verification of SAN field for peer connections.");
     add(SECURITY, "self-signed-cert-validity", UINT, "1", ACTIVE, "Years for which generated certificates are valid.");
-    add(SECURITY, "cipher-suites", STRINGS, "", ACTIVE, "Supported TLS cipher suites (empty means the Java runtime's defaults).");
+    add(SECURITY, "cipher-suites", STRINGS, "", ACTIVE, "Supported TLS cipher suites (empty means etcd's defaults).");
     add(SECURITY, "cors", Kind.ORIGINS, "*", ACTIVE, "Origins allowed by CORS (empty or * means all).");
     add(SECURITY, "host-whitelist", STRINGS, "*", ACTIVE, "Host names accepted in HTTP requests, if the server is not secure (empty or * means all).");
     add(SECURITY, "tls-min-version", STRING, "TLS1.2", ACTIVE, "Minimum TLS version: TLS1.2, TLS1.3.");
