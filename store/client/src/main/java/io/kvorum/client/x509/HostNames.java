@@ -50,7 +50,6 @@ public final class HostNames {
     int dot = wanted.indexOf('.');
     String wildcard = dot > 0 ? "*" + wanted.substring(dot) : wanted;
     return certificateNames.stream()
-        .filter(name -> !name.isEmpty())
         .map(name -> name.toLowerCase(Locale.ROOT))
         .anyMatch(
             name -> name.equals(wanted) || name.equals(wildcard) || name.equalsIgnoreCase(host));

@@ -353,7 +353,7 @@ final class ConfigFile {
     }
     String text = flagText(flag, entry.content());
     // An empty value stands for the default, but etcd derives its ids from an empty token too.
-    // An empty name in a list of allowed names does not turn that list off.
+    // An empty name in a list of allowed names gets a warning later.
     boolean emptyCounts =
         name.equals("initial-cluster-token")
             || (name.contains("-allowed-")

@@ -60,21 +60,19 @@ final class TlsChecks {
     return consistent(tls, "peer", listen.peerUrls());
   }
 
-  /** As in etcd, a list whose names are all empty still restricts who may connect. */
-  private List<String> allowed(String prefix, String option) {
-    boolean usesTls = !values.text(prefix + "cert-file").isEmpty() || values.bool(prefix + "auto-tls");
-    if (!usesTls || !values.hasOnlyEmptyItems(option)) {
-      return values.strings(option);
+  /** For a list of empty names, etcd refuses every name. That would stop the clusters of earlier releases, which allowed all names. */
+  private List<String> allowed(String option) {
+    if (values.hasOnlyEmptyItems(option)) {
+      notices.add(Notice.warn("this option lists only an empty name, so every name that the CA has signed is allowed; list the names, or remove the option", "option", option));
     }
-    notices.add(Notice.warn("this option allows only the empty name, so certificates with a name are refused; list the names, or remove the option", "option", option));
-    return List.of("");
+    return values.strings(option);
   }
 
   private TlsSettings settings(String prefix, String namesOption, String hostnamesOption, boolean skipSan) {
     return new TlsSettings(
         values.text(prefix + "cert-file"), values.text(prefix + "key-file"), values.text(prefix + "client-cert-file"), values.text(prefix + "client-key-file"),
         values.text(prefix + "trusted-ca-file"), values.text(prefix.isEmpty() ? "client-crl-file" : "peer-crl-file"), values.bool(prefix + "client-cert-auth"),
-        allowed(prefix, namesOption), allowed(prefix, hostnamesOption), skipSan, values.bool(prefix + "auto-tls"), values.number("self-signed-cert-validity"),
+        allowed(namesOption), allowed(hostnamesOption), skipSan, values.bool(prefix + "auto-tls"), values.number("self-signed-cert-validity"),
         values.strings("cipher-suites"), values.text("tls-min-version").isEmpty() ? "TLS1.2" : values.text("tls-min-version"), values.text("tls-max-version"));
   }
 

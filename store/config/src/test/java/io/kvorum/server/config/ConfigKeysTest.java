@@ -105,15 +105,14 @@ class ConfigKeysTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"['']", "['', '']", "[~]", "''", "','"})
-  void a_list_of_empty_names_does_not_allow_every_name(String list) {
+  void a_list_of_empty_names_allows_every_name_with_a_warning(String list) {
     for (String key : List.of("allowed-cn", "allowed-hostname")) {
       String section = "-transport-security: {auto-tls: true, " + key + ": %s}\n";
       String yaml = "client" + section + "peer" + section;
       Parsed.Serve parsed = parse(yaml.formatted(list, list));
       var security = parsed.config().security();
       for (TlsSettings tls : List.of(security.client(), security.peer())) {
-        assertThat(key.endsWith("cn") ? tls.allowedNames() : tls.allowedHostnames())
-            .containsExactly("");
+        assertThat(key.endsWith("cn") ? tls.allowedNames() : tls.allowedHostnames()).isEmpty();
       }
       assertThat(parsed.notices()).filteredOn(n -> n.event().contains("empty name")).hasSize(2);
       assertThat(parse(yaml.formatted("", "[]")).config().security())
@@ -122,12 +121,13 @@ class ConfigKeysTest {
   }
 
   @Test
-  void an_empty_flag_allows_only_the_empty_name_but_an_empty_variable_is_unset() {
+  void an_empty_flag_gets_a_warning_but_an_empty_variable_is_unset() {
     var parser = new ConfigParser(FlagTable.create(), _ -> "");
     var flag = parser.parse(List.of("--peer-auto-tls", "--peer-cert-allowed-cn="), Map.of());
-    assertThat(((Parsed.Serve) flag).config().security().peer().allowedNames()).containsExactly("");
+    assertThat(((Parsed.Serve) flag).config().security().peer().allowedNames()).isEmpty();
+    assertThat(((Parsed.Serve) flag).notices().toString()).contains("empty name");
     var unset = parser.parse(List.of("--peer-auto-tls"), Map.of("ETCD_PEER_CERT_ALLOWED_CN", ""));
-    assertThat(((Parsed.Serve) unset).config().security().peer().allowedNames()).isEmpty();
+    assertThat(((Parsed.Serve) unset).notices().toString()).doesNotContain("empty name");
     List<String> withoutTls = List.of("--peer-cert-allowed-cn=", "--peer-cert-allowed-hostname=");
     assertThat(parser.parse(withoutTls, Map.of())).isInstanceOf(Parsed.Serve.class);
   }
