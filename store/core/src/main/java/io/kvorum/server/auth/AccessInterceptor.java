@@ -10,7 +10,6 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.grpc.inprocess.InProcessSocketAddress;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.Headers;
@@ -109,17 +108,11 @@ public final class AccessInterceptor implements ServerInterceptor {
   private BooleanSupplier caughtUp() {
     AtomicBoolean done = new AtomicBoolean();
     reads.await(
-        new Completion<>() {
-          @Override
-          public void done(Void nothing) {
-            done.set(true);
-          }
-
-          @Override
-          public void failed(StatusRuntimeException reason) {
-            // The call waits for the token's index instead.
-          }
-        });
+        Completion.of(
+            _ -> done.set(true),
+            _ -> {
+              // The call waits for the token's index instead.
+            }));
     return done::get;
   }
 

@@ -245,17 +245,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     kernel
         .reads()
         .await(
-            new Completion<>() {
-              @Override
-              public void done(Void nothing) {
-                onWorkers(account, answer, work);
-              }
-
-              @Override
-              public void failed(StatusRuntimeException reason) {
-                answer.failed(reason);
-              }
-            });
+            Completion.of(_ -> onWorkers(account, answer, work), answer::failed));
   }
 
   /** What waits there while its caller goes away is dropped: callers that come in crowds give up and come again, and the work of before would keep them from ever being served. */

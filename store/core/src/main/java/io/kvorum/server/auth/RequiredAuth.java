@@ -1,6 +1,5 @@
 package io.kvorum.server.auth;
 
-import io.grpc.StatusRuntimeException;
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.authpb.User;
 import io.kvorum.protocol.etcdserverpb.AuthEnableRequest;
@@ -134,22 +133,16 @@ public final class RequiredAuth {
       LogRequest.Builder step, String password, CompletableFuture<Void> established) {
     proposals.propose(
         step,
-        new Completion<Object>() {
-          @Override
-          public void done(Object response) {
-            advance(password, established);
-          }
-
-          @Override
-          public void failed(StatusRuntimeException reason) {
-            String error = reason.getStatus().getDescription();
-            if (!EtcdError.SERVER_STOPPED.text().equals(error)) {
-              LOG.warn(
-                  "a step of enabling authentication failed and will be retried", "error", error);
-              retry(password, established);
-            }
-          }
-        });
+        Completion.of(
+            _ -> advance(password, established),
+            reason -> {
+              String error = reason.getStatus().getDescription();
+              if (!EtcdError.SERVER_STOPPED.text().equals(error)) {
+                LOG.warn(
+                    "a step of enabling authentication failed and will be retried", "error", error);
+                retry(password, established);
+              }
+            }));
   }
 
   private void retry(String password, CompletableFuture<Void> established) {

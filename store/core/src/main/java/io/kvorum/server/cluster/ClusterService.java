@@ -1,6 +1,5 @@
 package io.kvorum.server.cluster;
 
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.etcdserverpb.ClusterGrpc;
@@ -22,7 +21,6 @@ import io.kvorum.server.base.Kernel;
 import java.util.List;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 
 /** etcd's Cluster service. Headers carry no revision. */
 public final class ClusterService extends ClusterGrpc.ClusterImplBase {
@@ -83,9 +81,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     proposals.propose(
         learner ? MembershipChange.Kind.ADD_LEARNER : MembershipChange.Kind.ADD_VOTER,
         context,
-        answer(
-            observer,
-            () ->
+        Completion.to(observer, _ ->
                 MemberAddResponse.newBuilder()
                     .setHeader(header(kernel))
                     .setMember(added)
@@ -103,9 +99,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     proposals.propose(
         MembershipChange.Kind.REMOVE,
         MemberContext.newBuilder().setId(request.getID()),
-        answer(
-            observer,
-            () -> MemberRemoveResponse.newBuilder().setHeader(header(kernel)).addAllMembers(members.view().toProto()).build()));
+        Completion.to(observer, _ -> MemberRemoveResponse.newBuilder().setHeader(header(kernel)).addAllMembers(members.view().toProto()).build()));
   }
 
   @Override
@@ -123,17 +117,13 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     proposals.propose(
         MembershipChange.Kind.UPDATE,
         MemberContext.newBuilder().setId(request.getID()).addAllPeerUrls(urls),
-        answer(
-            observer,
-            () -> MemberUpdateResponse.newBuilder().setHeader(header(kernel)).addAllMembers(members.view().toProto()).build()));
+        Completion.to(observer, _ -> MemberUpdateResponse.newBuilder().setHeader(header(kernel)).addAllMembers(members.view().toProto()).build()));
   }
 
   @Override
   public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> observer) {
     Completion<Void> completion =
-        answer(
-            observer,
-            () -> MemberListResponse.newBuilder().setHeader(header(kernel)).addAllMembers(members.view().toProto()).build());
+        Completion.to(observer, _ -> MemberListResponse.newBuilder().setHeader(header(kernel)).addAllMembers(members.view().toProto()).build());
     if (request.getLinearizable()) {
       kernel.reads().await(completion);
     } else {
@@ -143,34 +133,6 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   @Override
   public void memberPromote(MemberPromoteRequest request, StreamObserver<MemberPromoteResponse> observer) {
-    promotion.promote(
-        request,
-        new Completion<>() {
-          @Override
-          public void done(MemberPromoteResponse answer) {
-            observer.onNext(answer);
-            observer.onCompleted();
-          }
-
-          @Override
-          public void failed(StatusRuntimeException reason) {
-            observer.onError(reason);
-          }
-        });
-  }
-
-  private static <T> Completion<Void> answer(StreamObserver<T> observer, Supplier<T> response) {
-    return new Completion<>() {
-      @Override
-      public void done(Void nothing) {
-        observer.onNext(response.get());
-        observer.onCompleted();
-      }
-
-      @Override
-      public void failed(StatusRuntimeException reason) {
-        observer.onError(reason);
-      }
-    };
+    promotion.promote(request, Completion.to(observer));
   }
 }

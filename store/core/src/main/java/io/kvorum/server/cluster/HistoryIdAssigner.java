@@ -1,6 +1,5 @@
 package io.kvorum.server.cluster;
 
-import io.grpc.StatusRuntimeException;
 import io.kvorum.client.HistoryId;
 import io.kvorum.protocol.internal.FeatureLevelSetRequest;
 import io.kvorum.protocol.internal.LogRequest;
@@ -80,18 +79,14 @@ public final class HistoryIdAssigner implements Runnable {
   }
 
   private Completion<Object> completion(Runnable applied) {
-    return new Completion<>() {
-      @Override
-      public void done(Object header) {
-        applied.run();
-        inFlight.set(false);
-      }
-
-      @Override
-      public void failed(StatusRuntimeException reason) {
-        // The next run tries again.
-        inFlight.set(false);
-      }
-    };
+    return Completion.of(
+        _ -> {
+          applied.run();
+          inFlight.set(false);
+        },
+        _ -> {
+          // The next run tries again.
+          inFlight.set(false);
+        });
   }
 }

@@ -1,6 +1,5 @@
 package io.kvorum.server.cluster;
 
-import io.grpc.StatusRuntimeException;
 import io.kvorum.protocol.internal.ClusterVersionSetRequest;
 import io.kvorum.protocol.internal.FeatureLevelSetRequest;
 import io.kvorum.protocol.internal.LogRequest;
@@ -46,18 +45,12 @@ public final class LeaderDuties implements Runnable {
     proposals.proposeAsLeader(
         status.term(),
         request,
-        new Completion<Object>() {
-          @Override
-          public void done(Object nothing) {
-            underWay.set(false);
-          }
-
-          @Override
-          public void failed(StatusRuntimeException reason) {
-            // The next round tries again.
-            underWay.set(false);
-          }
-        });
+        Completion.of(
+            _ -> underWay.set(false),
+            _ -> {
+              // The next round tries again.
+              underWay.set(false);
+            }));
   }
 
   private LogRequest.Builder next(ClusterView view) {

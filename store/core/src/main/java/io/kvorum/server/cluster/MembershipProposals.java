@@ -1,6 +1,5 @@
 package io.kvorum.server.cluster;
 
-import io.grpc.StatusRuntimeException;
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.internal.MemberContext;
@@ -50,25 +49,19 @@ public final class MembershipProposals {
 
   private void attempt(Consumer<Completion<ResponseHeader>> proposal, Completion<Void> completion, long deadlineNanos) {
     proposal.accept(
-        new Completion<ResponseHeader>() {
-          @Override
-          public void done(ResponseHeader header) {
-            completion.done(null);
-          }
-
-          @Override
-          public void failed(StatusRuntimeException reason) {
-            boolean notNow = EtcdError.TOO_MANY_REQUESTS.text().equals(reason.getStatus().getDescription());
-            if (!notNow || System.nanoTime() - deadlineNanos > 0) {
-              completion.failed(reason);
-              return;
-            }
-            try {
-              timer.schedule(() -> attempt(proposal, completion, deadlineNanos), RETRY_MILLIS, TimeUnit.MILLISECONDS);
-            } catch (RejectedExecutionException stopping) {
-              completion.failed(EtcdError.SERVER_STOPPED.exception());
-            }
-          }
-        });
+        Completion.of(
+            _ -> completion.done(null),
+            reason -> {
+              boolean notNow = EtcdError.TOO_MANY_REQUESTS.text().equals(reason.getStatus().getDescription());
+              if (!notNow || System.nanoTime() - deadlineNanos > 0) {
+                completion.failed(reason);
+                return;
+              }
+              try {
+                timer.schedule(() -> attempt(proposal, completion, deadlineNanos), RETRY_MILLIS, TimeUnit.MILLISECONDS);
+              } catch (RejectedExecutionException stopping) {
+                completion.failed(EtcdError.SERVER_STOPPED.exception());
+              }
+            }));
   }
 }

@@ -63,43 +63,31 @@ public final class Promotion implements MetricSource {
     if (status.isLeader()) {
       promoteHere(
           request,
-          new Completion<>() {
-            @Override
-            public void done(MemberPromoteResponse answer) {
-              completion.done(answer);
-            }
-
-            @Override
-            public void failed(StatusRuntimeException reason) {
-              if (isNotLeader(reason)) {
-                retry(request, completion, deadlineNanos);
-              } else {
-                completion.failed(reason);
-              }
-            }
-          });
+          Completion.of(
+              completion::done,
+              reason -> {
+                if (isNotLeader(reason)) {
+                  retry(request, completion, deadlineNanos);
+                } else {
+                  completion.failed(reason);
+                }
+              }));
     } else if (status.leader() == 0) {
       retry(request, completion, deadlineNanos);
     } else {
       forwarder.promote(
           status.leader(),
           request,
-          new Completion<>() {
-            @Override
-            public void done(MemberPromoteResponse answer) {
-              completion.done(answer.toBuilder().setHeader(ClusterService.header(kernel)).build());
-            }
-
-            @Override
-            public void failed(StatusRuntimeException reason) {
-              boolean again = reason.getStatus().getCode() == Status.Code.UNAVAILABLE || isNotLeader(reason);
-              if (again) {
-                retry(request, completion, deadlineNanos);
-              } else {
-                completion.failed(reason);
-              }
-            }
-          });
+          Completion.of(
+              answer -> completion.done(answer.toBuilder().setHeader(ClusterService.header(kernel)).build()),
+              reason -> {
+                boolean again = reason.getStatus().getCode() == Status.Code.UNAVAILABLE || isNotLeader(reason);
+                if (again) {
+                  retry(request, completion, deadlineNanos);
+                } else {
+                  completion.failed(reason);
+                }
+              }));
     }
   }
 
@@ -129,25 +117,21 @@ public final class Promotion implements MetricSource {
         status.term(),
         MembershipChange.Kind.PROMOTE,
         MemberContext.newBuilder().setId(request.getID()),
-        new Completion<>() {
-          @Override
-          public void done(Void nothing) {
-            successes.increment();
-            completion.done(
-                MemberPromoteResponse.newBuilder()
-                    .setHeader(ClusterService.header(kernel))
-                    .addAllMembers(members.view().toProto())
-                    .build());
-          }
-
-          @Override
-          public void failed(StatusRuntimeException reason) {
-            if (!isNotLeader(reason)) {
-              failures.increment(String.valueOf(reason.getStatus().getDescription()));
-            }
-            completion.failed(reason);
-          }
-        });
+        Completion.of(
+            _ -> {
+              successes.increment();
+              completion.done(
+                  MemberPromoteResponse.newBuilder()
+                      .setHeader(ClusterService.header(kernel))
+                      .addAllMembers(members.view().toProto())
+                      .build());
+            },
+            reason -> {
+              if (!isNotLeader(reason)) {
+                failures.increment(String.valueOf(reason.getStatus().getDescription()));
+              }
+              completion.failed(reason);
+            }));
   }
 
   @Override

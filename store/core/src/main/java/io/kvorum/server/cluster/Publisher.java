@@ -1,6 +1,5 @@
 package io.kvorum.server.cluster;
 
-import io.grpc.StatusRuntimeException;
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.internal.Attributes;
 import io.kvorum.protocol.internal.ClusterMemberAttrSetRequest;
@@ -48,30 +47,26 @@ public final class Publisher {
   private void attempt(ClusterMemberAttrSetRequest request) {
     proposals.propose(
         LogRequest.newBuilder().setClusterMemberAttrSet(request),
-        new Completion<Object>() {
-          @Override
-          public void done(Object nothing) {
-            LOG.info(
-                "published local member to cluster through raft",
-                "local-member-id",
-                MemberIds.hex(request.getMemberId()),
-                "local-member-attributes",
-                request.getMemberAttributes().getName() + " " + request.getMemberAttributes().getClientUrlsList());
-            published.complete(null);
-          }
-
-          @Override
-          public void failed(StatusRuntimeException reason) {
-            if (EtcdError.SERVER_STOPPED.text().equals(reason.getStatus().getDescription())) {
-              return;
-            }
-            LOG.warn("failed to publish local member to cluster through raft", "error", reason.getStatus().getDescription());
-            try {
-              timer.schedule(() -> attempt(request), RETRY_MILLIS, TimeUnit.MILLISECONDS);
-            } catch (RejectedExecutionException e) {
-              LOG.debug("stopping before the local member was published");
-            }
-          }
-        });
+        Completion.of(
+            _ -> {
+              LOG.info(
+                  "published local member to cluster through raft",
+                  "local-member-id",
+                  MemberIds.hex(request.getMemberId()),
+                  "local-member-attributes",
+                  request.getMemberAttributes().getName() + " " + request.getMemberAttributes().getClientUrlsList());
+              published.complete(null);
+            },
+            reason -> {
+              if (EtcdError.SERVER_STOPPED.text().equals(reason.getStatus().getDescription())) {
+                return;
+              }
+              LOG.warn("failed to publish local member to cluster through raft", "error", reason.getStatus().getDescription());
+              try {
+                timer.schedule(() -> attempt(request), RETRY_MILLIS, TimeUnit.MILLISECONDS);
+              } catch (RejectedExecutionException e) {
+                LOG.debug("stopping before the local member was published");
+              }
+            }));
   }
 }

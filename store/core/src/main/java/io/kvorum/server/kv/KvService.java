@@ -366,27 +366,21 @@ public final class KvService {
         .proposals()
         .propose(
             LogRequest.newBuilder().setCompaction(request),
-            new Completion<CompactionResponse>() {
-              @Override
-              public void done(CompactionResponse answer) {
-                if (!request.getPhysical()) {
-                  reply.done(answer);
-                  return;
-                }
-                store.physicalCompaction().whenComplete((done, broken) -> {
-                  if (broken == null) {
+            Completion.of(
+                (CompactionResponse answer) -> {
+                  if (!request.getPhysical()) {
                     reply.done(answer);
-                  } else {
-                    reply.failed(notRemoved(request, broken));
+                    return;
                   }
-                });
-              }
-
-              @Override
-              public void failed(StatusRuntimeException reason) {
-                reply.failed(reason);
-              }
-            });
+                  store.physicalCompaction().whenComplete((done, broken) -> {
+                    if (broken == null) {
+                      reply.done(answer);
+                    } else {
+                      reply.failed(notRemoved(request, broken));
+                    }
+                  });
+                },
+                reply::failed));
   }
 
   private static StatusRuntimeException notRemoved(CompactionRequest request, Throwable failure) {

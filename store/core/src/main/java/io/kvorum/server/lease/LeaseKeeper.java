@@ -140,22 +140,16 @@ public final class LeaseKeeper implements MetricSource, AutoCloseable {
   /** Records a read that begins now as a confirmation. The read fails if this member is no longer the leader of the same term when it ends. */
   private Completion<Void> recording(Completion<Void> completion) {
     Confirmation begun = new Confirmation(lessor.leadTerm(), lessor.clock().realNanos());
-    return new Completion<>() {
-      @Override
-      public void done(Void nothing) {
-        if (begun.term() == 0 || lessor.leadTerm() != begun.term()) {
-          completion.failed(EtcdError.LEADER_CHANGED.exception());
-          return;
-        }
-        confirmation.updateAndGet(last -> last.term() != 0 && last.startedAt() - begun.startedAt() > 0 ? last : begun);
-        completion.done(null);
-      }
-
-      @Override
-      public void failed(StatusRuntimeException reason) {
-        completion.failed(reason);
-      }
-    };
+    return Completion.of(
+        _ -> {
+          if (begun.term() == 0 || lessor.leadTerm() != begun.term()) {
+            completion.failed(EtcdError.LEADER_CHANGED.exception());
+            return;
+          }
+          confirmation.updateAndGet(last -> last.term() != 0 && last.startedAt() - begun.startedAt() > 0 ? last : begun);
+          completion.done(null);
+        },
+        completion::failed);
   }
 
   /** Leases looked after, and some that are gone. */
@@ -189,17 +183,7 @@ public final class LeaseKeeper implements MetricSource, AutoCloseable {
     }
     confirming = true;
     Completion<Void> applied =
-        new Completion<>() {
-          @Override
-          public void done(Void nothing) {
-            executor.execute(() -> lead(term));
-          }
-
-          @Override
-          public void failed(StatusRuntimeException reason) {
-            executor.execute(() -> confirming = false);
-          }
-        };
+        Completion.of(_ -> executor.execute(() -> lead(term)), _ -> executor.execute(() -> confirming = false));
     kernel.reads().await(recording(applied));
   }
 

@@ -55,21 +55,15 @@ final class LeaseRouter {
       return;
     }
     local.ask(
-        new Completion<>() {
-          @Override
-          public void done(A answer) {
-            completion.done(answer);
-          }
-
-          @Override
-          public void failed(StatusRuntimeException reason) {
-            if (notPrimary(reason)) {
-              new Attempt<>(local, remote, completion).again(EtcdError.NOT_PRIMARY_LESSOR);
-            } else {
-              completion.failed(reason);
-            }
-          }
-        });
+        Completion.of(
+            completion::done,
+            reason -> {
+              if (notPrimary(reason)) {
+                new Attempt<>(local, remote, completion).again(EtcdError.NOT_PRIMARY_LESSOR);
+              } else {
+                completion.failed(reason);
+              }
+            }));
   }
 
   private static boolean notPrimary(StatusRuntimeException reason) {
@@ -129,39 +123,29 @@ final class LeaseRouter {
       watchLeader();
       remote.ask(
           leader,
-          new Completion<>() {
-            @Override
-            public void done(A answer) {
-              if (forwarded.remove(call)) {
-                completion.done(answer);
-              }
-            }
-
-            @Override
-            public void failed(StatusRuntimeException reason) {
-              if (forwarded.remove(call)) {
-                again(EtcdError.TIMED_OUT);
-              }
-            }
-          });
+          Completion.of(
+              answer -> {
+                if (forwarded.remove(call)) {
+                  completion.done(answer);
+                }
+              },
+              _ -> {
+                if (forwarded.remove(call)) {
+                  again(EtcdError.TIMED_OUT);
+                }
+              }));
     }
 
     private Completion<A> localOutcome() {
-      return new Completion<>() {
-        @Override
-        public void done(A answer) {
-          completion.done(answer);
-        }
-
-        @Override
-        public void failed(StatusRuntimeException reason) {
-          if (notPrimary(reason)) {
-            again(EtcdError.NOT_PRIMARY_LESSOR);
-          } else {
-            completion.failed(reason);
-          }
-        }
-      };
+      return Completion.of(
+          completion::done,
+          reason -> {
+            if (notPrimary(reason)) {
+              again(EtcdError.NOT_PRIMARY_LESSOR);
+            } else {
+              completion.failed(reason);
+            }
+          });
     }
 
     /** @param last what to answer when time is up */

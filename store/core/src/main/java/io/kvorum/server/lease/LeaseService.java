@@ -1,7 +1,6 @@
 package io.kvorum.server.lease;
 
 import com.google.protobuf.ByteString;
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.client.EtcdError;
@@ -26,7 +25,6 @@ import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.Kernel;
 import java.util.Objects;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 
 /** {@code etcdserverpb.Lease}. Grants and revocations go through the log; renewals and questions about time go to the leader's memory. */
@@ -83,8 +81,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         .proposals()
         .propose(
             LogRequest.newBuilder().setLeaseGrant(granted),
-            mapped(
-                new Answer<LeaseGrantResponse>(answer),
+            Completion.to(answer).mapped(
                 applied -> applied.toBuilder().setHeader(header(applied.getHeader())).build()));
   }
 
@@ -94,8 +91,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         .proposals()
         .propose(
             LogRequest.newBuilder().setLeaseRevoke(request),
-            mapped(
-                new Answer<LeaseRevokeResponse>(answer),
+            Completion.to(answer).mapped(
                 applied -> applied.toBuilder().setHeader(header(applied.getHeader())).build()));
   }
 
@@ -116,7 +112,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     if (request.getKeys() && !reserved(memory, keyBytes(request.getID()), answer)) {
       return;
     }
-    timeToLive(request, readable(caller, memory, new Answer<LeaseTimeToLiveResponse>(answer)));
+    timeToLive(request, readable(caller, memory, Completion.to(answer)));
   }
 
   /** Asks the leader, without a check of permissions. */
@@ -125,7 +121,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         completion -> local.timeToLive(request, completion),
         (leader, completion) ->
             forwarder.timeToLive(
-                leader, request, mapped(completion, response -> response.toBuilder().setHeader(kernel.header()).build())),
+                leader, request, completion.mapped(response -> response.toBuilder().setHeader(kernel.header()).build())),
         answer);
   }
 
@@ -147,25 +143,21 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
   /** Keys are shown to those who may read all of them. The reservation ends with the call. */
   private Completion<LeaseTimeToLiveResponse> readable(Caller caller, ResponseBudget.Reservation memory, Completion<LeaseTimeToLiveResponse> completion) {
-    return new Completion<>() {
-      @Override
-      public void done(LeaseTimeToLiveResponse answer) {
-        try (memory) {
-          EtcdError refusal = access.readAll(caller, answer.getKeysList().stream().map(ByteString::toByteArray).toList());
-          if (refusal == null) {
-            completion.done(answer);
-          } else {
-            completion.failed(refusal.exception());
+    return Completion.of(
+        answer -> {
+          try (memory) {
+            EtcdError refusal = access.readAll(caller, answer.getKeysList().stream().map(ByteString::toByteArray).toList());
+            if (refusal == null) {
+              completion.done(answer);
+            } else {
+              completion.failed(refusal.exception());
+            }
           }
-        }
-      }
-
-      @Override
-      public void failed(StatusRuntimeException reason) {
-        memory.close();
-        completion.failed(reason);
-      }
-    };
+        },
+        reason -> {
+          memory.close();
+          completion.failed(reason);
+        });
   }
 
   /** Follows etcd: the list is this member's own, ordered by remaining time where that is known. */
@@ -205,37 +197,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         done -> local.renew(request, done),
         (leader, done) -> {
           ResponseHeader before = kernel.header();
-          forwarder.renew(leader, request, mayWait, mapped(done, response -> response.toBuilder().setHeader(before).build()));
+          forwarder.renew(leader, request, mayWait, done.mapped(response -> response.toBuilder().setHeader(before).build()));
         },
         completion);
-  }
-
-  /** A completion that passes on the answer changed, and failures as they are. */
-  static <A> Completion<A> mapped(Completion<A> completion, UnaryOperator<A> change) {
-    return new Completion<A>() {
-      @Override
-      public void done(A answer) {
-        completion.done(change.apply(answer));
-      }
-
-      @Override
-      public void failed(StatusRuntimeException reason) {
-        completion.failed(reason);
-      }
-    };
-  }
-
-  /** Completes a unary call. */
-  record Answer<A>(StreamObserver<A> observer) implements Completion<A> {
-    @Override
-    public void done(A response) {
-      observer.onNext(response);
-      observer.onCompleted();
-    }
-
-    @Override
-    public void failed(StatusRuntimeException reason) {
-      observer.onError(reason);
-    }
   }
 }

@@ -74,8 +74,7 @@ public final class LeaseShares implements Proposals {
             .getID();
     log.propose(
         request,
-        LeaseService.mapped(
-            completion,
+        completion.mapped(
             response -> {
               Lease lease = lessor.find(id);
               if (lease != null) {

@@ -14,6 +14,7 @@ import io.kvorum.protocol.v1.ListExpiriesResponse;
 import io.kvorum.protocol.v1.PutWithLeaseRequest;
 import io.kvorum.protocol.v1.PutWithLeaseResponse;
 import io.kvorum.server.auth.Access;
+import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.FeatureLevel;
 import io.kvorum.server.base.Kernel;
 import java.util.function.IntSupplier;
@@ -75,8 +76,7 @@ public final class LeasesService extends LeasesGrpc.LeasesImplBase {
         .proposals()
         .propose(
             LogRequest.newBuilder().setPutWithLease(entry(request)),
-            LeaseService.mapped(
-                new LeaseService.Answer<PutWithLeaseResponse>(observer),
+            Completion.to(observer).mapped(
                 applied -> applied.toBuilder().setHeader(kernel.header(applied.getHeader().getRevision())).build()));
   }
 

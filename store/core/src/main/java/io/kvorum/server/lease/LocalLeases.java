@@ -2,9 +2,7 @@ package io.kvorum.server.lease;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.grpc.StatusRuntimeException;
 import io.kvorum.client.EtcdError;
-import io.kvorum.protocol.etcdserverpb.LeaseCheckpointResponse;
 import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveResponse;
 import io.kvorum.protocol.etcdserverpb.LeaseLeasesRequest;
@@ -130,21 +128,15 @@ public final class LocalLeases implements LeaseLeader, MetricSource {
     }
     source.renew(
         id,
-        new Completion<>() {
-          @Override
-          public void done(Long ttlSeconds) {
-            if (!lessor.suspended()) {
-              completion.failed(EtcdError.NOT_PRIMARY_LESSOR.exception());
-            } else {
-              completion.done(renewed(header, id, ttlSeconds));
-            }
-          }
-
-          @Override
-          public void failed(StatusRuntimeException reason) {
-            completion.failed(lessor.suspended() ? reason : EtcdError.NOT_PRIMARY_LESSOR.exception());
-          }
-        });
+        Completion.of(
+            ttlSeconds -> {
+              if (!lessor.suspended()) {
+                completion.failed(EtcdError.NOT_PRIMARY_LESSOR.exception());
+              } else {
+                completion.done(renewed(header, id, ttlSeconds));
+              }
+            },
+            reason -> completion.failed(lessor.suspended() ? reason : EtcdError.NOT_PRIMARY_LESSOR.exception())));
   }
 
   @Override
@@ -156,18 +148,12 @@ public final class LocalLeases implements LeaseLeader, MetricSource {
   private void clearThenRenew(ResponseHeader header, long id, Completion<LeaseKeepAliveResponse> completion) {
     keeper.clearCheckpoint(
         id,
-        new Completion<>() {
-          @Override
-          public void done(LeaseCheckpointResponse answer) {
-            whenLeading(false, completion, () -> renewNow(header, id, completion));
-          }
-
-          @Override
-          public void failed(StatusRuntimeException reason) {
-            boolean notLeader = EtcdError.NOT_LEADER.text().equals(reason.getStatus().getDescription());
-            completion.failed(notLeader ? EtcdError.NOT_PRIMARY_LESSOR.exception() : reason);
-          }
-        });
+        Completion.of(
+            _ -> whenLeading(false, completion, () -> renewNow(header, id, completion)),
+            reason -> {
+              boolean notLeader = EtcdError.NOT_LEADER.text().equals(reason.getStatus().getDescription());
+              completion.failed(notLeader ? EtcdError.NOT_PRIMARY_LESSOR.exception() : reason);
+            }));
   }
 
   private void waitForRevocation(ResponseHeader header, Lease lease, Completion<LeaseKeepAliveResponse> completion) {
@@ -279,17 +265,7 @@ public final class LocalLeases implements LeaseLeader, MetricSource {
       return;
     }
     keeper.confirm(
-        new Completion<>() {
-          @Override
-          public void done(Void nothing) {
-            action.run();
-          }
-
-          @Override
-          public void failed(StatusRuntimeException reason) {
-            completion.failed(EtcdError.NOT_PRIMARY_LESSOR.exception());
-          }
-        });
+        Completion.of(_ -> action.run(), _ -> completion.failed(EtcdError.NOT_PRIMARY_LESSOR.exception())));
   }
 
   private void whenApplied(long waitMillis, Runnable action, Runnable late) {

@@ -1,6 +1,5 @@
 package io.kvorum.server.lease;
 
-import io.grpc.StatusRuntimeException;
 import io.kvorum.protocol.etcdserverpb.LeaseRevokeRequest;
 import io.kvorum.protocol.internal.ExpiredLeases;
 import io.kvorum.protocol.internal.LeaseExpiries;
@@ -134,18 +133,12 @@ final class Revocations {
     proposals.proposeAsLeader(
         term,
         request,
-        new Completion<Object>() {
-          @Override
-          public void done(Object answer) {
-            expired.add(answer instanceof ExpiredLeases several ? several.getIdsCount() : 1);
-            executor.execute(() -> ended(asked, leases, keys));
-          }
-
-          @Override
-          public void failed(StatusRuntimeException reason) {
-            executor.execute(() -> ended(asked, leases, keys));
-          }
-        });
+        Completion.of(
+            answer -> {
+              expired.add(answer instanceof ExpiredLeases several ? several.getIdsCount() : 1);
+              executor.execute(() -> ended(asked, leases, keys));
+            },
+            _ -> executor.execute(() -> ended(asked, leases, keys))));
   }
 
   private void ended(long asked, List<Lease> leases, int keys) {

@@ -1,9 +1,7 @@
 package io.kvorum.server.maintenance;
 
-import io.grpc.StatusRuntimeException;
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.etcdserverpb.CompactionRequest;
-import io.kvorum.protocol.etcdserverpb.CompactionResponse;
 import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.server.base.Completion;
@@ -97,21 +95,15 @@ public final class AutoCompactor implements Runnable {
         .proposeAsLeader(
             term,
             LogRequest.newBuilder().setCompaction(CompactionRequest.newBuilder().setRevision(revision)),
-            new Completion<CompactionResponse>() {
-              @Override
-              public void done(CompactionResponse answer) {
-                finished(revision, mode);
-              }
-
-              @Override
-              public void failed(StatusRuntimeException reason) {
-                if (EtcdError.COMPACTED.text().equals(reason.getStatus().getDescription())) {
-                  finished(revision, mode);
-                } else {
-                  LOG.warn("failed auto " + mode + " compaction", "revision", revision, "error", reason.getStatus().getDescription());
-                }
-              }
-            });
+            Completion.of(
+                _ -> finished(revision, mode),
+                reason -> {
+                  if (EtcdError.COMPACTED.text().equals(reason.getStatus().getDescription())) {
+                    finished(revision, mode);
+                  } else {
+                    LOG.warn("failed auto " + mode + " compaction", "revision", revision, "error", reason.getStatus().getDescription());
+                  }
+                }));
   }
 
   private synchronized void finished(long revision, String mode) {

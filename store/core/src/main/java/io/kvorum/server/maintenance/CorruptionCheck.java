@@ -252,17 +252,9 @@ public final class CorruptionCheck {
         .proposeAsLeader(
             checkTerm,
             LogRequest.newBuilder().setAlarm(alarm),
-            new Completion<Object>() {
-              @Override
-              public void done(Object answer) {
-                LOG.error("raised alarm CORRUPT", "member-id", MemberIds.hex(member));
-              }
-
-              @Override
-              public void failed(StatusRuntimeException reason) {
-                LOG.warn("cannot raise alarm CORRUPT; trying again at the next check", "member-id", MemberIds.hex(member), "error", reason.getMessage());
-              }
-            });
+            Completion.of(
+                _ -> LOG.error("raised alarm CORRUPT", "member-id", MemberIds.hex(member)),
+                reason -> LOG.warn("cannot raise alarm CORRUPT; trying again at the next check", "member-id", MemberIds.hex(member), "error", reason.getMessage())));
   }
 
   private HashKVResponse own(long revision) {
@@ -274,7 +266,7 @@ public final class CorruptionCheck {
   }
 
   private static CompletableFuture<Answer> ask(PeerHashes source, long member, long revision, int retriesLeft) {
-    return HashFuture.<HashKVResponse>of(completion -> source.hash(member, revision, completion))
+    return CorruptionCheck.<HashKVResponse>outcomeOf(completion -> source.hash(member, revision, completion))
         .handle((response, failure) -> answer(member, response, failure))
         .thenCompose(
             answer ->
@@ -312,28 +304,15 @@ public final class CorruptionCheck {
    */
   static <T> T await(Consumer<Completion<T>> call) {
     try {
-      return HashFuture.of(call).join();
+      return outcomeOf(call).join();
     } catch (CompletionException e) {
       throw e.getCause() instanceof StatusRuntimeException refused ? refused : e;
     }
   }
 
-  /** An outcome that can be waited for. */
-  private static final class HashFuture<T> extends CompletableFuture<T> implements Completion<T> {
-    static <T> CompletableFuture<T> of(Consumer<Completion<T>> call) {
-      HashFuture<T> future = new HashFuture<>();
-      call.accept(future);
-      return future;
-    }
-
-    @Override
-    public void done(T answer) {
-      complete(answer);
-    }
-
-    @Override
-    public void failed(StatusRuntimeException reason) {
-      completeExceptionally(reason);
-    }
+  private static <T> CompletableFuture<T> outcomeOf(Consumer<Completion<T>> call) {
+    CompletableFuture<T> future = new CompletableFuture<>();
+    call.accept(Completion.into(future));
+    return future;
   }
 }

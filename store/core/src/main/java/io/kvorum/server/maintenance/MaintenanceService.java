@@ -1,6 +1,5 @@
 package io.kvorum.server.maintenance;
 
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.client.EtcdError;
@@ -41,7 +40,6 @@ import io.kvorum.server.cluster.Members;
 import io.kvorum.server.cluster.MinorVersion;
 import io.kvorum.server.logging.Log;
 import java.util.List;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -139,7 +137,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         .proposals()
         .propose(
             LogRequest.newBuilder().setAlarm(request),
-            answer(observer, (AlarmResponse r) -> r.toBuilder().setHeader(header(r.getHeader())).build()));
+            Completion.to(observer, (AlarmResponse r) -> r.toBuilder().setHeader(header(r.getHeader())).build()));
   }
 
   /** Apply fills in the revision only. */
@@ -149,12 +147,12 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
   @Override
   public void hash(HashRequest request, StreamObserver<HashResponse> observer) {
-    hash.hash(0, answer(observer, r -> HashResponse.newBuilder().setHeader(r.getHeader()).setHash(r.getHash()).build()));
+    hash.hash(0, Completion.to(observer, r -> HashResponse.newBuilder().setHeader(r.getHeader()).setHash(r.getHash()).build()));
   }
 
   @Override
   public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> observer) {
-    hash.keptOrHash(request.getRevision(), answer(observer, r -> r));
+    hash.keptOrHash(request.getRevision(), Completion.to(observer));
   }
 
   @Override
@@ -214,7 +212,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
   @Override
   public void downgrade(DowngradeRequest request, StreamObserver<DowngradeResponse> observer) {
-    Completion<DowngradeResponse> completion = answer(observer, r -> r);
+    Completion<DowngradeResponse> completion = Completion.to(observer);
     if (request.getAction() == DowngradeRequest.DowngradeAction.UNRECOGNIZED) {
       completion.failed(EtcdError.UNKNOWN_METHOD.exception());
       return;
@@ -264,31 +262,6 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
   /** Goes on when done, fails what waits when failed. */
   private static <T> Completion<T> then(Completion<?> waiting, Runnable next) {
-    return new Completion<>() {
-      @Override
-      public void done(T ignored) {
-        next.run();
-      }
-
-      @Override
-      public void failed(StatusRuntimeException reason) {
-        waiting.failed(reason);
-      }
-    };
-  }
-
-  private static <T, A> Completion<T> answer(StreamObserver<A> observer, Function<T, A> response) {
-    return new Completion<>() {
-      @Override
-      public void done(T answer) {
-        observer.onNext(response.apply(answer));
-        observer.onCompleted();
-      }
-
-      @Override
-      public void failed(StatusRuntimeException reason) {
-        observer.onError(reason);
-      }
-    };
+    return Completion.of(_ -> next.run(), waiting::failed);
   }
 }

@@ -2,7 +2,6 @@ package io.kvorum.server.peer;
 
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.protocol.etcdserverpb.HashKVRequest;
@@ -114,7 +113,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
 
   @Override
   public void leaseRenew(LeaseKeepAliveRequest request, StreamObserver<LeaseKeepAliveResponse> observer) {
-    leases.renew(request, answer(observer));
+    leases.renew(request, Completion.to(observer));
   }
 
   @Override
@@ -124,22 +123,22 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
 
   @Override
   public void leaseTimeToLive(LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> observer) {
-    leases.timeToLive(request, answer(observer));
+    leases.timeToLive(request, Completion.to(observer));
   }
 
   @Override
   public void leaseLeases(LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> observer) {
-    leases.leases(request, answer(observer));
+    leases.leases(request, Completion.to(observer));
   }
 
   @Override
   public void memberPromote(MemberPromoteRequest request, StreamObserver<MemberPromoteResponse> observer) {
-    promotion.promoteHere(request, answer(observer));
+    promotion.promoteHere(request, Completion.to(observer));
   }
 
   @Override
   public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> observer) {
-    hash.hash(request.getRevision(), answer(observer));
+    hash.hash(request.getRevision(), Completion.to(observer));
   }
 
   @Override
@@ -160,20 +159,5 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
   public void members(MembersRequest request, StreamObserver<MembersResponse> observer) {
     observer.onNext(members.describe());
     observer.onCompleted();
-  }
-
-  private static <T> Completion<T> answer(StreamObserver<T> observer) {
-    return new Completion<>() {
-      @Override
-      public void done(T answer) {
-        observer.onNext(answer);
-        observer.onCompleted();
-      }
-
-      @Override
-      public void failed(StatusRuntimeException reason) {
-        observer.onError(reason);
-      }
-    };
   }
 }

@@ -1,7 +1,6 @@
 package io.kvorum.server.peer;
 
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveResponse;
@@ -52,17 +51,7 @@ final class RenewalBatchResponder {
   }
 
   private Completion<LeaseKeepAliveResponse> at(int position) {
-    return new Completion<>() {
-      @Override
-      public void done(LeaseKeepAliveResponse answer) {
-        add(position, answer.getTTL());
-      }
-
-      @Override
-      public void failed(StatusRuntimeException reason) {
-        add(position, REFUSED);
-      }
-    };
+    return Completion.of(answer -> add(position, answer.getTTL()), _ -> add(position, REFUSED));
   }
 
   private synchronized void add(int position, long ttl) {

@@ -294,20 +294,14 @@ public final class LogProposals implements Proposals, MetricSource, AutoCloseabl
   private void clearAlarm(long member) {
     send(
         alarm(AlarmRequest.AlarmAction.DEACTIVATE, member, false),
-        new Completion<AlarmResponse>() {
-          @Override
-          public void done(AlarmResponse answer) {
-            if (answer.getAlarmsCount() > 0) {
-              LOG.info("cleared the NOSPACE alarm, because a quorum has disk space again", "member-id", Long.toHexString(member));
-            }
-            clearingAlarm.set(false);
-          }
-
-          @Override
-          public void failed(StatusRuntimeException reason) {
-            clearingAlarm.set(false);
-          }
-        });
+        Completion.of(
+            (AlarmResponse answer) -> {
+              if (answer.getAlarmsCount() > 0) {
+                LOG.info("cleared the NOSPACE alarm, because a quorum has disk space again", "member-id", Long.toHexString(member));
+              }
+              clearingAlarm.set(false);
+            },
+            _ -> clearingAlarm.set(false)));
   }
 
   private static LogRequest.Builder alarm(AlarmRequest.AlarmAction action, long member, boolean diskReserve) {

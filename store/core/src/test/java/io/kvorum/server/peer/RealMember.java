@@ -1,7 +1,6 @@
 package io.kvorum.server.peer;
 
 import io.grpc.Server;
-import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyServerBuilder;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
@@ -162,17 +161,7 @@ final class RealMember implements AutoCloseable {
   }
 
   private static <T> Completion<T> completing(CompletableFuture<Object> done) {
-    return new Completion<>() {
-      @Override
-      public void done(T answer) {
-        done.complete(answer);
-      }
-
-      @Override
-      public void failed(StatusRuntimeException reason) {
-        done.completeExceptionally(reason);
-      }
-    };
+    return Completion.of(done::complete, done::completeExceptionally);
   }
 
   int hash() {

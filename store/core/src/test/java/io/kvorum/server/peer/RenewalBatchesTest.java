@@ -7,7 +7,6 @@ import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -138,17 +137,7 @@ class RenewalBatchesTest implements RenewalBatches.Calls, LeaseLeader {
         leader,
         LeaseKeepAliveRequest.newBuilder().setID(id).build(),
         mayWait,
-        new Completion<>() {
-          @Override
-          public void done(LeaseKeepAliveResponse answer) {
-            outcome.complete(answer);
-          }
-
-          @Override
-          public void failed(StatusRuntimeException reason) {
-            outcome.complete(reason.getStatus().getCode());
-          }
-        });
+        Completion.of(outcome::complete, reason -> outcome.complete(reason.getStatus().getCode())));
     return outcome;
   }
 
@@ -238,17 +227,13 @@ class RenewalBatchesTest implements RenewalBatches.Calls, LeaseLeader {
   @Test
   void aStreamThatHasEndedKeepsNoOtherFromItsOutcome() throws Exception {
     Completion<LeaseKeepAliveResponse> ended =
-        new Completion<>() {
-          @Override
-          public void done(LeaseKeepAliveResponse answer) {
-            throw new IllegalStateException("call is closed");
-          }
-
-          @Override
-          public void failed(StatusRuntimeException reason) {
-            throw new IllegalStateException("call already closed");
-          }
-        };
+        Completion.of(
+            _ -> {
+              throw new IllegalStateException("call is closed");
+            },
+            _ -> {
+              throw new IllegalStateException("call already closed");
+            });
     batches.renew(LEADER, LeaseKeepAliveRequest.getDefaultInstance(), false, ended);
     assertThat(inOneTurn(1).getFirst().get()).isEqualTo(renewed(1, 10));
 

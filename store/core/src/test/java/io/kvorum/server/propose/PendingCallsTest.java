@@ -115,17 +115,13 @@ class PendingCallsTest {
   }
 
   private static Completion<Long> failing(RuntimeException failure) {
-    return new Completion<>() {
-      @Override
-      public void done(Long answer) {
-        throw failure;
-      }
-
-      @Override
-      public void failed(StatusRuntimeException reason) {
-        throw failure;
-      }
-    };
+    return Completion.of(
+        _ -> {
+          throw failure;
+        },
+        _ -> {
+          throw failure;
+        });
   }
 
   @Test

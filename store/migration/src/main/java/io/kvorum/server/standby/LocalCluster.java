@@ -170,18 +170,7 @@ public record LocalCluster(
 
   static <T> CompletableFuture<T> start(Consumer<Completion<T>> call) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    call.accept(
-        new Completion<>() {
-          @Override
-          public void done(T answer) {
-            result.complete(answer);
-          }
-
-          @Override
-          public void failed(StatusRuntimeException reason) {
-            result.completeExceptionally(reason);
-          }
-        });
+    call.accept(Completion.into(result));
     return result;
   }
 }

@@ -1,6 +1,5 @@
 package io.kvorum.server.standby;
 
-import io.grpc.StatusRuntimeException;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.lease.LeaseSource;
 import java.util.ArrayList;
@@ -39,19 +38,15 @@ final class MergedRenewals implements LeaseSource {
   private void send(long id, List<Completion<Long>> callers) {
     source.renew(
         id,
-        new Completion<>() {
-          @Override
-          public void done(Long ttlSeconds) {
-            sendRepeats(id);
-            callers.forEach(caller -> caller.done(ttlSeconds));
-          }
-
-          @Override
-          public void failed(StatusRuntimeException reason) {
-            sendRepeats(id);
-            callers.forEach(caller -> caller.failed(reason));
-          }
-        });
+        Completion.of(
+            ttlSeconds -> {
+              sendRepeats(id);
+              callers.forEach(caller -> caller.done(ttlSeconds));
+            },
+            reason -> {
+              sendRepeats(id);
+              callers.forEach(caller -> caller.failed(reason));
+            }));
   }
 
   private void sendRepeats(long id) {

@@ -1,6 +1,5 @@
 package io.kvorum.server.standby;
 
-import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Cluster;
 import io.kvorum.client.Credentials;
 import io.kvorum.client.PasswordFile;
@@ -368,19 +367,7 @@ public final class StandbySupervisor implements AutoCloseable {
     local
         .kernel()
         .proposals()
-        .propose(
-            request,
-            new Completion<ResponseHeader>() {
-              @Override
-              public void done(ResponseHeader header) {
-                proposing.set(false);
-              }
-
-              @Override
-              public void failed(StatusRuntimeException reason) {
-                proposing.set(false);
-              }
-            });
+        .propose(request, Completion.of(_ -> proposing.set(false), _ -> proposing.set(false)));
   }
 
   private static List<SourceWorker> stop(List<SourceWorker> workers) {

@@ -1,5 +1,12 @@
 package io.kvorum.server.base;
 
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+
 /**
  * Receives the outcome of one request exactly once, on any thread (usually the raft thread, right after its batch was published). Must not block.
  *
@@ -8,22 +15,51 @@ package io.kvorum.server.base;
 public interface Completion<T> {
   void done(T answer);
 
-  /** Nobody wants to know. */
-  static <T> Completion<T> ignored() {
+  /** Returns a completion with one action for each outcome. */
+  static <T> Completion<T> of(Consumer<T> onDone, Consumer<StatusRuntimeException> onFailure) {
     return new Completion<>() {
       @Override
       public void done(T answer) {
-        // Nothing to do.
+        onDone.accept(answer);
       }
 
       @Override
-      public void failed(io.grpc.StatusRuntimeException reason) {
-        // Nothing to do.
+      public void failed(StatusRuntimeException reason) {
+        onFailure.accept(reason);
       }
     };
   }
 
+  /** Answers a unary call with the outcome. */
+  static <T> Completion<T> to(StreamObserver<T> observer) {
+    return to(observer, answer -> answer);
+  }
+
+  /** Answers a unary call with the failure, or with a response that is made from the answer. */
+  static <T, R> Completion<T> to(StreamObserver<R> observer, Function<T, R> response) {
+    return of(
+        answer -> {
+          observer.onNext(response.apply(answer));
+          observer.onCompleted();
+        },
+        observer::onError);
+  }
+
+  /** Completes a future with the outcome. */
+  static <T> Completion<T> into(CompletableFuture<T> future) {
+    return of(future::complete, future::completeExceptionally);
+  }
+
+  /** Nobody wants to know. */
+  static <T> Completion<T> ignored() {
+    return of(_ -> {}, _ -> {});
+  }
+
+  /** Returns a completion that converts its answer and passes it to this one. A failure is passed on unchanged. */
+  default Completion<T> mapped(UnaryOperator<T> convert) {
+    return of(answer -> done(convert.apply(answer)), this::failed);
+  }
 
   /** The request was refused or its outcome is unknown (the time-out family). */
-  void failed(io.grpc.StatusRuntimeException reason);
+  void failed(StatusRuntimeException reason);
 }

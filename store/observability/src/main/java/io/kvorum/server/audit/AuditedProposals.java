@@ -1,7 +1,6 @@
 package io.kvorum.server.audit;
 
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.kvorum.protocol.etcdserverpb.LeaseRevokeRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseRevokeResponse;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
@@ -74,41 +73,33 @@ final class AuditedProposals implements Proposals {
   }
 
   private <T> Completion<T> audited(String method, Object request, Completion<T> then) {
-    return new Completion<>() {
-      @Override
-      public void done(T response) {
-        add(method, request, response, Status.OK);
-        then.done(response);
-      }
-
-      @Override
-      public void failed(StatusRuntimeException reason) {
-        add(method, request, null, reason.getStatus());
-        then.failed(reason);
-      }
-    };
+    return Completion.of(
+        response -> {
+          add(method, request, response, Status.OK);
+          then.done(response);
+        },
+        reason -> {
+          add(method, request, null, reason.getStatus());
+          then.failed(reason);
+        });
   }
 
   /** Gives each lease the event that it would get with an entry of its own. */
   private <T> Completion<T> eachExpiry(List<Long> leases, Completion<T> then) {
-    return new Completion<>() {
-      @Override
-      public void done(T response) {
-        ExpiredLeases all = (ExpiredLeases) response;
-        for (int i = 0; i < all.getIdsCount(); i++) {
-          LeaseRevokeResponse.Builder one = LeaseRevokeResponse.newBuilder();
-          one.getHeaderBuilder().setRevision(all.getRevisions(i));
-          expired(all.getIds(i), one.build(), Status.OK);
-        }
-        then.done(response);
-      }
-
-      @Override
-      public void failed(StatusRuntimeException reason) {
-        leases.forEach(id -> expired(id, null, reason.getStatus()));
-        then.failed(reason);
-      }
-    };
+    return Completion.of(
+        response -> {
+          ExpiredLeases all = (ExpiredLeases) response;
+          for (int i = 0; i < all.getIdsCount(); i++) {
+            LeaseRevokeResponse.Builder one = LeaseRevokeResponse.newBuilder();
+            one.getHeaderBuilder().setRevision(all.getRevisions(i));
+            expired(all.getIds(i), one.build(), Status.OK);
+          }
+          then.done(response);
+        },
+        reason -> {
+          leases.forEach(id -> expired(id, null, reason.getStatus()));
+          then.failed(reason);
+        });
   }
 
   private void expired(long lease, Object response, Status status) {

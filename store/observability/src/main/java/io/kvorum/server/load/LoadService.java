@@ -203,20 +203,7 @@ public final class LoadService implements BindableService {
 
   private CompletableFuture<MemberLoad> askMember(long id, MemberLoadRequest ask) {
     CompletableFuture<MemberLoad> load = new CompletableFuture<>();
-    peers.load(
-        id,
-        ask,
-        new Completion<>() {
-          @Override
-          public void done(MemberLoad answer) {
-            load.complete(answer);
-          }
-
-          @Override
-          public void failed(StatusRuntimeException reason) {
-            load.completeExceptionally(reason);
-          }
-        });
+    peers.load(id, ask, Completion.into(load));
     return load;
   }
 

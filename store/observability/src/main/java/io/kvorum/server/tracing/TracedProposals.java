@@ -1,6 +1,5 @@
 package io.kvorum.server.tracing;
 
-import io.grpc.StatusRuntimeException;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.protocol.internal.MemberContext;
@@ -36,17 +35,11 @@ final class TracedProposals implements Proposals {
       return then;
     }
     call.addEvent("Send raft proposal");
-    return new Completion<>() {
-      @Override
-      public void done(T response) {
-        call.addEvent("Receive raft result");
-        then.done(response);
-      }
-
-      @Override
-      public void failed(StatusRuntimeException reason) {
-        then.failed(reason);
-      }
-    };
+    return Completion.of(
+        response -> {
+          call.addEvent("Receive raft result");
+          then.done(response);
+        },
+        then::failed);
   }
 }

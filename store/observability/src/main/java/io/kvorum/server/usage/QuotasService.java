@@ -2,7 +2,6 @@ package io.kvorum.server.usage;
 
 import io.grpc.Context;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.client.EtcdError;
 import io.kvorum.mvcc.KeySpan;
@@ -203,17 +202,7 @@ public final class QuotasService extends QuotasGrpc.QuotasImplBase {
   }
 
   private static <T> Completion<T> completion(StreamObserver<?> observer, Consumer<T> next) {
-    return new Completion<>() {
-      @Override
-      public void done(T answer) {
-        next.accept(answer);
-      }
-
-      @Override
-      public void failed(StatusRuntimeException reason) {
-        observer.onError(reason);
-      }
-    };
+    return Completion.of(next, observer::onError);
   }
 
   private static <T> void respond(StreamObserver<T> observer, T response) {
