@@ -8,12 +8,12 @@ import io.kvorum.client.x509.PemFile;
 import io.kvorum.server.agent.saved.SavedFile;
 import io.kvorum.server.agent.saved.SavedState;
 import io.kvorum.server.agent.upstream.UpstreamSettings;
+import io.kvorum.server.base.Digests;
 import io.kvorum.server.logging.Log;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -147,17 +147,13 @@ final class AgentFiles implements AutoCloseable {
   }
 
   private static ByteString digest(Stream<ByteString> parts) {
-    try {
-      MessageDigest digest = MessageDigest.getInstance("SHA-256");
-      parts.forEachOrdered(
-          part -> {
-            digest.update(ByteBuffer.allocate(Integer.BYTES).putInt(part.size()).array());
-            digest.update(part.toByteArray());
-          });
-      return ByteString.copyFrom(digest.digest());
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e);
-    }
+    MessageDigest digest = Digests.sha256();
+    parts.forEachOrdered(
+        part -> {
+          digest.update(ByteBuffer.allocate(Integer.BYTES).putInt(part.size()).array());
+          digest.update(part.toByteArray());
+        });
+    return ByteString.copyFrom(digest.digest());
   }
 
   @Override

@@ -1,12 +1,12 @@
 package io.kvorum.server.agent;
 
+import io.kvorum.server.base.Digests;
 import io.kvorum.server.base.TextFile;
 import io.kvorum.server.logging.Log;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -36,11 +36,7 @@ final class LocalTokens {
   }
 
   private static byte[] digest(String token) {
-    try {
-      return MessageDigest.getInstance("SHA-256").digest(token.getBytes(StandardCharsets.UTF_8));
-    } catch (NoSuchAlgorithmException impossible) {
-      throw new IllegalStateException(impossible);
-    }
+    return Digests.sha256().digest(token.getBytes(StandardCharsets.UTF_8));
   }
 
   /** Looks at the file. */

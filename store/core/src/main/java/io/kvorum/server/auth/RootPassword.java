@@ -5,10 +5,9 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.protocol.authpb.User;
 import io.kvorum.protocol.authpb.UserAddOptions;
 import io.kvorum.protocol.internal.StoredAuth;
+import io.kvorum.server.base.Digests;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 
 /** Gives root another password in a state at rest: whoever makes a new cluster from an old one's backup may not have the old password any more. */
@@ -47,11 +46,7 @@ public final class RootPassword {
   }
 
   private static byte[] salt(long clusterId) {
-    try {
-      byte[] digest = MessageDigest.getInstance("SHA-256").digest(ByteBuffer.allocate(Long.BYTES).putLong(clusterId).array());
-      return Arrays.copyOf(digest, SALT_BYTES);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
-    }
+    byte[] digest = Digests.sha256().digest(ByteBuffer.allocate(Long.BYTES).putLong(clusterId).array());
+    return Arrays.copyOf(digest, SALT_BYTES);
   }
 }

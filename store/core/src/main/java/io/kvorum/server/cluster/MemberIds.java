@@ -1,9 +1,8 @@
 package io.kvorum.server.cluster;
 
+import io.kvorum.server.base.Digests;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Collection;
 import java.util.List;
 
@@ -51,10 +50,6 @@ public final class MemberIds {
   }
 
   private static long firstEight(byte[] data) {
-    try {
-      return ByteBuffer.wrap(MessageDigest.getInstance("SHA-1").digest(data)).getLong();
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-1", e);
-    }
+    return ByteBuffer.wrap(Digests.sha1().digest(data)).getLong();
   }
 }

@@ -1,6 +1,7 @@
 package io.kvorum.server.migrate;
 
 import io.kvorum.bbolt.ByteSource;
+import io.kvorum.server.base.Digests;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -9,7 +10,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
 /**
@@ -76,7 +76,7 @@ public final class SnapshotFile implements ByteSource, AutoCloseable {
    * @throws RefusedFileException when it is another one, in etcdutl's words
    */
   public void verify(Progress progress) throws IOException {
-    MessageDigest digest = sha256();
+    MessageDigest digest = Digests.sha256();
     ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
     for (long at = 0; at < size; at += chunk.capacity()) {
       chunk.clear().limit((int) Math.min(CHUNK_BYTES, size - at));
@@ -90,14 +90,6 @@ public final class SnapshotFile implements ByteSource, AutoCloseable {
     if (!MessageDigest.isEqual(expected.array(), actual)) {
       HexFormat hex = HexFormat.of();
       throw new RefusedFileException(path + " is damaged: expected sha256 " + hex.formatHex(expected.array()) + ", got " + hex.formatHex(actual));
-    }
-  }
-
-  static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException impossible) {
-      throw new IllegalStateException(impossible);
     }
   }
 

@@ -1,6 +1,7 @@
 package io.kvorum.server.migrate;
 
 import io.kvorum.bbolt.BoltWriter;
+import io.kvorum.server.base.Digests;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -52,7 +53,7 @@ public final class SnapshotWriter {
   }
 
   private static void write(BoltWriter writer, BoltWriter.Layout layout, OutputStream file, Progress progress) throws IOException {
-    MessageDigest digest = SnapshotFile.sha256();
+    MessageDigest digest = Digests.sha256();
     OutputStream out = new BufferedOutputStream(file, BUFFER_BYTES);
     byte[] scratch = new byte[BoltWriter.PAGE_SIZE];
     writer.write(

@@ -4,6 +4,7 @@ import io.kvorum.bbolt.BoltWriter;
 import io.kvorum.bbolt.Bucket;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.protocol.internal.MachineState;
+import io.kvorum.server.base.Digests;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -35,7 +36,7 @@ public final class Exported {
         });
     try (OutputStream out = Files.newOutputStream(file)) {
       pages.writeTo(out);
-      out.write(SnapshotFile.sha256().digest(pages.toByteArray()));
+      out.write(Digests.sha256().digest(pages.toByteArray()));
     }
     return file;
   }

@@ -1,6 +1,7 @@
 package io.kvorum.server.cli;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.KeySpan;
 import io.kvorum.server.config.ArgumentBytes;
 
 /** The keys that a command's arguments select, as etcd's API wants them. */
@@ -30,17 +31,8 @@ record KeyRange(ByteString key, ByteString end) {
     if (first.isEmpty()) {
       return new KeyRange(ZERO, ZERO);
     }
-    return new KeyRange(first, prefix ? endOfPrefix(first) : ZERO);
-  }
-
-  private static ByteString endOfPrefix(ByteString prefix) {
-    byte[] end = prefix.toByteArray();
-    for (int i = end.length - 1; i >= 0; i--) {
-      end[i]++;
-      if (end[i] != 0) {
-        return ByteString.copyFrom(end, 0, i + 1);
-      }
-    }
-    return ZERO;
+    return new KeyRange(
+        first,
+        prefix ? ByteString.copyFrom(KeySpan.ofPrefix(first.toByteArray()).rangeEnd()) : ZERO);
   }
 }

@@ -1,6 +1,7 @@
 package io.kvorum.server.mirror;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.KeySpan;
 import io.kvorum.server.config.ArgumentBytes;
 import java.util.Comparator;
 
@@ -13,22 +14,12 @@ import java.util.Comparator;
 record Span(ByteString from, ByteString to) {
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
   private static final Comparator<ByteString> ORDER = ByteString.unsignedLexicographicalComparator();
-  private static final int LAST_BYTE = 0xff;
 
   /** All keys that begin so; all keys for the empty text. */
   static Span prefix(String prefix) {
     ByteString from = ByteString.copyFrom(ArgumentBytes.of(prefix));
-    if (from.isEmpty()) {
-      return new Span(ZERO, ZERO);
-    }
-    byte[] end = from.toByteArray();
-    for (int i = end.length - 1; i >= 0; i--) {
-      if ((end[i] & LAST_BYTE) != LAST_BYTE) {
-        end[i]++;
-        return new Span(from, ByteString.copyFrom(end, 0, i + 1));
-      }
-    }
-    return new Span(from, ZERO);
+    ByteString to = ByteString.copyFrom(KeySpan.ofPrefix(from.toByteArray()).rangeEnd());
+    return new Span(from.isEmpty() ? ZERO : from, to);
   }
 
   boolean contains(ByteString key) {

@@ -1,6 +1,7 @@
 package io.kvorum.server.agent.copy;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.KeySpan;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -12,18 +13,9 @@ import java.util.List;
  * @param to exclusive end, null for none
  */
 record Span(byte[] from, byte[] to) {
-  private static final int LAST_BYTE = 0xff;
-
   static Span prefix(ByteString prefix) {
-    byte[] from = prefix.isEmpty() ? new byte[1] : prefix.toByteArray();
-    byte[] end = prefix.toByteArray();
-    for (int i = end.length - 1; i >= 0; i--) {
-      if ((end[i] & LAST_BYTE) != LAST_BYTE) {
-        end[i]++;
-        return new Span(from, Arrays.copyOf(end, i + 1));
-      }
-    }
-    return new Span(from, null);
+    KeySpan keys = KeySpan.ofPrefix(prefix.toByteArray());
+    return new Span(keys.from(), keys.to());
   }
 
   /** The spans of several prefixes in key order, without those that lie within another. */

@@ -32,6 +32,7 @@ import io.kvorum.raft.Entry;
 import io.kvorum.raft.LogView;
 import io.kvorum.server.base.BlockingResponseStream;
 import io.kvorum.server.base.DamageStatus;
+import io.kvorum.server.base.Digests;
 import io.kvorum.server.base.Kernel;
 import io.kvorum.server.base.Version;
 import io.kvorum.server.cluster.History;
@@ -40,7 +41,6 @@ import io.kvorum.server.logging.Log;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -178,7 +178,7 @@ public final class BackupService extends BackupGrpc.BackupImplBase implements Au
 
   private static BackupDigestResponse digest(Handle handle, String name) throws IOException {
     long length = handle.length(name);
-    MessageDigest digest = sha256();
+    MessageDigest digest = Digests.sha256();
     ByteBuffer buffer = ByteBuffer.allocate(CHUNK_BYTES);
     for (long offset = 0; offset < length; offset += buffer.limit()) {
       if (handle.read(name, offset, buffer.clear()) < 0) {
@@ -193,14 +193,6 @@ public final class BackupService extends BackupGrpc.BackupImplBase implements Au
         .setFirstRevision(revisions.first())
         .setLastRevision(revisions.last())
         .build();
-  }
-
-  private static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
-    }
   }
 
   @Override
