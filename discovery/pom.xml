@@ -146,7 +146,7 @@
           <scope>test</scope>
         </dependency>
         <dependency>
-          <!-- For FreePorts. -->
+          <!-- For FreePorts, Await and Pages. -->
           <groupId>io.kvorum</groupId>
           <artifactId>kvorum-net</artifactId>
           <type>test-jar</type>

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import io.kvorum.protocol.mvccpb.KeyValue;
+import io.kvorum.server.base.Await;
 import io.kvorum.server.base.FreePorts;
 import java.io.BufferedReader;
 import java.io.IOException;

@@ -19,6 +19,7 @@ import io.kvorum.client.Route;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.protocol.etcdserverpb.StatusRequest;
 import io.kvorum.protocol.etcdserverpb.StatusResponse;
+import io.kvorum.server.base.Await;
 import io.kvorum.server.base.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -17,6 +17,7 @@ import io.kvorum.protocol.health.HealthCheckRequest;
 import io.kvorum.protocol.health.HealthGrpc;
 import io.kvorum.protocol.v1.AdminGrpc;
 import io.kvorum.protocol.v1.DescribeRequest;
+import io.kvorum.server.base.Await;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -17,6 +17,7 @@ import io.kvorum.protocol.etcdserverpb.LeaseGrantRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.v1.LeasesGrpc;
+import io.kvorum.server.base.Await;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;

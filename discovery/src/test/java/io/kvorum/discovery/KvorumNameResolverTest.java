@@ -13,6 +13,7 @@ import io.grpc.NameResolverRegistry;
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
 import io.kvorum.client.Route;
+import io.kvorum.server.base.Await;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.kvorum.server.base.Await;
 import io.kvorum.server.base.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;

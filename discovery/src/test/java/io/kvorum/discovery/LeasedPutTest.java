@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Status;
+import io.kvorum.server.base.Await;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;

@@ -3,6 +3,7 @@ package io.kvorum.discovery;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.server.base.Await;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;

@@ -27,11 +27,9 @@ import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.mvccpb.KeyValue;
+import io.kvorum.server.base.Await;
+import io.kvorum.server.base.Pages;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -289,15 +287,11 @@ abstract class RegistrationContract {
 
   /** Returns the sum of a metric's series that contain the text. */
   static long metric(String url, String name, String text) {
-    try (InputStream in = URI.create(url + "/metrics").toURL().openStream()) {
-      return new String(in.readAllBytes(), StandardCharsets.UTF_8)
-          .lines()
-          .filter(line -> line.startsWith(name) && line.contains(text))
-          .mapToLong(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
-          .sum();
-    } catch (IOException failure) {
-      throw new UncheckedIOException(failure);
-    }
+    return Pages.get(url + "/metrics")
+        .lines()
+        .filter(line -> line.startsWith(name) && line.contains(text))
+        .mapToLong(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
+        .sum();
   }
 
   void awaitRenewals(int count) throws InterruptedException {

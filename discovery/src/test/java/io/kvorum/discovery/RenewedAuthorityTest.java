@@ -7,6 +7,7 @@ import io.grpc.Server;
 import io.kvorum.client.Authority;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
+import io.kvorum.server.base.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

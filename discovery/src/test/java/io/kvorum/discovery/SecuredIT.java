@@ -12,6 +12,7 @@ import io.kvorum.protocol.etcdserverpb.AuthRoleGrantPermissionRequest;
 import io.kvorum.protocol.etcdserverpb.AuthUserAddRequest;
 import io.kvorum.protocol.etcdserverpb.AuthUserGrantRoleRequest;
 import io.kvorum.protocol.etcdserverpb.AuthenticateRequest;
+import io.kvorum.server.base.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -7,6 +7,7 @@ import io.kvorum.client.Tls;
 import io.kvorum.client.x509.CertifiedKey;
 import io.kvorum.client.x509.LenientTls;
 import io.kvorum.client.x509.PemFile;
+import io.kvorum.server.base.Await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

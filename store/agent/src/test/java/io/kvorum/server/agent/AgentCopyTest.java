@@ -16,6 +16,8 @@ import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
+import io.kvorum.server.base.Await;
+import io.kvorum.server.base.Pages;
 import io.kvorum.server.runtime.LoneMember;
 import io.kvorum.server.runtime.PermissionWorld;
 import java.net.URI;
@@ -27,8 +29,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
@@ -66,21 +66,12 @@ class AgentCopyTest {
   }
 
   static long metric(String url, String sample) throws Exception {
-    HttpRequest scrape = HttpRequest.newBuilder(URI.create(url + "/metrics")).build();
-    String text = HttpClient.newHttpClient().send(scrape, HttpResponse.BodyHandlers.ofString()).body();
+    String text = Pages.get(url + "/metrics");
     return text.lines().filter(line -> line.startsWith(sample + " ")).mapToLong(line -> (long) Double.parseDouble(line.substring(sample.length() + 1))).findFirst().orElseThrow();
   }
 
-  private static void await(String what, Callable<Boolean> condition) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
-    while (!condition.call()) {
-      assertThat(System.nanoTime()).as(what).isLessThan(deadline);
-      Thread.sleep(50);
-    }
-  }
-
   static void awaitState(TestAgent agent, String state) throws Exception {
-    await(state, () -> metric(agent, "kvorum_agent_copy_state{state=\"" + state + "\"}") == 1);
+    Await.until(state, SECONDS, () -> metric(agent, "kvorum_agent_copy_state{state=\"" + state + "\"}") == 1);
   }
 
   @Test
@@ -193,7 +184,7 @@ class AgentCopyTest {
       put(member.channel, "a/1", "v");
       for (TestAgent agent : new TestAgent[] {stale, strict}) {
         awaitState(agent, "live");
-        await("the key", () -> AgentTest.kv(agent.channel).range(local(prefix("a/"))).getCount() == 1);
+        Await.until("the key", SECONDS, () -> AgentTest.kv(agent.channel).range(local(prefix("a/"))).getCount() == 1);
       }
       member.close();
       awaitState(stale, "cut_off");
@@ -244,8 +235,8 @@ class AgentCopyTest {
         AuthGrpc.newBlockingStub(member.channel)
             .withInterceptors(PermissionWorld.token(tokens.get("root")))
             .userDelete(AuthUserDeleteRequest.newBuilder().setName("keeper").build());
-        await(
-            "the refusal",
+        Await.until(
+            "the refusal", SECONDS,
             () -> {
               try {
                 AgentTest.kv(agent.channel).range(local(prefix("a")));

@@ -11,6 +11,7 @@ import io.kvorum.protocol.etcdserverpb.StatusRequest;
 import io.kvorum.protocol.etcdserverpb.StatusResponse;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import io.kvorum.server.agent.registration.Deregister;
+import io.kvorum.server.base.Pages;
 import io.kvorum.server.runtime.LoneMember;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -105,10 +106,7 @@ class AgentDiscoveryTest {
   }
 
   private static String metrics(TestAgent agent) throws Exception {
-    try (var http = java.net.http.HttpClient.newHttpClient()) {
-      var request = java.net.http.HttpRequest.newBuilder(java.net.URI.create("http://127.0.0.1:" + agent.metricsPort() + "/metrics")).build();
-      return http.send(request, java.net.http.HttpResponse.BodyHandlers.ofString()).body();
-    }
+    return Pages.get("http://127.0.0.1:" + agent.metricsPort() + "/metrics");
   }
 
   @Test

@@ -14,6 +14,7 @@ import io.kvorum.raft.Membership;
 import io.kvorum.raft.MembershipChange;
 import io.kvorum.raft.SnapshotMeta;
 import io.kvorum.server.auth.AuthState;
+import io.kvorum.server.base.Await;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.Proposals;
 import java.io.IOException;
@@ -48,7 +49,7 @@ public final class DirectLog implements Proposals, WaitingCalls {
     this.machine = new Machine(new Machine.Parts(store, leases, members, alarms, auth), this, List.of(listeners));
   }
 
-  private record Call(long id, Completion<?> completion) implements Waiting {
+  public record Call(long id, Completion<?> completion) implements Waiting {
     @Override
     public void succeeded(Object answer) {
       done(completion, answer);
@@ -178,6 +179,17 @@ public final class DirectLog implements Proposals, WaitingCalls {
         throw refusal;
       }
       return answer;
+    }
+
+    public synchronized String error() {
+      if (outcomes != 1 || refusal == null) {
+        throw new AssertionError(outcomes + " outcomes, " + answer);
+      }
+      return refusal.getStatus().getDescription();
+    }
+
+    public void await() {
+      Await.until("an outcome", 30, () -> !isPending());
     }
 
     public synchronized boolean isPending() {

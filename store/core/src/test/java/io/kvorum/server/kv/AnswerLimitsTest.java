@@ -21,6 +21,7 @@ import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.RangeStreamResponse;
+import io.kvorum.server.base.Await;
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.front.GrpcPort;
 import io.kvorum.server.front.OutboundBudget;
@@ -35,7 +36,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -130,14 +130,6 @@ class AnswerLimitsTest {
     return new Slow<>(channel, KVGrpc.getRangeMethod());
   }
 
-  private static void await(String what, BooleanSupplier condition) throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as(what).isLessThan(deadline);
-      TimeUnit.MILLISECONDS.sleep(5);
-    }
-  }
-
   private long metric(String name) {
     MetricsText page = new MetricsText();
     budget.collect(page);
@@ -145,7 +137,7 @@ class AnswerLimitsTest {
   }
 
   private void awaitHeld(long bytes) throws InterruptedException {
-    await(bytes + " bytes are held", () -> metric("kvorum_client_answers_held_bytes") == bytes);
+    Await.until(bytes + " bytes are held", 30, () -> metric("kvorum_client_answers_held_bytes") == bytes);
   }
 
   private void refused(Runnable call) {
@@ -233,7 +225,7 @@ class AnswerLimitsTest {
     for (int i = 0; i < 5; i++) {
       streams.add(new Slow<>(connect(), KVGrpc.getRangeStreamMethod()));
     }
-    await("pieces are held", () -> metric("kvorum_client_answers_held_bytes") >= 5L * VALUE_BYTES);
+    Await.until("pieces are held", 30, () -> metric("kvorum_client_answers_held_bytes") >= 5L * VALUE_BYTES);
     assertThat(metric("kvorum_client_answers_held_bytes")).isLessThan(5 * (VALUE_BYTES + 1_000L));
     for (Slow<RangeStreamResponse> stream : streams) {
       assertThat(stream.take().isOk()).isTrue();

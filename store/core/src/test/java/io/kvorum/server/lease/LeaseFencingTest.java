@@ -7,6 +7,7 @@ import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveResponse;
 import io.kvorum.raft.Membership;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.raft.Role;
+import io.kvorum.server.apply.DirectLog.Answer;
 import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -59,7 +60,7 @@ class LeaseFencingTest {
     rig.holdProposals = true;
     rig.pass(300_500);
     rig.timeOutHeld();
-    LeaseRig.Answer<LeaseKeepAliveResponse> answer = rig.renew(local, 1);
+    Answer<LeaseKeepAliveResponse> answer = rig.renew(local, 1);
     while (!rig.held.isEmpty()) {
       rig.applyNext();
     }
@@ -120,7 +121,7 @@ class LeaseFencingTest {
     rig.applyIsBusy = true;
     rig.committed(10, 9);
     rig.pass(3_000);
-    LeaseRig.Answer<LeaseKeepAliveResponse> first = rig.renew(local, 1);
+    Answer<LeaseKeepAliveResponse> first = rig.renew(local, 1);
     rig.sleep(LocalLeases.RENEWAL_WAIT_MILLIS);
     first.await();
     assertThat(first.get().getTTL()).isEqualTo(5);

@@ -1,7 +1,5 @@
 package io.kvorum.server.lease;
 
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.kvorum.client.EtcdError;
 import io.kvorum.mvcc.ReadView;
 import io.kvorum.protocol.etcdserverpb.LeaseGrantRequest;
@@ -18,6 +16,8 @@ import io.kvorum.raft.MembershipChange;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.raft.Role;
 import io.kvorum.server.apply.Alarms;
+import io.kvorum.server.apply.DirectLog;
+import io.kvorum.server.apply.DirectLog.Answer;
 import io.kvorum.server.apply.Machine;
 import io.kvorum.server.apply.ModelMembers;
 import io.kvorum.server.apply.ModelStore;
@@ -165,84 +165,7 @@ final class LeaseRig implements Proposals, WaitingCalls, LinearizableReads {
   @Override
   public Waiting find(long requestId) {
     Completion<?> completion = waiting.remove(requestId);
-    return completion == null ? null : new Call(completion);
-  }
-
-  private record Call(Completion<?> completion) implements Waiting {
-    @Override
-    public void succeeded(Object answer) {
-      done(completion, answer);
-    }
-
-    @SuppressWarnings("unchecked")
-    private static <T> void done(Completion<T> completion, Object answer) {
-      completion.done((T) answer);
-    }
-
-    @Override
-    public void refused(EtcdError reason) {
-      completion.failed(reason.exception());
-    }
-
-    @Override
-    public void rejected(Status reason) {
-      completion.failed(reason.asRuntimeException());
-    }
-
-    @Override
-    public void responseDropped(Status reason) {
-      completion.failed(reason.asRuntimeException());
-    }
-  }
-
-  /** One outcome, perhaps not yet there. */
-  static final class Answer<T> implements Completion<T> {
-    private T value;
-    private StatusRuntimeException failure;
-    private int outcomes;
-
-    @Override
-    public synchronized void done(T answer) {
-      value = answer;
-      outcomes++;
-    }
-
-    @Override
-    public synchronized void failed(StatusRuntimeException reason) {
-      failure = reason;
-      outcomes++;
-    }
-
-    synchronized boolean pending() {
-      return outcomes == 0;
-    }
-
-    synchronized T get() {
-      if (outcomes != 1) {
-        throw new AssertionError(outcomes + " outcomes");
-      }
-      if (failure != null) {
-        throw failure;
-      }
-      return value;
-    }
-
-    synchronized String error() {
-      if (outcomes != 1 || failure == null) {
-        throw new AssertionError(outcomes + " outcomes, " + value);
-      }
-      return failure.getStatus().getDescription();
-    }
-
-    void await() {
-      long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-      while (pending()) {
-        if (System.nanoTime() > until) {
-          throw new AssertionError("no outcome in 30 s");
-        }
-        Thread.onSpinWait();
-      }
-    }
+    return completion == null ? null : new DirectLog.Call(requestId, completion);
   }
 
   <T> Answer<T> ask(LogRequest.Builder request) {

@@ -8,6 +8,7 @@ import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.protocol.internal.MachineState;
+import io.kvorum.server.apply.DirectLog.Answer;
 import io.kvorum.server.apply.Requests;
 import io.kvorum.server.share.Account;
 import io.kvorum.server.share.Client;
@@ -28,8 +29,8 @@ class LeaseSharesTest {
     rig.lead(2);
   }
 
-  private LeaseRig.Answer<Object> propose(Client client, LogRequest.Builder request) {
-    LeaseRig.Answer<Object> answer = new LeaseRig.Answer<>();
+  private Answer<Object> propose(Client client, LogRequest.Builder request) {
+    Answer<Object> answer = new Answer<>();
     request.getHeaderBuilder().setUsername(client.user());
     Context.current()
         .withValue(Account.CURRENT, () -> rig.ledger.account(client))
@@ -37,18 +38,18 @@ class LeaseSharesTest {
     return answer;
   }
 
-  private LeaseRig.Answer<Object> grant(Client client, long id, long ttl) {
+  private Answer<Object> grant(Client client, long id, long ttl) {
     return propose(
         client,
         LogRequest.newBuilder()
             .setLeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl)));
   }
 
-  private LeaseRig.Answer<Object> attach(String key) {
+  private Answer<Object> attach(String key) {
     return attach(BUGGY, key);
   }
 
-  private LeaseRig.Answer<Object> attach(Client client, String key) {
+  private Answer<Object> attach(Client client, String key) {
     return propose(
         client,
         LogRequest.newBuilder()

@@ -10,6 +10,7 @@ import io.kvorum.protocol.etcdserverpb.LeaseStatus;
 import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveResponse;
 import io.kvorum.protocol.internal.LogRequest;
+import io.kvorum.server.apply.DirectLog.Answer;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import org.junit.jupiter.api.AfterEach;
@@ -26,7 +27,7 @@ class LocalLeasesTest {
   }
 
   private LeaseTimeToLiveResponse timeToLive(long id, boolean keys) {
-    LeaseRig.Answer<LeaseTimeToLiveResponse> answer = new LeaseRig.Answer<>();
+    Answer<LeaseTimeToLiveResponse> answer = new Answer<>();
     local.timeToLive(LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(keys).build(), answer);
     return answer.get();
   }
@@ -77,12 +78,12 @@ class LocalLeasesTest {
     rig.sleep(1_999);
     rig.keeper.check();
     rig.sleep(2);
-    LeaseRig.Answer<LeaseKeepAliveResponse> late = rig.renew(local, 1);
-    assertThat(late.pending()).isTrue();
+    Answer<LeaseKeepAliveResponse> late = rig.renew(local, 1);
+    assertThat(late.isPending()).isTrue();
     rig.holdProposals = true;
     rig.keeper.check();
-    LeaseRig.Answer<LeaseKeepAliveResponse> later = rig.renew(local, 1);
-    assertThat(later.pending()).isTrue();
+    Answer<LeaseKeepAliveResponse> later = rig.renew(local, 1);
+    assertThat(later.isPending()).isTrue();
     rig.applyNext();
     assertThat(late.get().getTTL()).isZero();
     assertThat(later.get().getTTL()).isZero();
@@ -94,8 +95,8 @@ class LocalLeasesTest {
     rig.grant(1, 2);
     rig.holdProposals = true;
     rig.pass(2_500);
-    LeaseRig.Answer<LeaseKeepAliveResponse> answer = rig.renew(local, 1);
-    assertThat(answer.pending()).isTrue();
+    Answer<LeaseKeepAliveResponse> answer = rig.renew(local, 1);
+    assertThat(answer.isPending()).isTrue();
     rig.follow(3, 9);
     assertThat(answer.error()).isEqualTo("not a primary lessor");
   }
@@ -131,12 +132,12 @@ class LocalLeasesTest {
     rig.lead(2);
     rig.grant(1, 60);
     rig.committed(10, 9);
-    LeaseRig.Answer<LeaseKeepAliveResponse> served = rig.renew(local, 1);
-    assertThat(served.pending()).isTrue();
+    Answer<LeaseKeepAliveResponse> served = rig.renew(local, 1);
+    assertThat(served.isPending()).isTrue();
     rig.committed(11, 10);
     served.await();
     assertThat(served.get().getTTL()).isEqualTo(60);
-    LeaseRig.Answer<LeaseKeepAliveResponse> late = rig.renew(local, 2);
+    Answer<LeaseKeepAliveResponse> late = rig.renew(local, 2);
     rig.sleep(LocalLeases.APPLY_WAIT_MILLIS);
     late.await();
     assertThat(late.error()).isEqualTo("etcdserver: request timed out, waiting for the applied index took too long");
@@ -149,8 +150,8 @@ class LocalLeasesTest {
     rig.pass(301_000);
     assertThat(rig.lessor.find(1).remainingSeconds()).isPositive();
     rig.holdProposals = true;
-    LeaseRig.Answer<LeaseKeepAliveResponse> answer = rig.renew(local, 1);
-    assertThat(answer.pending()).isTrue();
+    Answer<LeaseKeepAliveResponse> answer = rig.renew(local, 1);
+    assertThat(answer.isPending()).isTrue();
     rig.applyNext();
     assertThat(answer.get().getTTL()).isEqualTo(1_000);
     assertThat(rig.lessor.find(1).remainingSeconds()).isZero();
@@ -166,8 +167,8 @@ class LocalLeasesTest {
     rig.holdProposals = true;
     rig.pass(500);
     assertThat(rig.held).hasSize(1);
-    LeaseRig.Answer<LeaseKeepAliveResponse> answer = rig.renew(local, 1);
-    assertThat(answer.pending()).isTrue();
+    Answer<LeaseKeepAliveResponse> answer = rig.renew(local, 1);
+    assertThat(answer.isPending()).isTrue();
     rig.applyNext();
     assertThat(rig.lessor.find(1).remainingSeconds()).isPositive();
     rig.applyNext();
@@ -181,7 +182,7 @@ class LocalLeasesTest {
     rig.grant(1, 300);
     rig.grant(2, 100);
     rig.grant(3, 200);
-    LeaseRig.Answer<LeaseLeasesResponse> answer = new LeaseRig.Answer<>();
+    Answer<LeaseLeasesResponse> answer = new Answer<>();
     local.leases(LeaseLeasesRequest.getDefaultInstance(), answer);
     assertThat(answer.get().getLeasesList()).extracting(LeaseStatus::getID).containsExactly(2L, 3L, 1L);
   }

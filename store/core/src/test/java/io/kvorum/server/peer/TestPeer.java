@@ -9,6 +9,7 @@ import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryType;
 import io.kvorum.raft.FailPoint;
 import io.kvorum.raft.Message;
+import io.kvorum.server.base.Await;
 import io.kvorum.server.base.WorkProgress;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.Member;
@@ -104,11 +105,7 @@ final class TestPeer implements AutoCloseable {
   }
 
   static void await(String what, BooleanSupplier condition) throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as(what).isLessThan(deadline);
-      TimeUnit.MILLISECONDS.sleep(2);
-    }
+    Await.until(what, 30, condition::getAsBoolean);
   }
 
   @Override

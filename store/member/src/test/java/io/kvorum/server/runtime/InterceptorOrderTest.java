@@ -19,6 +19,7 @@ import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.protocol.etcdserverpb.MemberAddRequest;
 import io.kvorum.protocol.v1.LoadGrpc;
 import io.kvorum.protocol.v1.TopRequest;
+import io.kvorum.server.base.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;

@@ -9,6 +9,7 @@ import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.v1.AdminGrpc;
 import io.kvorum.protocol.v1.DescribeRequest;
+import io.kvorum.server.base.Await;
 import io.kvorum.server.base.FeatureLevel;
 import io.kvorum.server.base.FreePorts;
 import java.net.URI;
@@ -107,11 +108,7 @@ public final class LoneMember implements AutoCloseable {
   /** Until the cluster, which begins with the first, has come to the feature level that it enters by itself. */
   public void awaitFeatureLevel() throws InterruptedException {
     AdminGrpc.AdminBlockingStub admin = AdminGrpc.newBlockingStub(channel);
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (admin.describe(DescribeRequest.getDefaultInstance()).getFeatureLevel() < FeatureLevel.PUT_WITH_LEASE) {
-      assertThat(System.nanoTime()).as("the feature level rises in time").isLessThan(deadline);
-      TimeUnit.MILLISECONDS.sleep(20);
-    }
+    Await.until("the feature level rises in time", 30, () -> admin.describe(DescribeRequest.getDefaultInstance()).getFeatureLevel() >= FeatureLevel.PUT_WITH_LEASE);
   }
 
   @Override

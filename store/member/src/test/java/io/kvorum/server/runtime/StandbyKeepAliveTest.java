@@ -11,6 +11,7 @@ import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseRevokeRequest;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
+import io.kvorum.server.base.Await;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;

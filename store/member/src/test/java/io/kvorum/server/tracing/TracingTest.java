@@ -22,7 +22,7 @@ import io.kvorum.protocol.v3electionpb.ElectionGrpc;
 import io.kvorum.protocol.v3electionpb.LeaderRequest;
 import io.kvorum.protocol.v3lockpb.LockGrpc;
 import io.kvorum.protocol.v3lockpb.LockRequest;
-import io.kvorum.server.runtime.Await;
+import io.kvorum.server.base.Await;
 import io.kvorum.server.runtime.LoneMember;
 import io.kvorum.server.tracing.OtlpReceiver.Span;
 import java.net.URI;

@@ -6,9 +6,9 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.kvorum.bbolt.ByteSink;
 import io.kvorum.protocol.etcdserverpb.SnapshotResponse;
 import io.kvorum.server.base.BlockingResponseStream;
+import io.kvorum.server.base.Digests;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -25,7 +25,7 @@ final class SnapshotStream implements ByteSink {
   private static final int STALL_SECONDS = 600;
 
   private final BlockingResponseStream<SnapshotResponse> responses;
-  private final MessageDigest digest;
+  private final MessageDigest digest = Digests.sha256();
   private ByteBuffer blob = ByteBuffer.allocate(BLOB_BYTES);
   private final List<SnapshotResponse> burst = new ArrayList<>(BURST_MESSAGES);
   private String version;
@@ -34,11 +34,6 @@ final class SnapshotStream implements ByteSink {
   /** To be made while the call is being taken: later no handler can be set. */
   SnapshotStream(ServerCallStreamObserver<SnapshotResponse> observer) {
     this.responses = new BlockingResponseStream<>(observer, "snapshot");
-    try {
-      this.digest = MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException impossible) {
-      throw new IllegalStateException(impossible);
-    }
   }
 
   /**

@@ -7,8 +7,10 @@ import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
+import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -16,6 +18,9 @@ import java.time.Instant;
 import java.util.Date;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
@@ -98,6 +103,22 @@ public final class Authority {
 
   private ContentSigner signer() throws Exception {
     return new JcaContentSignerBuilder("SHA256withECDSA").build(keys.getPrivate());
+  }
+
+  /** Returns the TLS settings of a client that trusts this authority and has a certificate from it. */
+  public SSLContext clientContext(String commonName) throws IOException, GeneralSecurityException {
+    Issued own = issue(commonName);
+    KeyStore store = KeyStore.getInstance("PKCS12");
+    store.load(null, null);
+    store.setCertificateEntry("ca", certificate);
+    store.setKeyEntry("own", own.key(), new char[0], new X509Certificate[] {own.certificate()});
+    KeyManagerFactory mine = KeyManagerFactory.getInstance("PKIX");
+    mine.init(store, new char[0]);
+    TrustManagerFactory theirs = TrustManagerFactory.getInstance("PKIX");
+    theirs.init(store);
+    SSLContext tls = SSLContext.getInstance("TLS");
+    tls.init(mine.getKeyManagers(), theirs.getTrustManagers(), null);
+    return tls;
   }
 
   /** A revocation list, DER. */

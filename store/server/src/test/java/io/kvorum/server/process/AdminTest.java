@@ -178,19 +178,8 @@ class AdminTest {
   }
 
   private String metrics() throws Exception {
-    Authority.Issued caller = authority.issue("root");
-    var trust = java.security.KeyStore.getInstance("PKCS12");
-    trust.load(null, null);
-    trust.setCertificateEntry("ca", authority.certificate);
-    trust.setKeyEntry("own", caller.key(), new char[0], new java.security.cert.Certificate[] {caller.certificate()});
-    var keys = javax.net.ssl.KeyManagerFactory.getInstance("PKIX");
-    keys.init(trust, new char[0]);
-    var trusted = javax.net.ssl.TrustManagerFactory.getInstance("PKIX");
-    trusted.init(trust);
-    var context = javax.net.ssl.SSLContext.getInstance("TLS");
-    context.init(keys.getKeyManagers(), trusted.getTrustManagers(), null);
     var request = java.net.http.HttpRequest.newBuilder(java.net.URI.create("https://127.0.0.1:" + port + "/metrics")).build();
-    try (var client = java.net.http.HttpClient.newBuilder().sslContext(context).build()) {
+    try (var client = java.net.http.HttpClient.newBuilder().sslContext(authority.clientContext("root")).build()) {
       return client.send(request, java.net.http.HttpResponse.BodyHandlers.ofString()).body();
     }
   }

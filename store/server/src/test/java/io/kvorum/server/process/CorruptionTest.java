@@ -28,13 +28,13 @@ import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
+import io.kvorum.server.base.FileTrees;
 import io.kvorum.server.base.FreePorts;
 import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.offline.ExportCommandTest;
 import io.kvorum.server.runtime.MemberFlags;
 import io.kvorum.server.runtime.Server;
 import io.kvorum.server.runtime.StartException;
-import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -162,7 +162,7 @@ class CorruptionTest {
       assertThat(to.revision()).isEqualTo(from.revision());
       to.checkpoint(from.checkpoint().index(), from.checkpoint().term(), from.checkpoint().machineState());
     }
-    delete(store);
+    FileTrees.delete(store);
     Files.move(rewritten, store);
   }
 
@@ -235,7 +235,7 @@ class CorruptionTest {
     Path killed = temp.resolve("killed");
     ExportCommandTest.copy(directory(DAMAGED), killed);
     stop(DAMAGED);
-    delete(directory(DAMAGED));
+    FileTrees.delete(directory(DAMAGED));
     Files.move(killed, directory(DAMAGED));
 
     assertThatThrownBy(() -> start(DAMAGED, "--feature-gates=InitialCorruptCheck=true"))
@@ -249,12 +249,6 @@ class CorruptionTest {
       start(i);
     }
     assertThat(kv(DAMAGED).range(range("more")).getKvs(0).getVersion()).isEqualTo(3);
-  }
-
-  private static void delete(Path tree) throws IOException {
-    try (var files = Files.walk(tree)) {
-      files.sorted(java.util.Comparator.reverseOrder()).forEach(file -> assertThat(file.toFile().delete()).isTrue());
-    }
   }
 
   @Test

@@ -24,6 +24,7 @@ import io.kvorum.protocol.etcdserverpb.WatchGrpc;
 import io.kvorum.protocol.etcdserverpb.WatchRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.server.backup.BackupWorld;
+import io.kvorum.server.base.Await;
 import io.kvorum.server.base.FileTrees;
 import io.kvorum.server.base.FreePorts;
 import io.kvorum.server.config.CurrentConfig;
@@ -494,11 +495,7 @@ class DamagedMemberTest {
   }
 
   private static void await(Callable<Boolean> condition) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
-    while (!condition.call()) {
-      assertThat(System.nanoTime() - deadline).as("the time past the deadline").isNegative();
-      TimeUnit.MILLISECONDS.sleep(20);
-    }
+    Await.until("the condition", DEADLINE_SECONDS, condition);
   }
 
   private String get(int member, String path) throws IOException, InterruptedException {

@@ -10,6 +10,7 @@ import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.internal.LogRequest;
+import io.kvorum.server.base.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -43,11 +44,10 @@ class DumpLogIT {
         ManagedChannel channel = processes.channel(writer % MEMBERS);
         writers.add(Thread.ofPlatform().start(() -> write(channel, prefix, acknowledged)));
       }
-      long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
-      while (acknowledged.size() < WRITES_BEFORE_THE_END) {
-        assertThat(System.nanoTime()).as("writes are acknowledged").isLessThan(deadline);
-        Thread.sleep(5);
-      }
+      Await.until(
+          "writes are acknowledged",
+          DEADLINE_SECONDS,
+          () -> acknowledged.size() >= WRITES_BEFORE_THE_END);
       processes.killAll();
       for (Thread writer : writers) {
         writer.join();

@@ -2,6 +2,7 @@ package io.kvorum.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.server.base.Await;
 import io.kvorum.server.runtime.LoneMember;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -183,11 +184,7 @@ class GatewayTest {
       assertThat(line).isNotNull();
       assertThat(watchers()).isPositive();
     }
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
-    while (watchers() > 0) {
-      assertThat(System.nanoTime()).isLessThan(end);
-      Thread.sleep(20);
-    }
+    Await.until("the condition", SECONDS, () -> watchers() == 0);
   }
 
   private static int watchers() throws Exception {

@@ -21,14 +21,12 @@ import io.kvorum.server.agent.TestAgent;
 import io.kvorum.server.agent.copy.CopyRig;
 import io.kvorum.server.agent.copy.WatchClient;
 import io.kvorum.server.agent.dns.WatchedServices;
+import io.kvorum.server.base.Pages;
 import io.kvorum.server.mirror.MirrorCommand;
 import io.kvorum.server.runtime.FixedAddressMembers;
 import io.kvorum.server.runtime.LoneMember;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.InputStream;
 import java.io.PrintStream;
-import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -104,13 +102,8 @@ class HistoryFollowersTest {
   }
 
   private static boolean isLive(TestAgent agent) {
-    URI metrics = URI.create("http://127.0.0.1:" + agent.port + "/metrics");
-    try (InputStream in = metrics.toURL().openStream()) {
-      return new String(in.readAllBytes(), StandardCharsets.UTF_8)
-          .contains("kvorum_agent_copy_state{state=\"live\"} 1");
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return Pages.get("http://127.0.0.1:" + agent.port + "/metrics")
+        .contains("kvorum_agent_copy_state{state=\"live\"} 1");
   }
 
   private WatchedServices services() {

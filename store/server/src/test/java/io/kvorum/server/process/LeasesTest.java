@@ -26,6 +26,7 @@ import io.kvorum.protocol.v1.ListExpiriesResponse;
 import io.kvorum.protocol.v1.PutWithLeaseRequest;
 import io.kvorum.protocol.v1.PutWithLeaseResponse;
 import io.kvorum.protocol.v1.RevisionRange;
+import io.kvorum.server.base.Await;
 import io.kvorum.server.runtime.LoneMember;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -33,7 +34,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -126,11 +126,7 @@ class LeasesTest {
     revoke(putWithLease(request("revoked", 600)).getLease());
     leases().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(1).build());
     long written = putWithLease(request("expires", 1)).getHeader().getRevision();
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
-    while (get("expires") != null) {
-      assertThat(System.nanoTime() - deadline).as("the key expires in time").isNegative();
-      Thread.sleep(20);
-    }
+    Await.until("the key expires in time", DEADLINE_SECONDS, () -> get("expires") == null);
     revoke(putWithLease(request("revoked", 600)).getLease());
     ListExpiriesResponse listed = LeasesGrpc.newBlockingStub(member.channel).listExpiries(ListExpiriesRequest.getDefaultInstance());
     assertThat(listed.getExpiriesList()).containsExactly(RevisionRange.newBuilder().setFirst(written + 1).setLast(written + 1).build());
@@ -205,11 +201,7 @@ class LeasesTest {
   void the_key_ends_with_its_lease() throws Exception {
     long lease = putWithLease(request("k", 1)).getLease();
     assertThat(get("k")).isNotNull();
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
-    while (get("k") != null) {
-      assertThat(System.nanoTime()).as("the lease ends in time").isLessThan(deadline);
-      TimeUnit.MILLISECONDS.sleep(50);
-    }
+    Await.until("the lease ends in time", DEADLINE_SECONDS, () -> get("k") == null);
     assertThat(timeToLive(lease).getTTL()).isEqualTo(-1);
   }
 

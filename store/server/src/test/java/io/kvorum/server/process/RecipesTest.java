@@ -27,6 +27,7 @@ import io.kvorum.protocol.v3lockpb.LockGrpc;
 import io.kvorum.protocol.v3lockpb.LockRequest;
 import io.kvorum.protocol.v3lockpb.LockResponse;
 import io.kvorum.protocol.v3lockpb.UnlockRequest;
+import io.kvorum.server.base.Await;
 import io.kvorum.server.runtime.LoneMember;
 import java.nio.file.Path;
 import java.util.Iterator;
@@ -91,11 +92,7 @@ class RecipesTest {
   }
 
   private static void await(BooleanSupplier condition) throws InterruptedException {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("in time").isLessThan(end);
-      Thread.sleep(10);
-    }
+    Await.until("the condition", SECONDS, condition::getAsBoolean);
   }
 
   private static void refused(ThrowingCallable call, String text) {

@@ -28,6 +28,7 @@ import io.kvorum.protocol.health.HealthCheckRequest;
 import io.kvorum.protocol.health.HealthCheckResponse.ServingStatus;
 import io.kvorum.protocol.health.HealthGrpc;
 import io.kvorum.server.base.FreePorts;
+import io.kvorum.server.base.Pages;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.offline.DataReport;
 import io.kvorum.server.offline.EntryPrinter;
@@ -37,12 +38,10 @@ import io.kvorum.server.runtime.MemberFlags;
 import io.kvorum.server.runtime.Server;
 import io.kvorum.server.runtime.StartException;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
-import java.net.URISyntaxException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -168,10 +167,8 @@ class ServerTest {
     assertThat(status(0).getHeader().getRevision()).isEqualTo(revision);
   }
 
-  private String http(String path) throws IOException, URISyntaxException {
-    try (var in = new URI(clientUrl(0) + path).toURL().openStream()) {
-      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-    }
+  private String http(String path) {
+    return Pages.get(clientUrl(0) + path);
   }
 
   @Test

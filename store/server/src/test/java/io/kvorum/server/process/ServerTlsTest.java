@@ -45,17 +45,12 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.KeyStore;
-import java.security.cert.Certificate;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import javax.net.ssl.KeyManagerFactory;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -276,18 +271,7 @@ class ServerTlsTest {
   }
 
   private HttpClient http(String commonName, HttpClient.Version version) throws Exception {
-    Authority.Issued own = authority.issue(commonName);
-    KeyStore keys = KeyStore.getInstance("PKCS12");
-    keys.load(null, null);
-    keys.setCertificateEntry("ca", authority.certificate);
-    keys.setKeyEntry("own", own.key(), new char[0], new Certificate[] {own.certificate()});
-    KeyManagerFactory mine = KeyManagerFactory.getInstance("PKIX");
-    mine.init(keys, new char[0]);
-    TrustManagerFactory theirs = TrustManagerFactory.getInstance("PKIX");
-    theirs.init(keys);
-    SSLContext tls = SSLContext.getInstance("TLS");
-    tls.init(mine.getKeyManagers(), theirs.getTrustManagers(), null);
-    return HttpClient.newBuilder().sslContext(tls).version(version).build();
+    return HttpClient.newBuilder().sslContext(authority.clientContext(commonName)).version(version).build();
   }
 
   @Test

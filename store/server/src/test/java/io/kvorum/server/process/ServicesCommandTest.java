@@ -14,7 +14,7 @@ import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.server.agent.TestAgent;
-import io.kvorum.server.runtime.Await;
+import io.kvorum.server.base.Await;
 import io.kvorum.server.runtime.LoneMember;
 import java.nio.file.Path;
 import java.util.List;

@@ -15,10 +15,8 @@ import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.v1.AdminGrpc;
 import io.kvorum.protocol.v1.DescribeRequest;
 import io.kvorum.server.base.FeatureLevel;
+import io.kvorum.server.base.Pages;
 import io.kvorum.server.runtime.LoneMember;
-import java.io.InputStream;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -45,12 +43,6 @@ class UsageAndQuotasTest {
         .getFeatureLevel();
   }
 
-  private static String metrics(LoneMember member) throws Exception {
-    try (InputStream in = URI.create(member.url + "/metrics").toURL().openStream()) {
-      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-    }
-  }
-
   @Test
   void usagePrintsATreeWhoseHistoryACompactionRemoves() throws Exception {
     try (LoneMember member = new LoneMember(temp, "--usage-metrics-prefixes=/r/pods/,/none/")) {
@@ -70,7 +62,7 @@ class UsageAndQuotasTest {
                32 B   32 B      0 B     1      /r/line\\nbreak
                15 B   15 B      0 B     1      (1 more)
               """);
-      assertThat(metrics(member))
+      assertThat(Pages.get(member.url + "/metrics"))
           .contains(
               "kvorum_prefix_keys{prefix=\"/r/pods/\"} 1\n",
               "kvorum_prefix_live_bytes{prefix=\"/r/pods/\"} 119\n",
@@ -114,7 +106,7 @@ class UsageAndQuotasTest {
               USED  LIVE  MAX BYTES  KEYS  MAX KEYS  PREFIX  OWNER
               100%  15 B     1.5 kB     1         1  /a/     me
               """);
-      assertThat(metrics(second))
+      assertThat(Pages.get(second.url + "/metrics"))
           .contains(
               "kvorum_prefix_keys{prefix=\"/a/\"} 1\n",
               "kvorum_prefix_quota_keys{prefix=\"/a/\"} 1\n",
@@ -122,7 +114,7 @@ class UsageAndQuotasTest {
               "kvorum_prefix_quota_rejections_total{prefix=\"/a/\"} 1\n");
       assertThat(kvorum(second, "quota", "delete", "/a/").output()).isEqualTo("1\n");
       kvorum(first, "put", "/a/2", "v").output();
-      assertThat(metrics(second)).doesNotContain("kvorum_prefix_");
+      assertThat(Pages.get(second.url + "/metrics")).doesNotContain("kvorum_prefix_");
     }
   }
 

@@ -8,6 +8,7 @@ import io.kvorum.protocol.etcdserverpb.ClusterGrpc;
 import io.kvorum.protocol.etcdserverpb.MemberAddRequest;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
+import io.kvorum.server.base.Await;
 import io.kvorum.server.base.FileTrees;
 import io.kvorum.server.base.FreePorts;
 import java.io.IOException;
@@ -150,11 +151,10 @@ class WalRepairIT {
       ClusterGrpc.newBlockingStub(cluster.channel(0))
           .memberAdd(MemberAddRequest.newBuilder().addPeerURLs(peerUrl).setIsLearner(true).build());
       Path manifest = cluster.dataDirectory(0).resolve("member/store/MANIFEST");
-      long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-      while (!Files.readString(manifest, ISO_8859_1).contains(peerUrl)) {
-        assertThat(System.nanoTime() - deadline).as("the wait for a checkpoint").isNegative();
-        TimeUnit.MILLISECONDS.sleep(50);
-      }
+      Await.until(
+          "the wait for a checkpoint",
+          20,
+          () -> Files.readString(manifest, ISO_8859_1).contains(peerUrl));
       cluster.kill(0);
       flip(cluster, 0, keys.get(1));
       cluster.start(0);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.protocol.v1.AdminGrpc;
 import io.kvorum.protocol.v1.DescribeRequest;
-import io.kvorum.server.runtime.Await;
+import io.kvorum.server.base.Await;
 import io.kvorum.server.runtime.LoneMember;
 import java.nio.file.Path;
 import java.time.Instant;

@@ -7,7 +7,7 @@ import io.kvorum.protocol.etcdserverpb.CompactionRequest;
 import io.kvorum.protocol.etcdserverpb.DefragmentRequest;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
-import io.kvorum.server.runtime.Await;
+import io.kvorum.server.base.Await;
 import io.kvorum.server.runtime.FixedAddressMembers;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -16,6 +16,7 @@ import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.SnapshotRequest;
 import io.kvorum.protocol.mvccpb.KeyValue;
+import io.kvorum.server.base.Await;
 import io.kvorum.server.offline.ImportCommand;
 import io.kvorum.server.runtime.LoneMember;
 import io.kvorum.server.tls.Authority;
@@ -238,10 +239,6 @@ class MirrorTest {
   }
 
   private static void await(BooleanSupplier condition) throws InterruptedException {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("in time").isLessThan(end);
-      Thread.sleep(20);
-    }
+    Await.until("the condition", 30, condition::getAsBoolean);
   }
 }

@@ -20,6 +20,7 @@ import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.mvccpb.KeyValue;
+import io.kvorum.server.base.Await;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -99,11 +100,7 @@ public final class CopyRig implements AutoCloseable {
   }
 
   public static void await(BooleanSupplier condition) throws InterruptedException {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("in time").isLessThan(end);
-      Thread.sleep(10);
-    }
+    Await.until("the condition", DEADLINE_SECONDS, condition::getAsBoolean);
   }
 
   public static KVGrpc.KVBlockingStub kv(Channel channel) {

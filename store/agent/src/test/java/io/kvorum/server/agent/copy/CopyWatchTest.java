@@ -13,13 +13,9 @@ import io.kvorum.protocol.etcdserverpb.WatchCreateRequest.FilterType;
 import io.kvorum.protocol.etcdserverpb.WatchGrpc;
 import io.kvorum.protocol.etcdserverpb.WatchRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
+import io.kvorum.server.base.Pages;
 import io.kvorum.server.metrics.MetricsText;
 import io.kvorum.server.runtime.LoneMember;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -86,11 +82,7 @@ class CopyWatchTest {
   }
 
   private static String memberMetric(String name) {
-    try (InputStream in = URI.create(member.url + "/metrics").toURL().openStream()) {
-      return new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().filter(line -> line.startsWith(name + " ")).findFirst().orElseThrow();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return Pages.get(member.url + "/metrics").lines().filter(line -> line.startsWith(name + " ")).findFirst().orElseThrow();
   }
 
   @ParameterizedTest

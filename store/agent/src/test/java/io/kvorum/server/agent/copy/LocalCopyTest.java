@@ -11,13 +11,9 @@ import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
+import io.kvorum.server.base.Pages;
 import io.kvorum.server.metrics.MetricsText;
 import io.kvorum.server.runtime.LoneMember;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
@@ -82,11 +78,7 @@ class LocalCopyTest {
   }
 
   private static String metric(String name) {
-    try (InputStream in = URI.create(member.url + "/metrics").toURL().openStream()) {
-      return new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().filter(line -> line.startsWith(name + " ")).findFirst().orElseThrow();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return Pages.get(member.url + "/metrics").lines().filter(line -> line.startsWith(name + " ")).findFirst().orElseThrow();
   }
 
   @Test

@@ -14,6 +14,7 @@ import io.kvorum.protocol.etcdserverpb.CompactionRequest;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
+import io.kvorum.server.base.Await;
 import io.kvorum.server.runtime.LoneMember;
 import io.kvorum.server.runtime.PermissionWorld;
 import java.nio.file.Path;
@@ -25,7 +26,6 @@ import java.util.Random;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -74,14 +74,6 @@ class WatchedServicesTest {
     services.start(channel);
   }
 
-  private static void await(String what, BooleanSupplier condition) throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("waiting: " + what).isLessThan(deadline);
-      Thread.sleep(20);
-    }
-  }
-
   @Test
   void what_was_there_and_each_change_is_known() throws Exception {
     for (int i = 0; i < 2_500; i++) {
@@ -90,15 +82,15 @@ class WatchedServicesTest {
     put("services/web/a", "10.9.0.1:80");
     put("servicesX/web/z", "10.9.0.9:80");
     watch(member.channel);
-    await("what was there, in several pages", () -> services.isKnown());
+    Await.until("what was there, in several pages", 30, () -> services.isKnown());
     assertThat(services.instances("many")).hasSize(2_500);
     assertThat(hosts("web")).containsExactly("10.9.0.1");
     put("services/web/b", "10.9.0.2:80");
     put("services/web/a", "10.9.0.3:80");
-    await("a put and a change", () -> hosts("web").equals(List.of("10.9.0.2", "10.9.0.3")));
+    Await.until("a put and a change", 30, () -> hosts("web").equals(List.of("10.9.0.2", "10.9.0.3")));
     delete("services/web/a");
     delete("services/web/b");
-    await("deletions", () -> services.instances("web").isEmpty());
+    Await.until("deletions", 30, () -> services.instances("web").isEmpty());
   }
 
   /** Calls fail while it is cut, and streams are ended when it is. */
@@ -126,14 +118,14 @@ class WatchedServicesTest {
     put("services/web/a", "10.9.0.1:80");
     put("services/web/b", "10.9.0.2:80");
     watch(ClientInterceptors.intercept(member.channel, cable));
-    await("the first two", () -> hosts("web").size() == 2);
+    Await.until("the first two", 30, () -> hosts("web").size() == 2);
 
     cable.cut();
     delete("services/web/a");
     put("services/web/c", "10.9.0.3:80");
     assertThat(hosts("web")).containsExactly("10.9.0.1", "10.9.0.2");
     cable.cut = false;
-    await("what was missed", () -> hosts("web").equals(List.of("10.9.0.2", "10.9.0.3")));
+    Await.until("what was missed", 30, () -> hosts("web").equals(List.of("10.9.0.2", "10.9.0.3")));
 
     cable.cut();
     delete("services/web/b");
@@ -141,7 +133,7 @@ class WatchedServicesTest {
         .put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("else")).build()).getHeader().getRevision();
     KVGrpc.newBlockingStub(member.channel).compact(CompactionRequest.newBuilder().setRevision(revision).build());
     cable.cut = false;
-    await("what was missed and compacted", () -> hosts("web").equals(List.of("10.9.0.3")));
+    Await.until("what was missed and compacted", 30, () -> hosts("web").equals(List.of("10.9.0.3")));
     assertThat(services.isKnown()).isTrue();
   }
 
@@ -151,12 +143,12 @@ class WatchedServicesTest {
     PermissionWorld.put(member.channel, tokens.get("root"), "b/web/a", new ServiceEntry("10.9.0.1:80", Map.of()).toJson());
     services = new WatchedServices(new WatchedServices.Settings("b", Duration.ofHours(1), Duration.ZERO), Optional.empty(), timer, new Random(3));
     services.start(ClientInterceptors.intercept(member.channel, PermissionWorld.token(tokens.get("keeper"))));
-    await("what it may read", () -> hosts("web").equals(List.of("10.9.0.1")));
+    Await.until("what it may read", 30, () -> hosts("web").equals(List.of("10.9.0.1")));
     AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(member.channel).withInterceptors(PermissionWorld.token(tokens.get("root")));
     auth.userRevokeRole(AuthUserRevokeRoleRequest.newBuilder().setName("keeper").setRole("keeper").build());
-    await("nothing is known", () -> !services.isKnown());
+    Await.until("nothing is known", 30, () -> !services.isKnown());
     assertThat(services.instances("web")).isEmpty();
     auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser("keeper").setRole("keeper").build());
-    await("known again", () -> services.isKnown() && hosts("web").equals(List.of("10.9.0.1")));
+    Await.until("known again", 30, () -> services.isKnown() && hosts("web").equals(List.of("10.9.0.1")));
   }
 }

@@ -3,9 +3,9 @@ package io.kvorum.server.agent.probe;
 import static io.kvorum.server.agent.probe.ScriptedServer.response;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.server.base.Await;
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.logging.LogCapture;
-import io.kvorum.server.runtime.Await;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.time.Duration;

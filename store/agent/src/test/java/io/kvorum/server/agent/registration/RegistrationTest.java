@@ -20,6 +20,7 @@ import io.kvorum.server.agent.probe.ProbeHeaders;
 import io.kvorum.server.agent.probe.ProbeSettings;
 import io.kvorum.server.agent.probe.ProbeTarget;
 import io.kvorum.server.agent.probe.ReadinessSettings;
+import io.kvorum.server.base.Await;
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.metrics.MetricsText;
 import io.kvorum.server.runtime.LoneMember;
@@ -36,7 +37,6 @@ import java.util.Random;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -111,19 +111,11 @@ class RegistrationTest {
     return LeaseGrpc.newBlockingStub(member.channel).leaseLeases(LeaseLeasesRequest.getDefaultInstance()).getLeasesList().stream().map(lease -> lease.getID()).toList();
   }
 
-  private static void await(String what, BooleanSupplier condition) throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("waiting: " + what).isLessThan(deadline);
-      Thread.sleep(20);
-    }
-  }
-
   @Test
   void an_agent_that_fails_to_start_leaves_the_entry_of_a_running_one() throws Exception {
     try (Registrar running = registrar(timer)) {
       running.start();
-      await("the entry", () -> entry().isPresent());
+      Await.until("the entry", 30, () -> entry().isPresent());
       KeyValue before = entry().orElseThrow();
       registrar(timer).close();
       assertThat(entry()).contains(before);
@@ -134,17 +126,17 @@ class RegistrationTest {
   void the_entry_follows_readiness_and_a_polite_stop_leaves_nothing() throws Exception {
     try (Registrar registrar = registrar(timer)) {
       registrar.start();
-      await("the entry", () -> entry().isPresent());
+      Await.until("the entry", 30, () -> entry().isPresent());
       assertThat(entry().orElseThrow().getValue().toStringUtf8()).isEqualTo(VALUE);
       assertThat(leases()).containsExactly(entry().orElseThrow().getLease());
-      await("its own view of it", registrar::isRegistered);
+      Await.until("its own view of it", 30, registrar::isRegistered);
 
       int port = application.getLocalPort();
       application.close();
-      await("no entry", () -> entry().isEmpty());
+      Await.until("no entry", 30, () -> entry().isEmpty());
       assertThat(leases()).isEmpty();
       application = application(port);
-      await("the entry again", () -> entry().isPresent());
+      Await.until("the entry again", 30, () -> entry().isPresent());
 
       long began = System.nanoTime();
       assertThat(registrar.withdraw(Reason.DEREGISTERED).get(10, TimeUnit.SECONDS).confirmed()).isTrue();
@@ -163,19 +155,19 @@ class RegistrationTest {
   void a_lease_or_entry_that_was_taken_away_comes_back_and_stays_longer_than_a_ttl() throws Exception {
     try (Registrar registrar = registrar(timer)) {
       registrar.start();
-      await("the entry", () -> entry().isPresent());
+      Await.until("the entry", 30, () -> entry().isPresent());
       long first = entry().orElseThrow().getLease();
       LeaseGrpc.newBlockingStub(member.channel).leaseRevoke(LeaseRevokeRequest.newBuilder().setID(first).build());
-      await("the entry under another lease", () -> entry().filter(pair -> pair.getLease() != first).isPresent());
+      Await.until("the entry under another lease", 30, () -> entry().filter(pair -> pair.getLease() != first).isPresent());
 
       long second = entry().orElseThrow().getLease();
       KVGrpc.newBlockingStub(member.channel).deleteRange(DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(KEY)).build());
-      await("the entry that somebody deleted", () -> entry().isPresent());
+      Await.until("the entry that somebody deleted", 30, () -> entry().isPresent());
       assertThat(leases()).containsExactly(entry().orElseThrow().getLease()).doesNotContain(second);
 
       long created = entry().orElseThrow().getCreateRevision();
       long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(TTL_SECONDS + 1);
-      await("more than a lifetime", () -> System.nanoTime() > until);
+      Await.until("more than a lifetime", 30, () -> System.nanoTime() > until);
       MetricsText metrics = new MetricsText();
       registrar.collect(metrics);
       assertThat(entry()).as(metrics.toString()).hasValueSatisfying(pair -> assertThat(pair.getCreateRevision()).isEqualTo(created));
@@ -187,7 +179,7 @@ class RegistrationTest {
   void what_another_wrote_in_its_place_is_left_alone() throws Exception {
     try (Registrar registrar = registrar(timer)) {
       registrar.start();
-      await("the entry", () -> entry().isPresent());
+      Await.until("the entry", 30, () -> entry().isPresent());
       PutRequest other = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(KEY)).setValue(ByteString.copyFromUtf8("other")).build();
       KVGrpc.newBlockingStub(member.channel).put(other);
     }
@@ -201,11 +193,11 @@ class RegistrationTest {
     // With its connection, the registrar would hear of the expiry and register again.
     ManagedChannel connection = ManagedChannelBuilder.forTarget(URI.create(member.url).getAuthority()).usePlaintext().build();
     registrar(connection, dying).start();
-    await("the entry", () -> entry().isPresent());
+    Await.until("the entry", 30, () -> entry().isPresent());
     long died = System.nanoTime();
     connection.shutdownNow();
     dying.shutdownNow();
-    await("no entry", () -> entry().isEmpty());
+    Await.until("no entry", 30, () -> entry().isEmpty());
     // The leader looks for expired leases every half second; the rest is for a busy machine.
     assertThat(System.nanoTime() - died).isLessThan(TimeUnit.SECONDS.toNanos(TTL_SECONDS + 4));
   }
