@@ -17,6 +17,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"kvorum.io/e2e/bench/measure"
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -121,11 +122,11 @@ func configMaps(t *measure.Target, api typed.ConfigMapInterface) {
 		return watchUpdates(ctx, api, from, updates, &delays)
 	})
 	lists := t.Begin(measure.Load{Workers: callers, Count: t.Size(75), Interval: time.Second / 5}, func(c measure.Call) error {
-		return measure.ErrorOf(api.List(c, meta.ListOptions{Limit: 500}))
+		return suite.ErrorOf(api.List(c, meta.ListOptions{Limit: 500}))
 	})
 	updated := t.Run(measure.Load{Workers: callers, Count: updates, Interval: time.Second / 100}, func(c measure.Call) error {
 		objects[c.Number].Data["due"] = fmt.Sprint(c.Due.UnixNano())
-		return measure.ErrorOf(api.Update(c, objects[c.Number], meta.UpdateOptions{}))
+		return suite.ErrorOf(api.Update(c, objects[c.Number], meta.UpdateOptions{}))
 	})
 	watch.Wait()
 	t.Note("Through kube-apiserver: objects created, /s", created.Rate())

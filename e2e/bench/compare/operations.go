@@ -7,6 +7,7 @@ import (
 
 	"kvorum.io/e2e/bench/measure"
 	"kvorum.io/e2e/harness/local"
+	"kvorum.io/e2e/harness/suite"
 )
 
 // Operations is the command that shows what a client feels while three members are operated on.
@@ -23,7 +24,7 @@ func Operations(flags *flag.FlagSet) func(*measure.Session) {
 			during := func(name string, operation func()) {
 				s.Scope(name, func() {
 					running := pacedPuts(c.Target, *rate, s.Period(12*time.Second))
-					measure.Check(measure.Pause(ctx, s.Period(3*time.Second)))
+					measure.Check(suite.Pause(ctx, s.Period(3*time.Second)))
 					c.Note(name+": duration, s", measure.Timed(operation))
 					puts := running.Wait()
 					for _, percent := range []float64{50, 99, 99.9} {

@@ -13,6 +13,7 @@ import (
 	"kvorum.io/e2e/bench/measure"
 	"kvorum.io/e2e/bench/report"
 	"kvorum.io/e2e/harness/local"
+	"kvorum.io/e2e/harness/suite"
 )
 
 // The parts of this file run without TLS.
@@ -100,9 +101,9 @@ func warm(c comparison) {
 					}
 				}
 			}
-			measure.Check(measure.Pause(c.Ctx, c.Period(rest)))
+			measure.Check(suite.Pause(c.Ctx, c.Period(rest)))
 			for _, cluster := range clusters {
-				cores := cluster.Cores(func() { measure.Check(measure.Pause(c.Ctx, c.Period(10*time.Second))) })
+				cores := cluster.Cores(func() { measure.Check(suite.Pause(c.Ctx, c.Period(10*time.Second))) })
 				cluster.Note(setup.name+": CPU of one idle member, %", 100*cores/float64(setup.members))
 			}
 		})
@@ -122,7 +123,7 @@ func pacedPuts(t *measure.Target, perSecond int, duration time.Duration) *measur
 	return t.Begin(load, func(c measure.Call) error {
 		ctx, cancel := context.WithTimeout(c, timeout)
 		defer cancel()
-		return measure.ErrorOf(clients[c.Number%len(clients)].Put(ctx, fmt.Sprintf("pace/%06d", c.Number%1000), value))
+		return suite.ErrorOf(clients[c.Number%len(clients)].Put(ctx, fmt.Sprintf("pace/%06d", c.Number%1000), value))
 	})
 }
 
@@ -143,7 +144,7 @@ func memory(c comparison) {
 			cluster.Note(name+"longest put meanwhile, ms", longestPutDuring(cluster.Target, func() {
 				cluster.Note(name+"keys written, /s", named("load1m").run(cluster.Target, c.Size(c.keys)).Rate())
 			}))
-			measure.Check(measure.Pause(c.Ctx, c.Period(rest)))
+			measure.Check(suite.Pause(c.Ctx, c.Period(rest)))
 		})
 		cluster.Note(name+"peak anonymous memory, MiB", slices.Max(samples))
 		cluster.Note(name+"anonymous memory some seconds later, MiB", samples[len(samples)-1])

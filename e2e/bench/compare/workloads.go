@@ -11,6 +11,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"kvorum.io/e2e/bench/measure"
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -139,7 +140,7 @@ func requests(clients int, send func(*clientv3.Client, measure.Call) error) load
 func puts(clients, size, keys int) load {
 	value, prefix := randomValue(size), fmt.Sprintf("/registry/%d/", size)
 	return requests(clients, func(client *clientv3.Client, c measure.Call) error {
-		return measure.ErrorOf(client.Put(c, objectKey(prefix, c.Number*7919%keys), value))
+		return suite.ErrorOf(client.Put(c, objectKey(prefix, c.Number*7919%keys), value))
 	})
 }
 
@@ -186,7 +187,7 @@ func leaseGrants(t *measure.Target, count int) measure.Result {
 		if err != nil {
 			return err
 		}
-		return measure.ErrorOf(client.Revoke(c, lease.ID))
+		return suite.ErrorOf(client.Revoke(c, lease.ID))
 	})
 }
 
@@ -235,7 +236,7 @@ func (w watches) run(t *measure.Target, puts int) measure.Result {
 			name = fmt.Sprintf("%s%04d", key, c.Number%1000)
 		}
 		binary.LittleEndian.PutUint64(value, uint64(time.Now().UnixNano()))
-		return measure.ErrorOf(writers[c.Worker%len(writers)].Put(c, name, string(value)))
+		return suite.ErrorOf(writers[c.Worker%len(writers)].Put(c, name, string(value)))
 	})
 	watchers.Wait()
 	result := delays.Result(time.Since(began))
@@ -251,7 +252,7 @@ func writeKeys(t *measure.Target, prefix string, count int) measure.Result {
 		for i := c.Number * keysPerTxn; i < min((c.Number+1)*keysPerTxn, count); i++ {
 			puts = append(puts, clientv3.OpPut(fmt.Sprintf("%s%08d", prefix, i), value))
 		}
-		return measure.ErrorOf(clients[c.Worker].Txn(c).Then(puts...).Commit())
+		return suite.ErrorOf(clients[c.Worker].Txn(c).Then(puts...).Commit())
 	})
 	result.Ops = count
 	return result

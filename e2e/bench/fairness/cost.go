@@ -15,6 +15,7 @@ import (
 
 	"kvorum.io/e2e/bench/measure"
 	"kvorum.io/e2e/bench/report"
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -113,7 +114,7 @@ func Lone(flags *flag.FlagSet) func(*measure.Session) {
 }
 
 func listSorted(ctx context.Context, kv pb.KVClient, _ int) error {
-	return measure.ErrorOf(kv.Range(ctx, &pb.RangeRequest{Key: []byte(listedPrefix), RangeEnd: []byte(listedEnd),
+	return suite.ErrorOf(kv.Range(ctx, &pb.RangeRequest{Key: []byte(listedPrefix), RangeEnd: []byte(listedEnd),
 		SortTarget: pb.RangeRequest_MOD, SortOrder: pb.RangeRequest_DESCEND, Limit: 100}))
 }
 
@@ -135,7 +136,7 @@ func (c client) writeSortedKeys() {
 			put := &pb.PutRequest{Key: fmt.Appendf(nil, "%sdefault/%d", listedPrefix, call.Number*keysPerTxn+i), Value: smallValue}
 			txn.Success = append(txn.Success, &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: put}})
 		}
-		return measure.ErrorOf(c.kv.Txn(call, txn))
+		return suite.ErrorOf(c.kv.Txn(call, txn))
 	})
 }
 

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	"kvorum.io/e2e/bench/measure"
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -92,10 +93,10 @@ func podKey(n int) []byte { return fmt.Appendf(nil, "/registry/pods/default/pod-
 
 var putAndGet = [2]workload{
 	{"Put", callers, func(ctx context.Context, kv pb.KVClient, n int) error {
-		return measure.ErrorOf(kv.Put(ctx, &pb.PutRequest{Key: podKey(n), Value: smallValue}))
+		return suite.ErrorOf(kv.Put(ctx, &pb.PutRequest{Key: podKey(n), Value: smallValue}))
 	}},
 	{"Get", callers, func(ctx context.Context, kv pb.KVClient, n int) error {
-		return measure.ErrorOf(kv.Range(ctx, &pb.RangeRequest{Key: podKey(n)}))
+		return suite.ErrorOf(kv.Range(ctx, &pb.RangeRequest{Key: podKey(n)}))
 	}},
 }
 

@@ -18,6 +18,7 @@ import (
 
 	"kvorum.io/e2e/bench/measure"
 	"kvorum.io/e2e/bench/report"
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -73,7 +74,7 @@ func (c client) note(name string, s sample) {
 func (c client) prepare() {
 	value := make([]byte, listedValueBytes)
 	c.Run(measure.Load{Workers: 1, Count: listedKeys}, func(call measure.Call) error {
-		return measure.ErrorOf(c.kv.Put(call, &pb.PutRequest{Key: fmt.Appendf(nil, "%sdefault/%d", listedPrefix, call.Number), Value: value}))
+		return suite.ErrorOf(c.kv.Put(call, &pb.PutRequest{Key: fmt.Appendf(nil, "%sdefault/%d", listedPrefix, call.Number), Value: value}))
 	})
 	for _, w := range putAndGet {
 		c.drive(w, c.phase/2)
@@ -127,7 +128,7 @@ func (c client) keepAlive(ctx context.Context, done *atomic.Bool) error {
 		return err
 	}
 	stream, err := leases.LeaseKeepAlive(ctx)
-	for ; err == nil; err = measure.Pause(ctx, leaseSeconds*time.Second/3) {
+	for ; err == nil; err = suite.Pause(ctx, leaseSeconds*time.Second/3) {
 		last := done.Load()
 		_ = stream.Send(&pb.LeaseKeepAliveRequest{ID: lease.ID})
 		if renewed, err := stream.Recv(); err != nil || renewed.TTL <= 0 {
@@ -142,7 +143,7 @@ func (c client) keepAlive(ctx context.Context, done *atomic.Bool) error {
 // probe alternates a small put and a linearizable get, one at a time. The latency of a failed request counts too.
 func (c client) probe(duration time.Duration) (s sample) {
 	var latencies [2]measure.Latencies
-	for end := time.Now().Add(duration); time.Now().Before(end); measure.Check(measure.Pause(c.Ctx, quietPause)) {
+	for end := time.Now().Add(duration); time.Now().Before(end); measure.Check(suite.Pause(c.Ctx, quietPause)) {
 		for i, w := range putAndGet {
 			ctx, cancel := context.WithTimeout(c.Ctx, quietTimeout)
 			began := time.Now()

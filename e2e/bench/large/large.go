@@ -20,6 +20,7 @@ import (
 
 	"kvorum.io/e2e/bench/measure"
 	"kvorum.io/e2e/harness/local"
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -154,7 +155,7 @@ func (r *run) write(stride int) {
 		for object := c.Number * span; object < min((c.Number+1)*span, r.objects); object += stride {
 			puts = append(puts, clientv3.OpPut(key(object), value(object)))
 		}
-		return repeatWhileBusy(func() error { return measure.ErrorOf(r.client.Txn(c).Then(puts...).Commit()) })
+		return repeatWhileBusy(func() error { return suite.ErrorOf(r.client.Txn(c).Then(puts...).Commit()) })
 	})
 }
 
@@ -163,9 +164,9 @@ func (r *run) underWrites(name string, writers int, interval time.Duration, size
 	var latencies measure.Latencies
 	text := string(make([]byte, size))
 	puts := r.Begin(measure.Load{Workers: writers}, func(c measure.Call) error {
-		err := repeatWhileBusy(func() error { return measure.ErrorOf(r.client.Put(c, fmt.Sprint("/writer/", c.Worker), text)) })
+		err := repeatWhileBusy(func() error { return suite.ErrorOf(r.client.Put(c, fmt.Sprint("/writer/", c.Worker), text)) })
 		latencies.Add(time.Since(c.Due))
-		return errors.Join(err, measure.Pause(c, time.Until(c.Due.Add(interval))))
+		return errors.Join(err, suite.Pause(c, time.Until(c.Due.Add(interval))))
 	})
 	r.timed(name, work)
 	result := latencies.Result(puts.Stop().Took)

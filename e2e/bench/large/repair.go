@@ -6,8 +6,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,6 +15,7 @@ import (
 
 	"kvorum.io/e2e/bench/measure"
 	"kvorum.io/e2e/harness/local"
+	"kvorum.io/e2e/harness/suite"
 )
 
 // repair flips one bit of one value on a running follower, and reads that value there until it is right again.
@@ -29,7 +28,7 @@ func repair(r *run) {
 	segment, offset := findValue(damaged, object)
 	before := bytesMoved(damaged)
 	file := measure.Must(os.OpenFile(segment, os.O_WRONLY, 0))
-	measure.Check(errors.Join(measure.ErrorOf(file.WriteAt([]byte{value(object)[0] ^ 1}, offset)), file.Sync(), file.Close()))
+	measure.Check(errors.Join(suite.ErrorOf(file.WriteAt([]byte{value(object)[0] ^ 1}, offset)), file.Sync(), file.Close()))
 	r.underProbe(name, func() {
 		measure.Await(r.ctx, func() bool {
 			response, err := client.Get(r.ctx, key(object), clientv3.WithSerializable())
@@ -77,7 +76,5 @@ func bytesMoved(m *local.Member) byteCounts {
 }
 
 func metric(m *local.Member, name string) float64 {
-	response := measure.Must((&http.Client{Timeout: time.Minute}).Get(m.Client + "/metrics"))
-	defer response.Body.Close()
-	return measure.NumberAfter(string(measure.Must(io.ReadAll(response.Body))), "\n"+name+" ")
+	return measure.NumberAfter(measure.Must(local.Get(m.Client+"/metrics", time.Minute)), "\n"+name+" ")
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"kvorum.io/e2e/bench/report"
+	"kvorum.io/e2e/harness/suite"
 )
 
 // loadLimit bounds a load whose server hangs.
@@ -107,7 +108,7 @@ func (s *Session) Begin(load Load, call func(Call) error) *Running {
 				if load.Interval > 0 {
 					c.Due = r.began.Add(time.Duration(c.Number) * load.Interval)
 				}
-				if load.Count > 0 && c.Number >= load.Count || load.For > 0 && c.Due.Sub(r.began) >= load.For || Pause(open, time.Until(c.Due)) != nil {
+				if load.Count > 0 && c.Number >= load.Count || load.For > 0 && c.Due.Sub(r.began) >= load.For || suite.Pause(open, time.Until(c.Due)) != nil {
 					return
 				}
 				if err := call(c); err == nil {

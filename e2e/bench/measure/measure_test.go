@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 func TestServersTakeTurnsAndAFailureStillCleansUp(t *testing.T) {
@@ -38,7 +40,7 @@ func TestAStallCountsForEveryCallThatWasDueMeanwhile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &Session{Ctx: t.Context()}
 		result := s.Run(Load{Workers: 1, Interval: 10 * time.Millisecond, For: time.Second}, func(c Call) error {
-			return Pause(c, map[int]time.Duration{50: 300 * time.Millisecond}[c.Number])
+			return suite.Pause(c, map[int]time.Duration{50: 300 * time.Millisecond}[c.Number])
 		})
 		if result.Ops != 100 || result.Millis[50] != 0 || result.Millis[90] != 210 || result.Millis[100] != 300 || result.LongestGap != 310*time.Millisecond {
 			t.Errorf("the result is %+v", result)
@@ -48,7 +50,7 @@ func TestAStallCountsForEveryCallThatWasDueMeanwhile(t *testing.T) {
 
 func TestStopLetsTheCallsInFlightFinish(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		running := (&Session{Ctx: t.Context()}).Begin(Load{Workers: 3}, func(c Call) error { return Pause(c, time.Second) })
+		running := (&Session{Ctx: t.Context()}).Begin(Load{Workers: 3}, func(c Call) error { return suite.Pause(c, time.Second) })
 		synctest.Wait()
 		if result := running.Stop(); result.Rate() != 3 {
 			t.Errorf("the result is %+v", result)

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"kvorum.io/e2e/bench/report"
+	"kvorum.io/e2e/harness/suite"
 )
 
 // A Command declares its own flags, and returns the benchmark that uses them.
@@ -72,9 +73,6 @@ func Require(condition bool, format string, arguments ...any) {
 		Check(fmt.Errorf(format, arguments...))
 	}
 }
-
-// ErrorOf drops the response of a request.
-func ErrorOf[T any](_ T, err error) error { return err }
 
 // Defer adds a cleanup to the innermost Try or Scope.
 func (s *Session) Defer(cleanup func()) { s.cleanups = append(s.cleanups, cleanup) }
@@ -148,21 +146,10 @@ func (s *Session) Limited(limit time.Duration) context.Context {
 	return ctx
 }
 
-// Pause waits for the duration, or returns why the context has ended.
-func Pause(ctx context.Context, duration time.Duration) error {
-	if duration > 0 {
-		select {
-		case <-ctx.Done():
-		case <-time.After(duration):
-		}
-	}
-	return context.Cause(ctx)
-}
-
 // Await polls a condition until the context ends.
 func Await(ctx context.Context, done func() bool) {
 	for !done() {
-		Check(Pause(ctx, 50*time.Millisecond))
+		Check(suite.Pause(ctx, 50*time.Millisecond))
 	}
 }
 

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 // ticksPerSecond is the unit of the times in /proc, which Linux keeps fixed.
@@ -68,7 +70,7 @@ func (t *Target) Cores(work func()) float64 {
 // AwaitIdle waits for the work that a load leaves behind, such as checkpoints, until the members use less than a tenth of a core.
 func (t *Target) AwaitIdle() {
 	deadline := time.Now().Add(2 * time.Minute)
-	for t.Cores(func() { Check(Pause(t.Ctx, 300*time.Millisecond)) }) >= 0.1 {
+	for t.Cores(func() { Check(suite.Pause(t.Ctx, 300*time.Millisecond)) }) >= 0.1 {
 		Require(time.Now().Before(deadline), "the members are still busy two minutes after a load")
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 
-	"kvorum.io/e2e/bench/measure"
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -78,7 +78,7 @@ func (c *connection) keep(ctx context.Context) {
 			_ = group.Wait()
 			conn.Close()
 		}
-		_ = measure.Pause(ctx, retryPause)
+		_ = suite.Pause(ctx, retryPause)
 	}
 }
 
@@ -102,7 +102,7 @@ func (c *connection) renew(ctx context.Context, group *errgroup.Group, conn *grp
 	ticks := min(ticksInRenewal, len(c.own))
 	interval := renewalInterval / time.Duration(ticks)
 	for turn := (c.now()+offset)/interval + 1; ; turn++ {
-		if err := measure.Pause(ctx, turn*interval-offset-c.now()); err != nil {
+		if err := suite.Pause(ctx, turn*interval-offset-c.now()); err != nil {
 			return err
 		}
 		for position, i := range c.own {
@@ -217,7 +217,7 @@ func (c *connection) retry(ctx context.Context, request func(*grpc.ClientConn) e
 				return nil
 			}
 		}
-		_ = measure.Pause(ctx, retryPause)
+		_ = suite.Pause(ctx, retryPause)
 	}
 	return err
 }

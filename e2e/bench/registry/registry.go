@@ -17,6 +17,7 @@ import (
 	"kvorum.io/e2e/bench/measure"
 	"kvorum.io/e2e/bench/report"
 	"kvorum.io/e2e/harness/local"
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -82,7 +83,7 @@ func Command(flags *flag.FlagSet) func(*measure.Session) {
 
 func (r *run) now() time.Duration { return time.Since(r.began) }
 
-func (r *run) pause(duration time.Duration) { measure.Check(measure.Pause(r.ctx, duration)) }
+func (r *run) pause(duration time.Duration) { measure.Check(suite.Pause(r.ctx, duration)) }
 
 func (r *run) measure(chosen []string) {
 	ctx, fail := context.WithCancelCause(r.cluster.Limited(limit))

@@ -17,6 +17,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"kvorum.io/e2e/bench/measure"
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -47,14 +48,14 @@ func Command(flags *flag.FlagSet) func(*measure.Session) {
 				for i := c.Number * keysPerTxn; i < min((c.Number+1)*keysPerTxn, keys); i++ {
 					puts = append(puts, clientv3.OpPut(key(i), value))
 				}
-				return measure.ErrorOf(client.Txn(c).Then(puts...).Commit())
+				return suite.ErrorOf(client.Txn(c).Then(puts...).Commit())
 			})
 			var created atomic.Int64
-			update := func(c measure.Call) error { return measure.ErrorOf(client.Put(c, key(rand.N(keys)), value)) }
+			update := func(c measure.Call) error { return suite.ErrorOf(client.Put(c, key(rand.N(keys)), value)) }
 			create := func(c measure.Call) error {
-				return measure.ErrorOf(client.Put(c, key(keys+int(created.Add(1))), value))
+				return suite.ErrorOf(client.Put(c, key(keys+int(created.Add(1))), value))
 			}
-			read := func(c measure.Call) error { return measure.ErrorOf(client.Get(c, key(rand.N(keys)))) }
+			read := func(c measure.Call) error { return suite.ErrorOf(client.Get(c, key(rand.N(keys)))) }
 			cluster.Note("Updates while the member warms up, /s", s.Run(load, update).Rate())
 			if hasUsage {
 				trees(cluster, keys)

@@ -10,9 +10,9 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
-	"os"
 	"reflect"
 	"sync"
 	"sync/atomic"
@@ -21,6 +21,8 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -286,13 +288,13 @@ func execute(server, etcd, dir string, members, requests int, seed int64) (*run,
 	return r, err
 }
 
-// place makes a directory in memory if there is enough of it.
-func place() (string, error) {
+// place returns the prefix of a directory in memory if there is enough of it.
+func place() string {
 	var free syscall.Statfs_t
 	if syscall.Statfs(memoryDir, &free) == nil && free.Bavail*uint64(free.Bsize) > memoryFree {
-		return os.MkdirTemp(memoryDir, "differential")
+		return memoryDir + "/differential"
 	}
-	return os.MkdirTemp("", "differential")
+	return "differential"
 }
 
 func main() {
@@ -303,26 +305,13 @@ func main() {
 	members := flag.Int("members", 3, "of the server")
 	dir := flag.String("dir", "", "where members keep data and logs (default: a temporary directory, in memory if possible, removed when nothing differs)")
 	flag.Parse()
-	at := *dir
-	if at == "" {
-		made, err := place()
-		if err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			os.Exit(1)
-		}
-		at = made
-	}
 	fmt.Printf("seed %d\n", *seed)
-	r, err := execute(*server, *etcd, at, *members, *requests, *seed)
-	if err != nil {
-		fmt.Println(err)
-	}
-	fmt.Printf("%d requests, %d differences\n", *requests, r.different)
-	if err != nil || r.different > 0 {
-		fmt.Printf("data and logs are in %s\n", at)
-		os.Exit(1)
-	}
-	if *dir == "" {
-		os.RemoveAll(at)
-	}
+	suite.Main(*dir, place(), func(dir string) error {
+		r, err := execute(*server, *etcd, dir, *members, *requests, *seed)
+		fmt.Printf("%d requests, %d differences\n", *requests, r.different)
+		if err == nil && r.different > 0 {
+			return errors.New("the server differs from etcd")
+		}
+		return err
+	})
 }

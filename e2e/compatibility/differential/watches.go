@@ -11,6 +11,8 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/proto"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -250,14 +252,7 @@ func (d *delivery) silent() (any bool) {
 }
 
 func await(done func() bool) bool {
-	limit := time.Now().Add(deliveryLimit)
-	for !done() {
-		if time.Now().After(limit) {
-			return false
-		}
-		time.Sleep(pause)
-	}
-	return true
+	return suite.Eventually(deliveryLimit, pause, done)
 }
 
 // settled compares, and waits until etcd has found the watchers that began in the past.

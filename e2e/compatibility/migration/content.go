@@ -13,6 +13,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -109,7 +110,7 @@ func compact(ctx context.Context, client *clientv3.Client) error {
 }
 
 func users(ctx context.Context, client *clientv3.Client) error {
-	steps := []func() error{
+	return suite.InOrder(
 		func() error { _, err := client.UserAdd(ctx, rootUser, rootPassword); return err },
 		func() error { _, err := client.UserAdd(ctx, bobUser, bobPassword); return err },
 		func() error {
@@ -129,13 +130,7 @@ func users(ctx context.Context, client *clientv3.Client) error {
 		func() error { _, err := client.UserGrantRole(ctx, rootUser, "root"); return err },
 		func() error { _, err := client.UserGrantRole(ctx, bobUser, "reader"); return err },
 		func() error { _, err := client.AuthEnable(ctx); return err },
-	}
-	for _, step := range steps {
-		if err := step(); err != nil {
-			return err
-		}
-	}
-	return nil
+	)
 }
 
 // writers let clients write, none of the keys with a lease, until they are stopped; stop answers the revision of the last write. The second result is a revision from before.

@@ -23,6 +23,7 @@ import (
 	"kvorum.io/e2e/harness/local"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"kvorum.io/e2e/harness/suite"
 )
 
 const startLimit = 60 * time.Second
@@ -39,24 +40,14 @@ func main() {
 	seed := flag.Int64("seed", 1, "of the history")
 	dir := flag.String("dir", "", "work folder (default: a temporary one)")
 	flag.Parse()
-	t := &tools{*server, filepath.Join(*peers, "etcd"), filepath.Join(*peers, "etcdctl"), filepath.Join(*peers, "etcdutl"), *dir}
-	if t.dir == "" {
-		made, err := os.MkdirTemp("", "migration")
-		if err != nil {
-			fail(err)
+	suite.Main(*dir, "migration", func(dir string) error {
+		t := &tools{*server, filepath.Join(*peers, "etcd"), filepath.Join(*peers, "etcdctl"), filepath.Join(*peers, "etcdutl"), dir}
+		if err := t.run(*revisions, rand.New(rand.NewSource(*seed))); err != nil {
+			return fmt.Errorf("migration: FAILED: seed %d: %w", *seed, err)
 		}
-		defer os.RemoveAll(made)
-		t.dir = made
-	}
-	if err := t.run(*revisions, rand.New(rand.NewSource(*seed))); err != nil {
-		fail(fmt.Errorf("seed %d: %w", *seed, err))
-	}
+		return nil
+	})
 	fmt.Println("migration: ok")
-}
-
-func fail(err error) {
-	fmt.Fprintln(os.Stderr, "migration: FAILED:", err)
-	os.Exit(1)
 }
 
 func (t *tools) run(revisions int, random *rand.Rand) error {
@@ -97,22 +88,12 @@ func (t *tools) start(program, name string, members int) (*local.Cluster, error)
 	if err != nil {
 		return nil, err
 	}
-	if err := c.StartAll(startLimit); err != nil {
-		c.StopAll()
-		return nil, err
-	}
-	return c, nil
+	return c, c.StartAll(startLimit)
 }
 
 // command runs a program; its output comes with the error.
 func command(program string, args ...string) (string, error) {
-	var out bytes.Buffer
-	cmd := exec.Command(program, args...)
-	cmd.Stdout, cmd.Stderr = &out, &out
-	if err := cmd.Run(); err != nil {
-		return out.String(), fmt.Errorf("%s %s: %w\n%s", filepath.Base(program), strings.Join(args, " "), err, out.String())
-	}
-	return out.String(), nil
+	return suite.Output(exec.Command(program, args...))
 }
 
 // save asks the first member for a snapshot, and etcdutl whether the file is sound.
@@ -137,17 +118,12 @@ func (t *tools) restored(program, name, file string, members int, more ...string
 		if program == t.etcd {
 			args, tool = []string{"snapshot", "restore", file}, t.etcdutl
 		}
-		args = append(args, "--name", m.Name, "--data-dir", m.Dir, "--initial-cluster", c.Initial(), "--initial-cluster-token", filepath.Base(c.Dir),
-			"--initial-advertise-peer-urls", m.Peer)
+		args = append(args, c.Identity(m)...)
 		if _, err := command(tool, append(args, more...)...); err != nil {
 			return nil, err
 		}
 	}
-	if err := c.StartAll(startLimit); err != nil {
-		c.StopAll()
-		return nil, err
-	}
-	return c, nil
+	return c, c.StartAll(startLimit)
 }
 
 func (t *tools) roundTrip(source *local.Cluster, first string) error {

@@ -69,7 +69,7 @@ func TestAMemberAmongEtcdPeersIsRefused(t *testing.T) {
 		refused(t, c, *server, m, mixedCluster, "etcd runs at "+other.Peer)
 
 		wipe(t, m)
-		run(t, *server, append([]string{"import", snapshot}, identity(c, m)...)...)
+		run(t, *server, append([]string{"import", snapshot}, c.Identity(m)...)...)
 		refused(t, c, *server, m, mixedCluster)
 
 		wipe(t, m)

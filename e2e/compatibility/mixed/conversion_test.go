@@ -107,7 +107,7 @@ func refusedUnchanged(t *testing.T, c *local.Cluster, m *local.Member, phrases .
 func restore(t *testing.T, c *local.Cluster, m *local.Member, snapshot string, flags ...string) {
 	t.Helper()
 	wipe(t, m)
-	run(t, filepath.Join(*peers, "etcdutl"), slices.Concat([]string{"snapshot", "restore", snapshot}, identity(c, m), flags)...)
+	run(t, filepath.Join(*peers, "etcdutl"), slices.Concat([]string{"snapshot", "restore", snapshot}, c.Identity(m), flags)...)
 }
 
 // snapshots returns two snapshots of one etcd. Both have the key, and the second has a later write.
@@ -456,7 +456,7 @@ func TestConversionLeavesAnOrdinaryCluster(t *testing.T) {
 
 	restored := newCluster(t, 1)
 	m := restored.Members[0]
-	run(t, *server, append([]string{"restore", "--destination", backups, "--latest"}, identity(restored, m)...)...)
+	run(t, *server, append([]string{"restore", "--destination", backups, "--latest"}, restored.Identity(m)...)...)
 	serve(t, restored, *server, m)
 	hasKey(t, m)
 }

@@ -42,14 +42,14 @@ func TestEtcdRefusesNewImportedAndRestoredDirectories(t *testing.T) {
 
 	for _, command := range [][]string{{"import", snapshot}, {"restore", "--destination", backups, "--latest"}} {
 		wipe(t, m)
-		run(t, *server, append(command, identity(c, m)...)...)
+		run(t, *server, append(command, c.Identity(m)...)...)
 		refused(t, c, etcd(), m, stoppedByGuard)
 	}
 
 	// Follow the rollback in docs/control-plane.md, which replaces only the directory member.
 	restored := filepath.Join(m.Dir, "new")
 	must(t, os.Rename(filepath.Join(m.Dir, "member"), filepath.Join(m.Dir, "before")))
-	restore := append([]string{"snapshot", "restore", snapshot}, identity(c, m)...)
+	restore := append([]string{"snapshot", "restore", snapshot}, c.Identity(m)...)
 	run(t, filepath.Join(*peers, "etcdutl"), append(restore, "--data-dir", restored)...)
 	must(t, os.Rename(filepath.Join(restored, "member"), filepath.Join(m.Dir, "member")))
 	serve(t, c, etcd(), m)
@@ -105,7 +105,7 @@ func TestTheLastCheckpointCanBeExportedAfterEtcdDeletedTheLog(t *testing.T) {
 
 	wipe(t, m)
 	c.Extra = nil
-	run(t, *server, append([]string{"import", snapshot}, identity(c, m)...)...)
+	run(t, *server, append([]string{"import", snapshot}, c.Identity(m)...)...)
 	serve(t, c, *server, m)
 	hasKey(t, m)
 }

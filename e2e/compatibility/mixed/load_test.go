@@ -37,10 +37,7 @@ func retried[T any](t testing.TB, call func(context.Context) (T, error)) T {
 // login connects as a user whose password is its name. It also works while authentication is off.
 func login(t testing.TB, user string, members ...*local.Member) *clientv3.Client {
 	t.Helper()
-	config := clientv3.Config{Username: user, Password: user, DialTimeout: limit, Logger: zap.NewNop()}
-	for _, m := range members {
-		config.Endpoints = append(config.Endpoints, m.Client)
-	}
+	config := clientv3.Config{Endpoints: local.URLs(members...), Username: user, Password: user, DialTimeout: limit, Logger: zap.NewNop()}
 	client := retried(t, func(context.Context) (*clientv3.Client, error) { return clientv3.New(config) })
 	t.Cleanup(func() { client.Close() })
 	return client

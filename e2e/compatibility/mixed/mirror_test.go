@@ -165,7 +165,7 @@ func TestExactMirrorExplainsThatItCannotFollowAForcedPromotion(t *testing.T) {
 	awaitState(t, standby.Members[0], "following")
 	commandPrints(t, standby.Members[0], "promoted", "promote", "--force")
 	cmd, log := mirror(t, standby, old, "--until-caught-up")
-	if err := cmd.Run(); err == nil || !logged(log, "promoted with --force") || !logged(log, "restore the destination") {
+	if err := cmd.Run(); err == nil || !strings.Contains(log.Log(), "promoted with --force") || !strings.Contains(log.Log(), "restore the destination") {
 		t.Fatalf("%v: %s", err, log.Tail())
 	}
 }

@@ -41,20 +41,20 @@ func TestRestoredMembersFormOneClusterOrSayWhyNot(t *testing.T) {
 		t.Run(name+" of different states", func(t *testing.T) {
 			c := newCluster(t, 3)
 			for i, m := range c.Members {
-				run(t, *server, slices.Concat(states[i/2], identity(c, m))...)
+				run(t, *server, slices.Concat(states[i/2], c.Identity(m))...)
 			}
 			odd := c.Members[2]
 			start(t, c, *server, odd)
 			serve(t, c, *server, c.Members[:2]...)
 			await(t, odd, "the refusal", func() bool {
-				if logged(odd, "ready to serve client requests") {
+				if strings.Contains(odd.Log(), "ready to serve client requests") {
 					t.Fatal("a member with other users has joined")
 				}
-				return logged(odd, "began with different data")
+				return strings.Contains(odd.Log(), "began with different data")
 			})
 
 			wipe(t, odd)
-			run(t, *server, slices.Concat(states[0], identity(c, odd))...)
+			run(t, *server, slices.Concat(states[0], c.Identity(odd))...)
 			serve(t, c, *server, odd)
 			hasKey(t, odd)
 			run(t, *server, "status", "--dial-timeout=30s", "--command-timeout=60s", "--endpoints", endpoints(c.Members...))

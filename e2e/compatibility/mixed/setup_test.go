@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"kvorum.io/e2e/harness/local"
+	"kvorum.io/e2e/harness/suite"
 )
 
 var (
@@ -41,11 +42,7 @@ func newCluster(t testing.TB, members int) *local.Cluster {
 	}
 	c, err := local.New(*server, t.TempDir(), members)
 	must(t, err)
-	t.Cleanup(func() {
-		for _, m := range c.Members {
-			m.Kill()
-		}
-	})
+	t.Cleanup(c.KillAll)
 	return c
 }
 
@@ -86,28 +83,21 @@ func awaitFailure(t testing.TB, m *local.Member, phrases ...string) {
 		t.Fatalf("%s exited with 0: %s", m.Name, m.Tail())
 	}
 	for _, phrase := range phrases {
-		if !logged(m, phrase) {
+		if !strings.Contains(m.Log(), phrase) {
 			t.Fatalf("%s did not log %q: %s", m.Name, phrase, m.Tail())
 		}
 	}
 }
 
-func logged(m *local.Member, phrase string) bool {
-	log, _ := os.ReadFile(m.LogTo)
-	return strings.Contains(string(log), phrase)
-}
-
 func awaitLogged(t testing.TB, m *local.Member, phrase string) {
 	t.Helper()
-	await(t, m, phrase, func() bool { return logged(m, phrase) })
+	await(t, m, phrase, func() bool { return strings.Contains(m.Log(), phrase) })
 }
 
 func await(t testing.TB, m *local.Member, what string, condition func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(limit); !condition(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain for %q of %s: %s", what, m.Name, m.Tail())
-		}
+	if !suite.Eventually(limit, 20*time.Millisecond, condition) {
+		t.Fatalf("waited in vain for %q of %s: %s", what, m.Name, m.Tail())
 	}
 }
 
@@ -115,11 +105,9 @@ func run(t testing.TB, program string, args ...string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
-	out, err := exec.CommandContext(ctx, program, args...).CombinedOutput()
-	if err != nil {
-		t.Fatalf("%s %s: %v: %s", program, args, err, out)
-	}
-	return string(out)
+	out, err := suite.Output(exec.CommandContext(ctx, program, args...))
+	must(t, err)
+	return out
 }
 
 func etcdctl(t testing.TB, m *local.Member, args ...string) string {
@@ -134,8 +122,6 @@ func hasKey(t testing.TB, m *local.Member) {
 		t.Fatalf("%s has %q instead of the key", m.Name, got)
 	}
 }
-
-func identity(c *local.Cluster, m *local.Member) []string { return c.Identity(m) }
 
 func wipe(t testing.TB, m *local.Member) {
 	t.Helper()

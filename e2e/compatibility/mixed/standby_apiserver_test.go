@@ -42,19 +42,16 @@ func startAPIServer(t *testing.T, store *local.Member) *apiServer {
 	must(t, os.WriteFile(tokenFile, []byte("test,admin,1,system:masters\n"), 0o600))
 	port, err := local.FreePorts(1)
 	must(t, err)
-	log, err := os.Create(filepath.Join(dir, "apiserver.log"))
-	must(t, err)
-	defer log.Close()
 	cmd := exec.CommandContext(t.Context(), *apiserverProgram, "--etcd-servers", store.Client, "--cert-dir", dir,
 		"--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--secure-port", strconv.Itoa(port), "--endpoint-reconciler-type=none",
 		"--service-cluster-ip-range=10.0.0.0/24", "--token-auth-file", tokenFile, "--service-account-issuer=https://kubernetes.default.svc",
 		"--service-account-key-file", keyFile, "--service-account-signing-key-file", keyFile)
-	cmd.Stdout, cmd.Stderr = log, log
-	must(t, cmd.Start())
-	t.Cleanup(func() { _ = cmd.Wait() })
+	process := &local.Member{Name: "kube-apiserver", LogTo: filepath.Join(dir, "apiserver.log")}
+	must(t, process.Run(cmd))
+	t.Cleanup(process.Kill)
 	// The API server makes its own certificate.
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
-	a := &apiServer{&local.Member{Name: "kube-apiserver", LogTo: log.Name()}, fmt.Sprint("https://127.0.0.1:", port), client}
+	a := &apiServer{process, fmt.Sprint("https://127.0.0.1:", port), client}
 	eventually(t, a.Member, "readiness", func() bool {
 		return a.status("GET", "/readyz", "") == http.StatusOK && a.status("GET", "/api/v1/namespaces/default", "") == http.StatusOK
 	})

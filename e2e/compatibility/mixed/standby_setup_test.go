@@ -4,13 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -34,13 +31,7 @@ func put(t testing.TB, client *clientv3.Client, key, value string, options ...cl
 	}).Header.Revision
 }
 
-func endpoints(members ...*local.Member) string {
-	var urls []string
-	for _, m := range members {
-		urls = append(urls, m.Client)
-	}
-	return strings.Join(urls, ",")
-}
+func endpoints(members ...*local.Member) string { return strings.Join(local.URLs(members...), ",") }
 
 // rootLogin gives the flags with this prefix that log in as root.
 func rootLogin(t testing.TB, prefix string) []string {
@@ -101,15 +92,7 @@ func promote(t testing.TB, m *local.Member) {
 
 // metric returns 0 if the member does not have it.
 func metric(m *local.Member, name string) float64 {
-	response, err := (&http.Client{Timeout: 10 * time.Second}).Get(m.Client + "/metrics")
-	if err != nil {
-		return 0
-	}
-	defer response.Body.Close()
-	text, _ := io.ReadAll(response.Body)
-	_, rest, _ := strings.Cut(string(text), "\n"+name+" ")
-	line, _, _ := strings.Cut(rest, "\n")
-	value, _ := strconv.ParseFloat(line, 64)
+	value, _ := local.Metric(m.Client, name, 10*time.Second)
 	return value
 }
 

@@ -109,7 +109,7 @@ func TestStandbyReplacesEtcdUnderLoadAndGoesBack(t *testing.T) {
 	await(t, mirrorLog, "the last mirror", func() bool {
 		last, log := mirror(t, standby, old, "--until-caught-up")
 		err := last.Run()
-		if err != nil && !logged(log, "still changes") {
+		if err != nil && !strings.Contains(log.Log(), "still changes") {
 			t.Fatal(log.Tail())
 		}
 		return err == nil
@@ -276,7 +276,7 @@ func TestStandbyBackupRestoresARevisionInsideAnEntry(t *testing.T) {
 
 	restored := newCluster(t, 1)
 	r := restored.Members[0]
-	run(t, *server, append([]string{"restore", "--destination", repository, "--revision=4", "--bump-revision=0", "--mark-compacted=false"}, identity(restored, r)...)...)
+	run(t, *server, append([]string{"restore", "--destination", repository, "--revision=4", "--bump-revision=0", "--mark-compacted=false"}, restored.Identity(r)...)...)
 	serve(t, restored, *server, r)
 	if revision := revisionOf(t, login(t, "root", r)); revision != 4 {
 		t.Fatalf("the restored cluster is at revision %d", revision)

@@ -25,9 +25,5 @@ func newSwitch(t testing.TB, targets ...*local.Member) *addressSwitch {
 
 // leadTo sends new connections to these members. Without members, they fail.
 func (s *addressSwitch) leadTo(targets ...*local.Member) {
-	var urls []string
-	for _, m := range targets {
-		urls = append(urls, m.Client)
-	}
-	s.LeadTo(urls...)
+	s.LeadTo(local.URLs(targets...)...)
 }

@@ -136,11 +136,6 @@ func (c *Cluster) Identity(m *Member) []string {
 
 // Start runs one member. It does not wait for it to serve.
 func (c *Cluster) Start(m *Member, env ...string) error {
-	log, err := os.OpenFile(m.LogTo, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
-	if err != nil {
-		return err
-	}
-	defer log.Close()
 	args := []string{"--name", m.Name, "--data-dir", m.Dir, "--listen-client-urls", m.Client, "--advertise-client-urls", m.Client,
 		"--listen-peer-urls", m.Peer, "--initial-advertise-peer-urls", m.Peer, "--initial-cluster", c.initial,
 		"--initial-cluster-state", c.state, "--initial-cluster-token", c.token}
@@ -149,6 +144,16 @@ func (c *Cluster) Start(m *Member, env ...string) error {
 	}
 	cmd := exec.Command(c.Program, append(args, c.Extra...)...)
 	cmd.Env = append(append(os.Environ(), c.Env...), env...)
+	return m.Run(cmd)
+}
+
+// Run starts a command as the member's process, and appends its output to LogTo. The command may be any server, such as an agent.
+func (m *Member) Run(cmd *exec.Cmd) error {
+	log, err := os.OpenFile(m.LogTo, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
+	if err != nil {
+		return err
+	}
+	defer log.Close()
 	cmd.Stdout, cmd.Stderr = log, log
 	if err := cmd.Start(); err != nil {
 		return err
@@ -255,6 +260,9 @@ func (m *Member) Running() bool {
 // Pid is the number of the process.
 func (m *Member) Pid() int { return m.cmd.Process.Pid }
 
+// State tells how the process has ended.
+func (m *Member) State() *os.ProcessState { return m.cmd.ProcessState }
+
 // Signal sends a signal to the process.
 func (m *Member) Signal(s syscall.Signal) error { return m.cmd.Process.Signal(s) }
 
@@ -291,13 +299,16 @@ func (m *Member) AwaitEnd(limit time.Duration) (int, error) {
 	}
 }
 
+// Log returns all that the member has logged.
+func (m *Member) Log() string {
+	log, _ := os.ReadFile(m.LogTo)
+	return string(log)
+}
+
 // Tail is the end of the member's log.
 func (m *Member) Tail() string {
-	b, _ := os.ReadFile(m.LogTo)
-	if len(b) > 2000 {
-		b = b[len(b)-2000:]
-	}
-	return string(b)
+	log := m.Log()
+	return log[max(0, len(log)-2000):]
 }
 
 // StopAll ends everything that runs.
@@ -322,22 +333,21 @@ func (c *Cluster) KillAll() {
 }
 
 // Endpoints are the client URLs of all members.
-func (c *Cluster) Endpoints() []string {
-	var eps []string
-	for _, m := range c.Members {
-		eps = append(eps, m.Client)
+func (c *Cluster) Endpoints() []string { return URLs(c.Members...) }
+
+// URLs returns the client URLs of the members.
+func URLs(members ...*Member) (urls []string) {
+	for _, m := range members {
+		urls = append(urls, m.Client)
 	}
-	return eps
+	return urls
 }
 
 // Client connects to the given members, or to all.
 func (c *Cluster) Client(members ...*Member) (*clientv3.Client, error) {
 	eps := c.Endpoints()
 	if len(members) > 0 {
-		eps = nil
-		for _, m := range members {
-			eps = append(eps, m.Client)
-		}
+		eps = URLs(members...)
 	}
 	config := clientv3.Config{Endpoints: eps, DialTimeout: 5 * time.Second, DialKeepAliveTime: 2 * time.Second,
 		DialKeepAliveTimeout: 2 * time.Second, Logger: zap.NewNop()}

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 // undisturbed does something to the store, after which the application must have all its objects and the same containers.
@@ -18,7 +20,7 @@ func (p *plane) undisturbed(act func() error) func() error {
 			return err
 		}
 		p.app.felt()
-		if err := inOrder(act, p.app.served, p.app.complete); err != nil {
+		if err := suite.InOrder(act, p.app.served, p.app.complete); err != nil {
 			return err
 		}
 		felt := p.app.felt()
@@ -36,7 +38,7 @@ func (p *plane) undisturbed(act func() error) func() error {
 
 // without stops a node's member, and lets the kubelet restart it only after the API server has served without it.
 func (p *plane) without(n node, signal string) error {
-	return inOrder(
+	return suite.InOrder(
 		func() error {
 			return p.on(n, `pid=$(pgrep -f -- --data-dir=/var/lib/etcd)
 				kill -`+signal+` $pid

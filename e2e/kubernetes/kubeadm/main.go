@@ -12,30 +12,14 @@ import (
 	"fmt"
 	"os"
 	"time"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 func note(format string, args ...any) { fmt.Printf("    "+format+"\n", args...) }
 
 func await(what string, limit time.Duration, check func() error) error {
-	for end := time.Now().Add(limit); ; time.Sleep(200 * time.Millisecond) {
-		err := check()
-		if err == nil {
-			return nil
-		}
-		if time.Now().After(end) {
-			return fmt.Errorf("%s: not within %v: %w", what, limit, err)
-		}
-	}
-}
-
-// inOrder stops at the first error.
-func inOrder(steps ...func() error) error {
-	for _, step := range steps {
-		if err := step(); err != nil {
-			return err
-		}
-	}
-	return nil
+	return suite.Poll(what, limit, 200*time.Millisecond, check)
 }
 
 func main() {
@@ -69,7 +53,7 @@ func run(keep bool) (failure error) {
 	}{
 		{"a control plane on etcd", p.up},
 		{"etcd's leader is killed", p.undisturbed(p.killLeader)},
-		{"to Kvorum", p.undisturbed(func() error { return inOrder(p.prepare, p.move("5. Start Kvorum", storeImage())) })},
+		{"to Kvorum", p.undisturbed(func() error { return suite.InOrder(p.prepare, p.move("5. Start Kvorum", storeImage())) })},
 		{"smoke.sh", func() error { return p.command("kubernetes/k8s/smoke.sh") }},
 		{"operator and a KvorumCluster", func() error { return p.command("go", "run", "./kubernetes/operator", "-keep", "-scenarios", "install") }},
 		{"what the API server uses", p.features},

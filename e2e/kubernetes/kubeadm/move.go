@@ -10,6 +10,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 // follow runs the commands below a heading of the page, on these nodes at the same time.
@@ -31,7 +33,7 @@ func (p *plane) follow(heading string, some ...node) func() error {
 
 // prepare makes Kvorum's manifests, which have to be those that kubeadm writes with the patch.
 func (p *plane) prepare() error {
-	return inOrder(p.follow("1. Prepare", nodes...), func() error {
+	return suite.InOrder(p.follow("1. Prepare", nodes...), func() error {
 		return p.command("diff", p.file(1, "patched.yaml"), p.file(1, "etc/kubernetes/kvorum.yaml"))
 	})
 }
@@ -47,7 +49,7 @@ func (p *plane) move(start, image string) func() error {
 		if err != nil {
 			return err
 		}
-		err = inOrder(p.follow("3. Take a snapshot", 1), p.follow("4. Stop the members", nodes...), p.follow(start, nodes...), p.membersReady)
+		err = suite.InOrder(p.follow("3. Take a snapshot", 1), p.follow("4. Stop the members", nodes...), p.follow(start, nodes...), p.membersReady)
 		if err != nil {
 			return err
 		}
@@ -61,7 +63,7 @@ func (p *plane) move(start, image string) func() error {
 			}
 		}
 		note("%d keys at revision %d, equal on all members", before.keys, before.revision)
-		return inOrder(restart, func() error { return await("the members run "+image, 2*time.Minute, p.running(image)) })
+		return suite.InOrder(restart, func() error { return await("the members run "+image, 2*time.Minute, p.running(image)) })
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"kvorum.io/e2e/harness/project"
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -141,7 +142,7 @@ func (p *plane) up() error {
 		return err
 	}
 	patch = regexp.MustCompile(`registry\.example/kvorum:[^"]+`).ReplaceAllLiteralString(patch, storeImage())
-	err = inOrder(
+	err = suite.InOrder(
 		func() error { return p.command("kubernetes/k8s/build.sh", "kubeadm", "node", "runtime", "tools") },
 		func() error { return p.command("kubernetes/k8s/images.sh") })
 	if err != nil {
@@ -152,7 +153,7 @@ func (p *plane) up() error {
 			return err
 		}
 	}
-	if err := inOrder(p.place(1), func() error { return p.command("kubernetes/k8s/up.sh") }, p.join(2), p.join(3), p.membersReady); err != nil {
+	if err := suite.InOrder(p.place(1), func() error { return p.command("kubernetes/k8s/up.sh") }, p.join(2), p.join(3), p.membersReady); err != nil {
 		return err
 	}
 	config, err := clientcmd.BuildConfigFromFlags("", filepath.Join(p.run, "admin.conf"))
@@ -187,5 +188,5 @@ func (p *plane) join(n node) func() error {
 		_, err := c.MemberPromote(ctx, id)
 		return err
 	})
-	return func() error { return inOrder(add, p.place(n), promote) }
+	return func() error { return suite.InOrder(add, p.place(n), promote) }
 }

@@ -7,16 +7,15 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 // azurite runs e2e/tools/backup/emulators.sh for Azurite alone.
 func (w *world) azurite(args ...string) error {
 	cmd := exec.Command(filepath.Join(w.root, "e2e", "tools", "backup", "emulators.sh"), args...)
 	cmd.Env = append(os.Environ(), "EMULATOR_HOST="+hostAddress(), "EMULATORS=azure")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("emulators.sh %s: %w: %s", strings.Join(args, " "), err, out)
-	}
-	return nil
+	return suite.ErrorOf(suite.Output(cmd))
 }
 
 // backupAzure restores a backup from Azurite into a new cluster, and deletes it after its own cluster is gone.
@@ -24,7 +23,7 @@ func (w *world) azurite(args ...string) error {
 func backupAzure(w *world) error {
 	dir := filepath.Join(w.run, "azurite")
 	defer w.azurite("stop", dir)
-	if err := inTurn(func() error { return w.azurite("build") }, func() error { return w.azurite("start", dir) }); err != nil {
+	if err := suite.InOrder(func() error { return w.azurite("build") }, func() error { return w.azurite("start", dir) }); err != nil {
 		return err
 	}
 	b, err := readBucket(dir)
@@ -41,7 +40,7 @@ func backupAzure(w *world) error {
 		return func() error { _, err := w.ctl(append([]string{"-n", old.namespace}, args...)...); return err }
 	}
 	var taken object
-	return inTurn(
+	return suite.InOrder(
 		kubectl("create", "secret", "generic", "azure", "--from-file=ca.crt="+b.values["EMULATOR_CA_FILE"], "--from-literal=AZURE_STORAGE_KEY="+b.values["AZURITE_KEY"]),
 		kubectl("create", "serviceaccount", "cloud"),
 		// Only the cluster may name the endpoint.

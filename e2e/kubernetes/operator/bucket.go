@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 // bucket is an S3-compatible server on this machine with one empty bucket, behind TLS with an authority of its own.
@@ -20,10 +22,7 @@ type bucket struct {
 func (w *world) s3(args ...string) error {
 	cmd := exec.Command(filepath.Join(w.root, "e2e", "tools", "backup", "s3.sh"), args...)
 	cmd.Env = append(os.Environ(), "S3_HOST="+hostAddress(), "TLS=1")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("s3.sh %s: %w: %s", strings.Join(args, " "), err, out)
-	}
-	return nil
+	return suite.ErrorOf(suite.Output(cmd))
 }
 
 func (w *world) startBucket() (bucket, error) {

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 const operatorNamespace = "kvorum-system"
@@ -160,7 +162,7 @@ func version(w *world) error {
 	if err != nil {
 		return err
 	}
-	return inTurn(
+	return suite.InOrder(
 		func() error {
 			return d.rollTo(newVersion, func() error { return d.patch(`{"version": "` + newVersion + `"}`) })
 		},

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 // deletedVolumeInATrial deletes a PVC while one member cannot start with a mistyped version. The data must move although nobody reverts that version.
@@ -33,7 +35,7 @@ func (d deployed) movesDuringATrial(replicas int) error {
 		return err
 	}
 	doomed := names[(slices.Index(names, trial)+1)%len(names)]
-	return inTurn(
+	return suite.InOrder(
 		func() error { return d.awaitMessage("Ready", "ErrImageNeverPull") },
 		func() error {
 			return d.tool("kubectl", "-n", d.namespace, "delete", "pvc", "-l", d.selector()+",kvorum.io/member="+doomed, "--wait=false")

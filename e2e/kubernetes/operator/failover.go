@@ -9,6 +9,8 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 // failover follows the credentials of applications from a primary to its standby in another namespace.
@@ -135,7 +137,7 @@ func (f *failover) kept() error {
 // adoptAndRemove repairs one copy, and confirms the removal of the other inherited users.
 func (f *failover) adoptAndRemove() error {
 	fixed := appUser{f.site, "fixed"}
-	return inTurn(
+	return suite.InOrder(
 		func() error { return f.copyUser(fixed.user, goodCopy) },
 		func() error { return fixed.reaches("Ready", "Provisioned") },
 		func() error {

@@ -9,6 +9,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/types/known/emptypb"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 // These are field numbers of DescribeResponse in admin.proto.
@@ -103,7 +105,7 @@ func featureLevel(w *world) error {
 	next := old.supported + 1
 	change := func(spec string, want featureLevels) func() error {
 		return timed("the spec has "+spec, func() error {
-			return inTurn(
+			return suite.InOrder(
 				func() error { return d.patch(spec) },
 				func() error { return d.ready(3 * time.Minute) },
 				func() error { return d.hasLevels(want) })
@@ -111,7 +113,7 @@ func featureLevel(w *world) error {
 	}
 	back := `{"version": "` + oldVersion + `"}`
 	var before map[string]string
-	return inTurn(
+	return suite.InOrder(
 		change(`{"version": "`+newVersion+`"}`, featureLevels{supported: next, active: 2}),
 		func() error { return d.canReturnTo(oldVersion, 2) },
 		change(back, featureLevels{supported: old.supported, active: 2}),

@@ -13,6 +13,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc/metadata"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -333,7 +335,7 @@ func neighbours(w *world, _ object) error {
 func failOpen(w *world) error {
 	asks := `, labels: {kvorum.io/inject: demo}, annotations: {kvorum.io/inject-namespace: demo}`
 	defer w.ctl("-n", market, "delete", "pod", "alone", "--wait=false")
-	err := inTurn(
+	err := suite.InOrder(
 		func() error { return w.scaleOperator(0) },
 		func() error { return w.apply(waiter(market, "alone", asks, "")) },
 		func() error {

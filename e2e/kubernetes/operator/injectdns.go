@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -87,7 +89,7 @@ func injectDNS(w *world) error {
 	if err != nil {
 		return err
 	}
-	return inTurn(
+	return suite.InOrder(
 		func() error {
 			return w.apply(resolverPod("client", withDNS+"}", firstLookup(slowName)) + "---" + resolverPod("plain", "", ""))
 		},
@@ -160,7 +162,7 @@ func injectDrain(w *world) error {
 		return err
 	}
 	defer s.store.Close()
-	return inTurn(
+	return suite.InOrder(
 		func() error {
 			return refused("a drain by another workload", w.services("client", "", "drain", "slow", "slow"), "permission")
 		},

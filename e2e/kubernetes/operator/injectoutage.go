@@ -10,6 +10,8 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -31,7 +33,7 @@ func injectOutage(w *world) error {
 	if err != nil {
 		return err
 	}
-	return inTurn(
+	return suite.InOrder(
 		func() error {
 			return w.apply(resolverPod("survivor", survivorAnnotations, ownDNSConfig) + "---" + resolverPod("configured", "", ownDNSConfig))
 		},
@@ -83,7 +85,7 @@ func (s slowApp) keepsAnExpiredInstance() error {
 		return err
 	}
 	stopRenewing()
-	return inTurn(
+	return suite.InOrder(
 		func() error { return s.resolvesSoon("client", name, "unknown") },
 		func() error {
 			return await("the agent keeps the instance", time.Minute, func() error {

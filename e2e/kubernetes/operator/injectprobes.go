@@ -12,6 +12,8 @@ import (
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -96,7 +98,7 @@ func injectProbes(w *world) error {
 		return err
 	}
 	defer s.store.Close()
-	return inTurn(
+	return suite.InOrder(
 		s.waitsForItsStart,
 		func() error { return s.becomes(true, "started&delay=1500ms") },
 		s.getsEqualRequests,

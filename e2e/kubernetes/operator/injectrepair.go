@@ -11,6 +11,8 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -49,7 +51,7 @@ type tillApp struct {
 // injectRepair shows that a pod that asks for a sidecar has one. It installs the chart with its defaults, and uninstalls it.
 func injectRepair(w *world) error {
 	t := &tillApp{deployed: deployed{w, tills, "kv"}, writers: map[string]bool{}}
-	return inTurn(
+	return suite.InOrder(
 		func() error {
 			return w.tool("helm", "upgrade", "--install", "kvorum", filepath.Join(w.root, "charts", "kvorum"), "-n", operatorNamespace,
 				"--create-namespace", "--wait", "--timeout", "3m", "--reset-values")
@@ -85,7 +87,7 @@ func (t *tillApp) findsTheLeadingOperator() error {
 // startsWithItsCluster fails if the application gets an error that it must not retry, because it then exits.
 func (t *tillApp) startsWithItsCluster() error {
 	cluster := strings.NewReplacer("name: demo, namespace: demo", "name: kv, namespace: "+tills, "name: demo", "name: "+tills).Replace(demoYaml)
-	return inTurn(
+	return suite.InOrder(
 		func() error { return t.apply(cluster + "---" + strings.Replace(tillYaml, "NODE", t.node, 1)) },
 		func() error { return t.ready(5 * time.Minute) },
 		func() error { return t.writes(1) })
@@ -199,7 +201,7 @@ func (t *tillApp) survivesADrain() error {
 	if events, err := t.list("-n", tills, "events", "--field-selector", "reason=EvictedForInjection"); err != nil || len(events) > 0 {
 		return fmt.Errorf("%d pods needed a repair: %v", len(events), err)
 	}
-	return inTurn(func() error { return t.tool("kubectl", "uncordon", t.node) }, func() error { return t.ready(4 * time.Minute) })
+	return suite.InOrder(func() error { return t.tool("kubectl", "uncordon", t.node) }, func() error { return t.ready(4 * time.Minute) })
 }
 
 // drainsAllNodes evicts both operators although no node takes them, as the drain of a cluster of one node must.
@@ -257,7 +259,7 @@ func (d deployed) workloadsServed(status, text string) error {
 // getsItsAgentWithinTheBudget adds a pod while no operator runs.
 func (t *tillApp) getsItsAgentWithinTheBudget() error {
 	var missed string
-	return inTurn(
+	return suite.InOrder(
 		func() error { return t.budget(2) },
 		func() error { return t.tool("kubectl", "-n", tills, "scale", "deployment/till", "--replicas=2") },
 		func() error {
@@ -293,7 +295,7 @@ func (t *tillApp) getsAnAgentThatStarts() error {
 	})
 	defer t.ctl("uncordon", "-l", "kubernetes.io/hostname")
 	var stuck string
-	return inTurn(
+	return suite.InOrder(
 		func() error { return t.tool("kubectl", "cordon", "-l", "kubernetes.io/hostname") },
 		func() error { return t.tool("kubectl", "-n", tills, "delete", "pod", pods[0].name()) },
 		func() error {
@@ -326,7 +328,7 @@ func (t *tillApp) isRefusedWithoutAnAgent() error {
 			return err
 		})
 	}
-	return inTurn(
+	return suite.InOrder(
 		func() error { return t.helm("injection.failurePolicy=Fail") },
 		func() error { return t.scaleOperator(1) },
 		getsAgent,

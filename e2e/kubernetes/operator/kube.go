@@ -13,6 +13,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 // kube is a cluster of e2e/kubernetes/k8s, spoken to by kubectl.
@@ -183,17 +185,7 @@ func (o object) condition(kind string) (status, reason string) {
 
 // await polls once a second until the check returns nil, and fails with its last error.
 func await(what string, limit time.Duration, check func() error) error {
-	end := time.Now().Add(limit)
-	for {
-		err := check()
-		if err == nil {
-			return nil
-		}
-		if time.Now().After(end) {
-			return fmt.Errorf("%s: not within %v: %w", what, limit, err)
-		}
-		time.Sleep(time.Second)
-	}
+	return suite.Poll(what, limit, time.Second, check)
 }
 
 const beforeRestart = "\n--- before the last restart\n"

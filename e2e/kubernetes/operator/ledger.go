@@ -14,6 +14,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -102,7 +104,7 @@ func (l *ledger) writer(ctx context.Context, id int) {
 		if c == nil {
 			if c = l.connect(turn); c == nil {
 				turn++
-				pause(ctx, 100*time.Millisecond)
+				suite.Pause(ctx, 100*time.Millisecond)
 				continue
 			}
 		}
@@ -113,12 +115,12 @@ func (l *ledger) writer(ctx context.Context, id int) {
 			c.Close()
 			c = nil
 			turn++
-			pause(ctx, 50*time.Millisecond)
+			suite.Pause(ctx, 50*time.Millisecond)
 			continue
 		}
 		l.acknowledged(key, n, time.Since(begin))
 		n++
-		pause(ctx, writePause)
+		suite.Pause(ctx, writePause)
 		begin = time.Now()
 	}
 }
@@ -250,11 +252,4 @@ func (l *ledger) finish() (string, error) {
 	}
 	return fmt.Sprintf("%d writes acknowledged, none lost; longest time without one %v, slowest write with its retries %v",
 		l.total, l.gap.Round(time.Millisecond), l.slowest.Round(time.Millisecond)), nil
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
 }

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 // helmTest asks the operator what a user's `helm test` asks it.
@@ -184,7 +186,7 @@ func certificates(w *world) error {
 		ctx, cancel := context.WithCancel(context.Background())
 		defer cancel()
 		go func() {
-			for ; ctx.Err() == nil; pause(ctx, time.Second) {
+			for ; ctx.Err() == nil; suite.Pause(ctx, time.Second) {
 				if _, now, err := d.trust(); err == nil {
 					l.access.tls.Store(now)
 				}

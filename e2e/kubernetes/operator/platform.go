@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 // teamPolicy refuses the pods of one namespace unless they follow a platform team's rules.
@@ -61,7 +63,7 @@ func podPolicy(w *world) error {
 	if _, err := l.served(time.Minute); err != nil {
 		return err
 	}
-	err = inOrder(
+	err = suite.InOrder(
 		func() error { return d.delete("foreground") },
 		func() error {
 			l.stop()

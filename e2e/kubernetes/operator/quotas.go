@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 // quotas limits one prefix in the KvorumCluster and another in a KvorumUser, and takes both limits away again.
@@ -13,7 +15,7 @@ func quotas(w *world) error {
 		return err
 	}
 	u := appUser{d, "app"}
-	return inTurn(
+	return suite.InOrder(
 		func() error {
 			return await("the cluster's quota is applied", time.Minute, func() error {
 				o, err := d.get()

@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"strings"
 	"time"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -59,7 +61,7 @@ func readme(w *world) error {
 	}
 	d := deployed{w, "default", "demo"}
 	begin := time.Now()
-	return inTurn(
+	return suite.InOrder(
 		func() error { return w.applyAsUser(said.cluster) },
 		func() error { return d.ready(5 * time.Minute) },
 		func() error {
@@ -134,7 +136,7 @@ func (w *world) servedBySidecars() error {
 		return err
 	}
 	const agent = "127.0.0.1:2379"
-	return inTurn(
+	return suite.InOrder(
 		func() error { return prints(one, "hello", "get", "-at", agent, "shop/web/greeting") },
 		func() error { return prints(one, "", "put", "-at", agent, "shop/web/cart", "full") },
 		func() error { return prints(other, "full", "get", "-at", agent, "shop/web/cart") },

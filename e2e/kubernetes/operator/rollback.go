@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"kvorum.io/e2e/harness/project"
+	"kvorum.io/e2e/harness/suite"
 )
 
 // These pages have the commands that the scenario runs.
@@ -32,14 +33,14 @@ func rollback(w *world) error {
 		return err
 	}
 	crds, chart := filepath.Join(w.root, "crds"), filepath.Join(released, "charts", "kvorum")
-	return inTurn(
+	return suite.InOrder(
 		// An earlier scenario may have left this version's operator and CRDs.
 		func() error { return w.tool("kubectl", "delete", "-f", crds, "--ignore-not-found", "--timeout=2m") },
 		func() error {
 			return w.tool("helm", "uninstall", "kvorum", "-n", operatorNamespace, "--ignore-not-found", "--wait")
 		},
 		timed("the release is installed and in use", func() error {
-			return inTurn(
+			return suite.InOrder(
 				func() error {
 					return w.tool("helm", "install", "kvorum", chart, "-n", operatorNamespace, "--create-namespace", "--wait")
 				},
@@ -49,7 +50,7 @@ func rollback(w *world) error {
 		}),
 		timed("the operator is upgraded", func() error {
 			return d.changeOperator(oldVersion, 1<<30, func() error {
-				return inTurn(
+				return suite.InOrder(
 					func() error { return w.runFromManual(operatorManual, "helm upgrade", w.root) },
 					func() error { return w.operatorRuns(oldVersion) },
 					func() error { return w.same("-f", crds) })
@@ -59,7 +60,7 @@ func rollback(w *world) error {
 			return d.rollTo(oldVersion, func() error { return d.patch(`{"version": "` + oldVersion + `"}`) })
 		}),
 		timed("the new version is in use", func() error {
-			return inTurn(
+			return suite.InOrder(
 				func() error { return d.use("upgraded", "type: Delta") },
 				// The operator's work on users, backups and sidecars has entered no level, but the first quota does.
 				func() error { return d.canReturnTo(project.LastVersion, 2) },
@@ -78,14 +79,14 @@ func rollback(w *world) error {
 		}),
 		// The old operator keeps CRDs that have new fields, so the API server hides no field that the new operator has written.
 		timed("the release reads what the new version has left", func() error {
-			return inTurn(
+			return suite.InOrder(
 				func() error { return d.use("returned", "type: Delta, verify: true") },
 				func() error { return d.overQuota("team") },
 				w.operatorHasReadEverything)
 		}),
 		timed("the CRDs are rolled back", func() error {
 			return d.changeOperator(project.LastVersion, 1<<30, func() error {
-				return inTurn(
+				return suite.InOrder(
 					func() error {
 						return w.runFromManual(operatorManual, "kubectl apply --server-side --force-conflicts", released)
 					},
@@ -203,7 +204,7 @@ func (d deployed) changeOperator(version string, quotaBytes int, change func() e
 		return err
 	}
 	return d.underWrites(fmt.Sprint("operator-", version, "-", quotaBytes), 0, func(*ledger) error {
-		return inTurn(
+		return suite.InOrder(
 			change,
 			func() error { return d.operatorRuns(version) },
 			// The members reload this option. Ready for its generation shows that this operator has reconciled, and finds no member outdated.

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -16,16 +18,6 @@ const (
 	// failPointTemplate takes the fail point from an annotation, so a change reaches only the containers that start later.
 	failPointTemplate = `podTemplate: {extraEnv: [{name: KVORUM_FAIL_POINT, valueFrom: {fieldRef: {fieldPath: "metadata.annotations['fail-point']"}}}]}`
 )
-
-// inOrder runs the steps until one fails.
-func inOrder(steps ...func() error) error {
-	for _, step := range steps {
-		if err := step(); err != nil {
-			return err
-		}
-	}
-	return nil
-}
 
 // failPoint returns when every new container gets the value. During a restore, no member can prove the change, so it is forced.
 func (d deployed) failPoint(value string) error {
@@ -66,7 +58,7 @@ func (d deployed) fillBlocks() error {
 func (d deployed) underSteadyWrites(prefix string, leaderChanges uint64, steps ...func() error) error {
 	return d.underWrites(prefix, leaderChanges, func(l *ledger) error {
 		l.begin()
-		if err := inOrder(steps...); err != nil {
+		if err := suite.InOrder(steps...); err != nil {
 			return err
 		}
 		if l.longest() > longPause {
@@ -176,7 +168,7 @@ func slowRestore(w *world) error {
 	seconds := int(slowLimit.Seconds())
 	restore := fmt.Sprintf(`{apiVersion: kvorum.io/v1alpha1, kind: KvorumOperation, metadata: {name: restore, namespace: %s},
   spec: {clusterRef: big, deadlineSeconds: %d, restoreInPlace: {backupRef: full, acknowledgeDataLoss: true}}}`, d.namespace, seconds)
-	return inOrder(
+	return suite.InOrder(
 		func() error { return w.apply(shopPlace(d.namespace, strings.Repeat("0f", 32), "")) },
 		func() error {
 			_, err := d.startWithData(shopCluster(d.namespace, d.name, "big", failPointTemplate))

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 const zoneLabel = "topology.kubernetes.io/zone"
@@ -31,7 +33,7 @@ func spreadByRestart(w *world) error {
 	defer w.ctl("label", "nodes", "--all", zoneLabel+"-")
 	step := func(args ...string) func() error { return func() error { return w.tool("kubectl", args...) } }
 	err = d.underWrites("spread", 3, func(*ledger) error {
-		return inOrder(
+		return suite.InOrder(
 			func() error { return d.rebalanceAfter("never") },
 			func() error { return d.keepBusy(node) },
 			func() error { return d.patch(`{"resources": {"requests": {"cpu": "60m"}}}`) },
@@ -74,7 +76,7 @@ func spreadByReplacement(w *world) error {
 		return err
 	}
 	err = d.underWrites("return", 0, func(*ledger) error {
-		return inOrder(
+		return suite.InOrder(
 			func() error { return d.awaitNodes("the replacement runs beside another member", 2, 0) },
 			func() error { return w.tool("kubectl", "uncordon", node) },
 			func() error { return d.awaitNodes("a member has returned", 3, 4*time.Minute) },

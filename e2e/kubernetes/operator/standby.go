@@ -12,6 +12,8 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 // standby follows a cluster with mTLS and authentication, promotes the standby, applies its manifest again, and fails back by force. Applications keep their credentials.
@@ -25,7 +27,7 @@ func standby(w *world) error {
 	apps := &failover{primary: primary, site: site, held: map[string]credentials{}}
 	manifest := shopCluster(site.namespace, site.name, site.name, mTLS+"\n  standby: "+primary.asSource())
 	var before map[string]string
-	return inTurn(
+	return suite.InOrder(
 		func() error { return primary.fill("before", 20) },
 		apps.provision,
 		func() error { return w.apply(shopPlace(site.namespace, strings.Repeat("5a", 32), "")) },
@@ -151,7 +153,7 @@ func etcdSnapshot(w *world) error {
 		return err
 	}
 	fresh := deployed{w, old.namespace, "imported"}
-	return inTurn(
+	return suite.InOrder(
 		func() error { return old.fill("old", 20) },
 		// The PVC gets its volume when a pod uses it.
 		func() error { return old.take("binds", "") },

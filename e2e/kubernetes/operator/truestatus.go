@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 // viewerYaml is a user who may read the cluster's namespace and nothing else, and a quota that has room for one PVC.
@@ -36,7 +38,7 @@ spec: {hard: {persistentvolumeclaims: "1"}}
 // namespace must be warned of each, and of nothing while the operator works.
 func trueStatus(w *world) error {
 	d := deployed{w, "watched", "kv"}
-	if err := inOrder(func() error { return d.apply(d.manifest(1, "Delete")) }, func() error { return d.ready(5 * time.Minute) }); err != nil {
+	if err := suite.InOrder(func() error { return d.apply(d.manifest(1, "Delete")) }, func() error { return d.ready(5 * time.Minute) }); err != nil {
 		return err
 	}
 	viewer, err := d.viewer()
@@ -58,7 +60,7 @@ func trueStatus(w *world) error {
 	step := func(tool string, args ...string) func() error {
 		return func() error { return w.tool(tool, args...) }
 	}
-	return inOrder(
+	return suite.InOrder(
 		func() error { return d.patch(`{"replicas": 3}`) },
 		func() error { return d.awaitMessage("Ready", "exceeded quota") },
 		func() error { return d.patch(`{"replicas": 1}`) },

@@ -10,6 +10,8 @@ import (
 	"os/exec"
 	"strings"
 	"time"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -29,7 +31,7 @@ func (w *world) trustCluster(namespace, spec string) (trustCluster, error) {
 	if err != nil {
 		return t, err
 	}
-	return t, inTurn(
+	return t, suite.InOrder(
 		func() error { return d.overlap(trustOverlap) },
 		func() error { return d.patch(`{"replicas": 3}`) },
 		func() error { _, err := t.provisioned(""); return err },
@@ -79,7 +81,7 @@ func (t trustCluster) withoutLockout(leaderChanges uint64, steps ...func() error
 		probed := make(chan error, 1)
 		go func() { probed <- t.probe(ctx, l) }()
 		l.begin()
-		err := inTurn(steps...)
+		err := suite.InOrder(steps...)
 		cancel()
 		if l.longest() > trustPauseMax {
 			err = errors.Join(err, fmt.Errorf("no write was acknowledged for %v", l.longest()))
@@ -98,7 +100,7 @@ func (t trustCluster) probe(ctx context.Context, l *ledger) error {
 	for ctx.Err() == nil {
 		files, err1 := t.credentials()
 		config, err2 := files.tlsConfig()
-		pause(ctx, time.Second)
+		suite.Pause(ctx, time.Second)
 		_, published, err3 := t.trust()
 		pods, err4 := t.pods()
 		cluster, err5 := t.get()

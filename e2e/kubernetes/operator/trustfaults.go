@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 const ellipticKey = "ec -pkeyopt ec_paramgen_curve:P-256"
@@ -39,7 +41,7 @@ func mtlsWithASecret(w *world) error {
 	}
 	t := trustCluster{appUser{deployed: d}}
 	const serverOnly = "extendedKeyUsage=serverAuth"
-	return inTurn(
+	return suite.InOrder(
 		func() error { return t.overlap("1s") },
 		t.giveSecret(ellipticKey),
 		t.becomes(`{"auth": {"enabled": false}}`),
@@ -102,7 +104,7 @@ func (t trustCluster) withoutANode(steps ...func() error) func() error {
 		}
 		number := strings.TrimPrefix(node, "node")
 		if err = errors.Join(t.kubectl("cordon", node), t.script("node.sh", "stop", number)); err == nil {
-			err = inTurn(steps...)
+			err = suite.InOrder(steps...)
 		}
 		return errors.Join(err, t.script("node.sh", number), t.nodeReady(node), t.kubectl("uncordon", node))
 	}

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 // appUser is a KvorumUser of a cluster in its own namespace. It may write the keys below its name.
@@ -155,15 +157,6 @@ func (u appUser) rotate(old credentials) (next credentials, err error) {
 	return next, err
 }
 
-func inTurn(steps ...func() error) error {
-	for _, step := range steps {
-		if err := step(); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // usersCluster creates a cluster of one member in a namespace of its own. The caller deletes the namespace.
 func (w *world) usersCluster(namespace, spec string) (deployed, error) {
 	d := deployed{w, namespace, "kv"}
@@ -228,7 +221,7 @@ func connectTo(d deployed) error {
 	}
 	const pod = "web-with-a-user"
 	var second credentials
-	err = inTurn(
+	err = suite.InOrder(
 		func() error { return web.works(first) },
 		func() error {
 			// Earlier revisions of a shared cluster may be compacted.
@@ -353,13 +346,13 @@ func (u appUser) comesBack(secretFirst bool) error {
 	if secretFirst {
 		restore = []func() error{create(secret), create(user)}
 	}
-	return inTurn(
+	return suite.InOrder(
 		func() error {
 			_, err := u.ctl("-n", u.namespace, "delete", "kvu", u.user, "--cascade=foreground")
 			return err
 		},
 		func() error { return u.refusedSoon(before) },
-		func() error { return inTurn(restore...) },
+		func() error { return suite.InOrder(restore...) },
 		func() error { return u.reaches("Ready", "Provisioned") },
 		func() error { return u.works(before) })
 }
@@ -381,7 +374,7 @@ func restoreApplicationUsers(w *world) error {
 			return d.ready(4 * time.Minute)
 		}
 	}
-	return inTurn(
+	return suite.InOrder(
 		func() (err error) { deleted, err = gone.provisioned(""); return err },
 		func() error { return d.take("early", "type: Full") },
 		func() error { _, err := d.backupPhase("early", 3*time.Minute, "Completed"); return err },

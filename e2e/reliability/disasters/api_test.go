@@ -5,6 +5,8 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/types/known/emptypb"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 // message is an encoded message of kvorum.v1, which has no Go stubs. The field numbers are those of standby.proto and usage.proto.
@@ -70,15 +72,15 @@ func (c *connection) standbyStatus(ctx context.Context) (standbyStatus, error) {
 }
 
 func (c *connection) promote(ctx context.Context) error {
-	return errorOf(c.call(ctx, "Standby/Promote", nil))
+	return suite.ErrorOf(c.call(ctx, "Standby/Promote", nil))
 }
 
 func (c *connection) follow(ctx context.Context) error {
-	return errorOf(c.call(ctx, "Standby/Follow", nil))
+	return suite.ErrorOf(c.call(ctx, "Standby/Follow", nil))
 }
 
 func (c *connection) acceptSource(ctx context.Context) error {
-	return errorOf(c.call(ctx, "Standby/Follow", message{}.withNumber(1, 1)))
+	return suite.ErrorOf(c.call(ctx, "Standby/Follow", message{}.withNumber(1, 1)))
 }
 
 type prefixQuota struct {
@@ -88,7 +90,7 @@ type prefixQuota struct {
 
 func (c *connection) setQuota(ctx context.Context, q prefixQuota) error {
 	quota := message{}.withBytes(1, []byte(q.prefix)).withNumber(3, uint64(q.maxKeys))
-	return errorOf(c.call(ctx, "Quotas/Set", message{}.withBytes(1, quota)))
+	return suite.ErrorOf(c.call(ctx, "Quotas/Set", message{}.withBytes(1, quota)))
 }
 
 func (c *connection) firstQuota(ctx context.Context) (prefixQuota, error) {

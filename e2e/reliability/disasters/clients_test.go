@@ -13,6 +13,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"kvorum.io/e2e/harness/suite"
 	"kvorum.io/e2e/reliability/disasters/ledger"
 )
 
@@ -72,7 +73,7 @@ func (w *world) revokeLeases() {
 		list, err := w.primary.LeaseLeases(ctx, &pb.LeaseLeasesRequest{})
 		for _, lease := range list.GetLeases() {
 			if err == nil {
-				err = unless(errorOf(w.primary.LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: lease.ID})), rpctypes.ErrLeaseNotFound)
+				err = unless(suite.ErrorOf(w.primary.LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: lease.ID})), rpctypes.ErrLeaseNotFound)
 			}
 		}
 		if err != nil {
@@ -89,7 +90,7 @@ func (w *world) revokeLeases() {
 // repeat slows down when the responses do, so that the clients leave a busy machine to the members that are starting.
 func repeat(ctx context.Context, interval time.Duration, action func(ctx context.Context, turn int)) {
 	var took time.Duration
-	for turn := 0; pause(ctx, interval+min(10*took, 2*interval)); turn++ {
+	for turn := 0; suite.Pause(ctx, interval+min(10*took, 2*interval)) == nil; turn++ {
 		began := time.Now()
 		limited, cancel := context.WithTimeout(ctx, clientLimit)
 		action(limited, turn)
@@ -122,13 +123,13 @@ func (c *connection) abandonLease(ctx context.Context, seconds int64) error {
 	if err != nil {
 		return err
 	}
-	return errorOf(c.Put(ctx, fmt.Sprint(appPrefix, "abandoned/", lease.ID), "", clientv3.WithLease(clientv3.LeaseID(lease.ID))))
+	return suite.ErrorOf(c.Put(ctx, fmt.Sprint(appPrefix, "abandoned/", lease.ID), "", clientv3.WithLease(clientv3.LeaseID(lease.ID))))
 }
 
 // observe resumes its watch after each failure, and starts a new one after a compaction.
 func (c *clients) observe(ctx context.Context, next int64) {
 	current := ledger.Watch{Prefix: appPrefix, From: next}
-	for pause(ctx, writePause) {
+	for suite.Pause(ctx, writePause) == nil {
 		compacted := c.watch(ctx, appPrefix, next, func(events []*mvccpb.Event) {
 			for _, event := range events {
 				current.Rows, next = append(current.Rows, rowOf(event.Kv)), event.Kv.ModRevision+1

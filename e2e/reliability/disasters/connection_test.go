@@ -6,7 +6,6 @@ import (
 	"math"
 	"slices"
 	"sync/atomic"
-	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -95,8 +94,6 @@ func unless(err, harmless error) error {
 	return err
 }
 
-func errorOf[T any](_ T, err error) error { return err }
-
 func rowOf(kv *mvccpb.KeyValue) ledger.Row {
 	return ledger.Row{Key: string(kv.Key), Value: ledger.Checksum(kv.Value), Created: kv.CreateRevision, Modified: kv.ModRevision, Version: kv.Version, Lease: kv.Lease}
 }
@@ -173,14 +170,4 @@ func (c *connection) keepAlive(ctx context.Context, lease int64) (alive bool, er
 	_ = stream.Send(&pb.LeaseKeepAliveRequest{ID: lease}) // Recv returns the reason for a failure.
 	response, err := stream.Recv()
 	return response.GetTTL() > 0, err
-}
-
-// pause reports whether the time has passed before the context ended.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 // victims draws one member or all of them.
@@ -32,7 +34,7 @@ func (w *world) interruptedWithin(span time.Duration, action func()) {
 	running, finish := context.WithCancel(w.t.Context())
 	struck := make(chan error)
 	go func() {
-		pause(running, delay)
+		_ = suite.Pause(running, delay)
 		var err error
 		switch kind {
 		case killSource:

@@ -7,6 +7,8 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 func (c *connection) members(ctx context.Context) ([]*pb.Member, error) {
@@ -36,7 +38,7 @@ func (w *world) addMember(s *site) {
 	w.must(err)
 	n := w.newNode(m)
 	w.retry("a new learner", func(ctx context.Context) error {
-		return unless(errorOf(s.MemberAdd(ctx, &pb.MemberAddRequest{PeerURLs: []string{n.Peer}, IsLearner: true})), rpctypes.ErrPeerURLExist)
+		return unless(suite.ErrorOf(s.MemberAdd(ctx, &pb.MemberAddRequest{PeerURLs: []string{n.Peer}, IsLearner: true})), rpctypes.ErrPeerURLExist)
 	})
 	id := w.memberID(s, n)
 	// The learner may ask any member for the list, so all must know it.
@@ -49,7 +51,7 @@ func (w *world) addMember(s *site) {
 	w.must(n.AwaitServing(waitLimit))
 	w.interrupted(func() {
 		w.retry("the promotion of the learner", func(ctx context.Context) error {
-			return unless(errorOf(s.MemberPromote(ctx, &pb.MemberPromoteRequest{ID: id})), rpctypes.ErrMemberNotLearner)
+			return unless(suite.ErrorOf(s.MemberPromote(ctx, &pb.MemberPromoteRequest{ID: id})), rpctypes.ErrMemberNotLearner)
 		})
 	})
 	read(w, n.client.members)
@@ -62,7 +64,7 @@ func (w *world) removeMember(s *site, n *node) {
 	s.balancer.LeadTo(s.urls()...)
 	id := w.memberID(s, n)
 	w.retry("the removal of a member", func(ctx context.Context) error {
-		return unless(errorOf(s.MemberRemove(ctx, &pb.MemberRemoveRequest{ID: id})), rpctypes.ErrMemberNotFound)
+		return unless(suite.ErrorOf(s.MemberRemove(ctx, &pb.MemberRemoveRequest{ID: id})), rpctypes.ErrMemberNotFound)
 	})
 	s.kill(n)
 	n.client.Close()
@@ -90,7 +92,7 @@ func (w *world) wipeMember() {
 		if !n.Running() {
 			return nil
 		}
-		return errorOf(n.client.revision(ctx))
+		return suite.ErrorOf(n.client.revision(ctx))
 	})
 	if n.expected = n.Running(); n.expected {
 		w.outcome("an emptied member rejoined")

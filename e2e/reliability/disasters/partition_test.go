@@ -3,6 +3,7 @@ package disasters
 import (
 	"context"
 
+	"kvorum.io/e2e/harness/suite"
 	"kvorum.io/e2e/reliability/disasters/ledger"
 )
 
@@ -52,7 +53,7 @@ func (w *world) partitionMembers() {
 	w.await(ledger.NoSilentLoss, "the loss of the quorum", func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, 2*commandTime)
 		defer cancel()
-		return until(errorOf(s.revision(ctx)) != nil, "serving linearizable reads")
+		return until(suite.ErrorOf(s.revision(ctx)) != nil, "serving linearizable reads")
 	})
 	w.outcome("a partition took the quorum")
 	for _, n := range s.nodes {

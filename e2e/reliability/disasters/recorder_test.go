@@ -9,6 +9,7 @@ import (
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
+	"kvorum.io/e2e/harness/suite"
 	"kvorum.io/e2e/reliability/disasters/ledger"
 )
 
@@ -31,7 +32,7 @@ func (w *world) record(history *ledger.History) {
 	w.recorder, w.histories, w.compacted = r, append(w.histories, history), 0
 	primary, next := w.primary, history.Head().Revision+1
 	go func() {
-		for pause(ctx, pollTime) {
+		for suite.Pause(ctx, pollTime) == nil {
 			primary.watch(ctx, "", next, func(events []*mvccpb.Event) { next = cmp.Or(r.receive(events), next) })
 		}
 	}()

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"kvorum.io/e2e/harness/suite"
 	"kvorum.io/e2e/reliability/disasters/ledger"
 )
 
@@ -144,7 +145,9 @@ func (w *world) overtake(lost *ledger.History) {
 // deleteAllKeys leaves no old key that could contradict the standby's history.
 func (w *world) deleteAllKeys() {
 	w.stopClients()
-	w.retry("the deletion of all keys", func(ctx context.Context) error { return errorOf(w.primary.Delete(ctx, "", clientv3.WithPrefix())) })
+	w.retry("the deletion of all keys", func(ctx context.Context) error {
+		return suite.ErrorOf(w.primary.Delete(ctx, "", clientv3.WithPrefix()))
+	})
 	w.startClients(shortLeases)
 	w.advance(2)
 }

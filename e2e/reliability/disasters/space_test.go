@@ -8,6 +8,8 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -19,7 +21,7 @@ const (
 func (w *world) compact() {
 	w.compacted = w.history().Head().Revision
 	w.retry("a compaction", func(ctx context.Context) error {
-		return unless(errorOf(w.primary.Compact(ctx, w.compacted, clientv3.WithCompactPhysical())), rpctypes.ErrCompacted)
+		return unless(suite.ErrorOf(w.primary.Compact(ctx, w.compacted, clientv3.WithCompactPhysical())), rpctypes.ErrCompacted)
 	})
 }
 
@@ -28,7 +30,9 @@ func (w *world) reclaim() {
 	w.compact()
 	for _, n := range w.primary.nodes {
 		read(w, n.client.revision)
-		w.retry("a defragmentation", func(ctx context.Context) error { return errorOf(n.client.Defragment(ctx, &pb.DefragmentRequest{})) })
+		w.retry("a defragmentation", func(ctx context.Context) error {
+			return suite.ErrorOf(n.client.Defragment(ctx, &pb.DefragmentRequest{}))
+		})
 	}
 	w.retry("the end of the alarms", func(ctx context.Context) error {
 		list, err := w.primary.Alarm(ctx, &pb.AlarmRequest{})
@@ -47,7 +51,7 @@ func (w *world) putBlock(ctx context.Context, number int) error {
 	copy(seed[:], fmt.Sprint(number, w.title))
 	value := make([]byte, blockBytes)
 	_, _ = rand.NewChaCha8(seed).Read(value)
-	return errorOf(w.primary.Put(ctx, fmt.Sprint(bulkPrefix, "block/", number), string(value)))
+	return suite.ErrorOf(w.primary.Put(ctx, fmt.Sprint(bulkPrefix, "block/", number), string(value)))
 }
 
 // withSpace retries a write, and frees space whenever it is refused for the lack of it.
@@ -73,13 +77,13 @@ func (w *world) putSmallKeys(count int) {
 		for n := range keysPerTxn {
 			puts = append(puts, clientv3.OpPut(fmt.Sprintf("%s%06d", bulkPrefix, first+n), ""))
 		}
-		w.withSpace(func(ctx context.Context) error { return errorOf(w.primary.Txn(ctx).Then(puts...).Commit()) })
+		w.withSpace(func(ctx context.Context) error { return suite.ErrorOf(w.primary.Txn(ctx).Then(puts...).Commit()) })
 	}
 }
 
 func (w *world) deleteBulk() {
 	w.retry("the deletion of a prefix", func(ctx context.Context) error {
-		return errorOf(w.primary.Delete(ctx, bulkPrefix, clientv3.WithPrefix()))
+		return suite.ErrorOf(w.primary.Delete(ctx, bulkPrefix, clientv3.WithPrefix()))
 	})
 }
 
@@ -88,7 +92,7 @@ func (w *world) discardBulk() {
 	w.deleteBulk()
 	w.reclaim()
 	for _, n := range w.primary.nodes {
-		w.withSpace(func(ctx context.Context) error { return errorOf(n.client.Put(ctx, "writable", "")) })
+		w.withSpace(func(ctx context.Context) error { return suite.ErrorOf(n.client.Put(ctx, "writable", "")) })
 	}
 }
 

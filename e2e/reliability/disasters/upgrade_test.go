@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"kvorum.io/e2e/harness/suite"
 	"kvorum.io/e2e/reliability/disasters/ledger"
 )
 
@@ -15,7 +16,7 @@ func (w *world) upgrade() {
 		slices.Reverse(sites)
 	}
 	quota := prefixQuota{prefix: "limited/", maxKeys: 1, keys: 1}
-	w.retry("a key under the quota", func(ctx context.Context) error { return errorOf(w.primary.Put(ctx, quota.prefix+"first", "")) })
+	w.retry("a key under the quota", func(ctx context.Context) error { return suite.ErrorOf(w.primary.Put(ctx, quota.prefix+"first", "")) })
 	w.catchUp()
 	for _, s := range sites {
 		w.retry("a prefix quota", func(ctx context.Context) error { return s.setQuota(ctx, quota) })

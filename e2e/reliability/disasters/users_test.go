@@ -7,23 +7,26 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
+	"kvorum.io/e2e/harness/suite"
 	"kvorum.io/e2e/reliability/disasters/ledger"
 )
 
 func (w *world) createRoot() {
 	w.addUser(root)
 	w.retry("root's role", func(ctx context.Context) error {
-		return errorOf(w.primary.UserGrantRole(ctx, &pb.AuthUserGrantRoleRequest{User: root, Role: root}))
+		return suite.ErrorOf(w.primary.UserGrantRole(ctx, &pb.AuthUserGrantRoleRequest{User: root, Role: root}))
 	})
 	w.addUser(w.unique("user"))
 	if w.auth {
-		w.retry("authentication", func(ctx context.Context) error { return errorOf(w.primary.AuthEnable(ctx, &pb.AuthEnableRequest{})) })
+		w.retry("authentication", func(ctx context.Context) error {
+			return suite.ErrorOf(w.primary.AuthEnable(ctx, &pb.AuthEnableRequest{}))
+		})
 	}
 }
 
 func (w *world) addUser(name string) {
 	w.retry("a new user", func(ctx context.Context) error {
-		return unless(errorOf(w.primary.UserAdd(ctx, &pb.AuthUserAddRequest{Name: name, Password: name})), rpctypes.ErrUserAlreadyExist)
+		return unless(suite.ErrorOf(w.primary.UserAdd(ctx, &pb.AuthUserAddRequest{Name: name, Password: name})), rpctypes.ErrUserAlreadyExist)
 	})
 	w.recorder.history.SetUsers(append(w.recorder.history.Users(), name))
 }
@@ -34,7 +37,7 @@ func (w *world) changeUsers() {
 	leaving := slices.Max(history.Users())
 	w.addUser(w.unique("user"))
 	w.retry("the deletion of a user", func(ctx context.Context) error {
-		return unless(errorOf(w.primary.UserDelete(ctx, &pb.AuthUserDeleteRequest{Name: leaving})), rpctypes.ErrUserNotFound)
+		return unless(suite.ErrorOf(w.primary.UserDelete(ctx, &pb.AuthUserDeleteRequest{Name: leaving})), rpctypes.ErrUserNotFound)
 	})
 	history.SetUsers(slices.DeleteFunc(history.Users(), func(name string) bool { return name == leaving }))
 }
@@ -48,7 +51,7 @@ func (w *world) checkUsers(p ledger.Promise) {
 	}
 	for _, name := range users {
 		w.await(p, "the login of "+name, func(ctx context.Context) error {
-			return errorOf(w.primary.Authenticate(ctx, &pb.AuthenticateRequest{Name: name, Password: name}))
+			return suite.ErrorOf(w.primary.Authenticate(ctx, &pb.AuthenticateRequest{Name: name, Password: name}))
 		})
 		w.counts.add("check: a password still works")
 	}

@@ -22,6 +22,7 @@ import (
 	"kvorum.io/e2e/harness/local"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"kvorum.io/e2e/harness/suite"
 )
 
 // writer keeps putting increasing numbers under keys of its own and remembers what was acknowledged.
@@ -50,10 +51,7 @@ func (w *writer) run(ctx context.Context, value string) {
 		}
 		w.mu.Unlock()
 		if err != nil {
-			select {
-			case <-ctx.Done():
-			case <-time.After(20 * time.Millisecond):
-			}
+			_ = suite.Pause(ctx, 20*time.Millisecond)
 		}
 	}
 }
@@ -110,21 +108,10 @@ func main() {
 		os.Exit(2)
 	}
 	fmt.Println("seed", *seed)
-	if err := run(*server, *dir, *rounds, *seed, *only, *points, *compact); err != nil {
-		fmt.Println(err)
-		os.Exit(1)
-	}
+	suite.Main(*dir, "faults-", func(dir string) error { return run(*server, dir, *rounds, *seed, *only, *points, *compact) })
 }
 
 func run(server, dir string, rounds int, seed int64, only, points string, compact bool) error {
-	temporary := dir == ""
-	if temporary {
-		d, err := os.MkdirTemp("", "faults-")
-		if err != nil {
-			return err
-		}
-		dir = d
-	}
 	// Few entries are kept for followers, so that a member that was away a while needs a snapshot.
 	cluster, err := local.New(server, dir, 3, "--snapshot-catchup-entries=50", "--max-wals=1")
 	if err != nil {
@@ -183,15 +170,7 @@ func run(server, dir string, rounds int, seed int64, only, points string, compac
 		total += wr.total
 	}
 	fmt.Printf("acknowledged writes: %d\n", total)
-	fmt.Printf("%d passed, %d failed\n", passed, failed)
-	if failed > 0 || passed == 0 {
-		return fmt.Errorf("data and logs are in %s", dir)
-	}
-	if temporary {
-		cluster.StopAll()
-		return os.RemoveAll(dir)
-	}
-	return nil
+	return suite.Verdict(passed, failed)
 }
 
 // round does one fault and brings everything back.

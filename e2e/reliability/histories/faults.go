@@ -13,6 +13,7 @@ import (
 	"kvorum.io/e2e/reliability/histories/history"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -139,9 +140,7 @@ func (w *world) act(f fault, m *member) error {
 	case compact:
 		w.compact()
 	case defragment:
-		_, _ = call(adminLimit, func(ctx context.Context) (*pb.DefragmentResponse, error) {
-			return pb.NewMaintenanceClient(m.conn).Defragment(ctx, &pb.DefragmentRequest{})
-		})
+		_, _ = pb.NewMaintenanceClient(m.conn).Defragment(suite.Within(adminLimit), &pb.DefragmentRequest{})
 	case save:
 		return w.save(f)
 	case roll:
@@ -230,9 +229,7 @@ func (w *world) moveLeader(f fault) {
 	to := members[f.pick%len(members)].archive.id.Load()
 	for _, m := range members {
 		if m.archive.id.Load() == leader {
-			_, _ = call(callLimit, func(ctx context.Context) (*pb.MoveLeaderResponse, error) {
-				return pb.NewMaintenanceClient(m.conn).MoveLeader(ctx, &pb.MoveLeaderRequest{TargetID: to})
-			})
+			_, _ = pb.NewMaintenanceClient(m.conn).MoveLeader(suite.Within(callLimit), &pb.MoveLeaderRequest{TargetID: to})
 		}
 	}
 }
@@ -245,9 +242,7 @@ func (w *world) compact() {
 	}
 	w.note(func(h *history.History) { h.Compacted = max(h.Compacted, seen) })
 	for _, m := range w.all() {
-		_, err := call(adminLimit, func(ctx context.Context) (*pb.CompactionResponse, error) {
-			return pb.NewKVClient(m.conn).Compact(ctx, &pb.CompactionRequest{Revision: seen})
-		})
+		_, err := pb.NewKVClient(m.conn).Compact(suite.Within(adminLimit), &pb.CompactionRequest{Revision: seen})
 		if err == nil || strings.Contains(err.Error(), "compacted") {
 			return
 		}

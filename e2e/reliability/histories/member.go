@@ -4,11 +4,8 @@ import (
 	"bytes"
 	_ "embed"
 	"encoding/binary"
-	"errors"
 	"fmt"
-	"io"
 	"math"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -69,34 +66,22 @@ func connect(url string) (*grpc.ClientConn, error) {
 
 // awaitReads waits until the member serves linearizable reads, even if some disk is full.
 func (m *member) awaitReads() error {
-	client := http.Client{Timeout: callLimit}
 	last := errNotYet
 	for deadline := time.Now().Add(backLimit); time.Now().Before(deadline); time.Sleep(pollPause / 5) {
 		if !m.Running() {
 			return fmt.Errorf("%s ended: %s", m.Name, m.Tail())
 		}
-		r, err := client.Get(m.Client + "/health?exclude=NOSPACE")
-		if last = err; err != nil {
-			continue
-		}
-		r.Body.Close()
-		if r.StatusCode == http.StatusOK {
+		if _, last = local.Get(m.Client+"/health?exclude=NOSPACE", callLimit); last == nil {
 			return nil
 		}
-		last = errors.New(r.Status)
 	}
 	return fmt.Errorf("%s does not serve reads after %s: %w; log: %s", m.Name, backLimit, last, m.Tail())
 }
 
 // metrics returns the member's metrics, or the empty string if it does not respond.
 func (m *member) metrics() string {
-	r, err := (&http.Client{Timeout: callLimit}).Get(m.Client + "/metrics")
-	if err != nil {
-		return ""
-	}
-	defer r.Body.Close()
-	text, _ := io.ReadAll(r.Body)
-	return string(text)
+	text, _ := local.Get(m.Client+"/metrics", callLimit)
+	return text
 }
 
 // fatal returns the log line that says why the member's last process exited, or the empty string.

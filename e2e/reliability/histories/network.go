@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -58,10 +60,7 @@ func command(input, line string) error {
 	parts := strings.Fields(line)
 	c := exec.Command(parts[0], parts[1:]...)
 	c.Stdin = strings.NewReader(input)
-	if out, err := c.CombinedOutput(); err != nil {
-		return fmt.Errorf("%s: %w: %s", line, err, out)
-	}
-	return nil
+	return suite.ErrorOf(suite.Output(c))
 }
 
 // join creates a network namespace for a member and returns its address.

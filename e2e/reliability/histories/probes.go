@@ -9,6 +9,7 @@ import (
 	"kvorum.io/e2e/reliability/histories/history"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -30,9 +31,7 @@ func (w *world) probe(ctx context.Context, position int) {
 	for ; ctx.Err() == nil; time.Sleep(probePause) {
 		m := w.memberAt(position)
 		p := history.Probe{Member: m.Name, Span: history.Span{Begin: w.now()}}
-		r, err := call(probeLimit, func(ctx context.Context) (*pb.PutResponse, error) {
-			return pb.NewKVClient(m.conn).Put(ctx, &pb.PutRequest{Key: fmt.Appendf(nil, "probe/%d", position)})
-		})
+		r, err := pb.NewKVClient(m.conn).Put(suite.Within(probeLimit), &pb.PutRequest{Key: fmt.Appendf(nil, "probe/%d", position)})
 		p.End = w.now()
 		if err != nil {
 			p.Error = err.Error()
@@ -70,9 +69,7 @@ func (w *world) session(ctx context.Context, position int) {
 // awaitExpiry waits, without faults, until the tenants' keys are gone. If one stays, the wait is long enough for the probes to prove that it is late.
 func (w *world) awaitExpiry() {
 	for deadline := time.Now().Add(2 * (longestLease*time.Second + grace)); time.Now().Before(deadline); time.Sleep(pollPause) {
-		r, err := call(callLimit, func(ctx context.Context) (*pb.RangeResponse, error) {
-			return pb.NewKVClient(w.memberAt(0).conn).Range(ctx, &pb.RangeRequest{Key: []byte(tenantKeys), RangeEnd: []byte(tenantKeysEnd), CountOnly: true})
-		})
+		r, err := pb.NewKVClient(w.memberAt(0).conn).Range(suite.Within(callLimit), &pb.RangeRequest{Key: []byte(tenantKeys), RangeEnd: []byte(tenantKeysEnd), CountOnly: true})
 		if err == nil && r.Count == 0 {
 			return
 		}

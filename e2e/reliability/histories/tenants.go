@@ -14,6 +14,7 @@ import (
 	"kvorum.io/e2e/reliability/histories/history"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -34,9 +35,7 @@ func (w *world) anybody(rng *rand.Rand) *member {
 }
 
 func grant(m *member, seconds int64) (*pb.LeaseGrantResponse, error) {
-	return call(callLimit, func(ctx context.Context) (*pb.LeaseGrantResponse, error) {
-		return pb.NewLeaseClient(m.conn).LeaseGrant(ctx, &pb.LeaseGrantRequest{TTL: seconds})
-	})
+	return pb.NewLeaseClient(m.conn).LeaseGrant(suite.Within(callLimit), &pb.LeaseGrantRequest{TTL: seconds})
 }
 
 // tenant puts keys with leases, renews the leases a few times, and then abandons them.
@@ -52,9 +51,7 @@ func (w *world) tenant(ctx context.Context, id int, rng *rand.Rand) {
 		live := time.Duration(granted.TTL) * time.Second
 		lease := history.Lease{ID: granted.ID, Key: fmt.Sprintf("%s%d.%d", tenantKeys, id, n), Time: live,
 			Renewals: []history.Renewal{{Span: history.Span{Begin: begin, End: w.now()}, Answered: true}}}
-		_, err = call(callLimit, func(ctx context.Context) (*pb.PutResponse, error) {
-			return pb.NewKVClient(m.conn).Put(ctx, &pb.PutRequest{Key: []byte(lease.Key), Lease: lease.ID})
-		})
+		_, err = pb.NewKVClient(m.conn).Put(suite.Within(callLimit), &pb.PutRequest{Key: []byte(lease.Key), Lease: lease.ID})
 		for range rng.Intn(5) {
 			if err != nil || ctx.Err() != nil {
 				break
@@ -171,9 +168,7 @@ func (w *world) candidate(ctx context.Context, rng *rand.Rand) {
 		}
 		got, err := ask[elected](m, "/v3/election/campaign", line{Name: []byte("office"), Lease: granted.ID, Value: []byte("me")})
 		if err == nil {
-			r, err := call(callLimit, func(ctx context.Context) (*pb.RangeResponse, error) {
-				return pb.NewKVClient(m.conn).Range(ctx, &pb.RangeRequest{Key: got.Leader.Key})
-			})
+			r, err := pb.NewKVClient(m.conn).Range(suite.Within(callLimit), &pb.RangeRequest{Key: got.Leader.Key})
 			if err == nil && len(r.Kvs) == 1 && r.Kvs[0].CreateRevision == got.Leader.Rev {
 				w.held("office/", string(got.Leader.Key), r.Header.Revision, m)
 			}
@@ -194,7 +189,5 @@ func (w *world) held(line, key string, revision int64, m *member) {
 
 // revoke revokes a lease. If that fails, the lease expires.
 func revoke(m *member, lease int64) {
-	_, _ = call(callLimit, func(ctx context.Context) (*pb.LeaseRevokeResponse, error) {
-		return pb.NewLeaseClient(m.conn).LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: lease})
-	})
+	_, _ = pb.NewLeaseClient(m.conn).LeaseRevoke(suite.Within(callLimit), &pb.LeaseRevokeRequest{ID: lease})
 }

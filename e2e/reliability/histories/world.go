@@ -17,6 +17,7 @@ import (
 	"kvorum.io/e2e/harness/local"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -50,7 +51,7 @@ type world struct {
 	// The current program, and the older one that some members run. old is empty if all run the same.
 	server, old string
 	preload     string // of preload/trouble.c
-	authority   *authority
+	authority   *local.Authority
 	renewing    sync.Mutex
 	log         *log.Logger // of the faults, to be read beside those of the members
 	backups     backups
@@ -67,9 +68,7 @@ func newWorld(s settings) (*world, error) {
 		return nil, err
 	}
 	w := &world{network: network, done: map[kind]int{}, notes: map[string]int{}, together: together(s.members), recorder: recorder{start: time.Now()}, server: s.server, old: s.old, damageKinds: s.damageKinds}
-	if w.authority, err = newAuthority(); err != nil {
-		return nil, err
-	}
+	w.authority = local.NewAuthority("members")
 	if w.preload, err = compiled(s.dir); err != nil {
 		return nil, err
 	}
@@ -126,7 +125,7 @@ func (w *world) place() (*member, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := w.authority.issue(w.network.certificates(name), address); err != nil {
+	if err := issue(w.authority, w.network.certificates(name), address); err != nil {
 		return nil, err
 	}
 	if err := trust(w.network.certificates(name), w.authority); err != nil {
@@ -237,9 +236,7 @@ func (w *world) release(m *member) {
 // leader returns the leader's id according to any member, or 0 if none responds in time.
 func (w *world) leader() uint64 {
 	for _, m := range w.all() {
-		status, err := call(time.Second, func(ctx context.Context) (*pb.StatusResponse, error) {
-			return pb.NewMaintenanceClient(m.conn).Status(ctx, &pb.StatusRequest{})
-		})
+		status, err := pb.NewMaintenanceClient(m.conn).Status(suite.Within(time.Second), &pb.StatusRequest{})
 		if err == nil && status.Leader != 0 {
 			return status.Leader
 		}

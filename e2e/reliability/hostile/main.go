@@ -22,6 +22,7 @@ import (
 	"kvorum.io/e2e/harness/local"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -213,27 +214,13 @@ func main() {
 	only := flag.String("only", "", "attacks, separated by commas (default: all)")
 	dir := flag.String("dir", "", "where the member keeps data and logs (default: a temporary directory, removed when all passed)")
 	flag.Parse()
-	at := *dir
-	if at == "" {
-		made, err := os.MkdirTemp("", "hostile")
-		if err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			os.Exit(1)
-		}
-		at = made
-	}
 	fmt.Printf("seed %d\n", *seed)
-	passed, failed, err := run(*server, at, *only, *seed)
-	if err != nil {
-		fmt.Println(err)
-		failed++
-	}
-	fmt.Printf("%d passed, %d failed\n", passed, failed)
-	if failed > 0 {
-		fmt.Printf("data and logs are in %s\n", at)
-		os.Exit(1)
-	}
-	if *dir == "" {
-		os.RemoveAll(at)
-	}
+	suite.Main(*dir, "hostile", func(dir string) error {
+		passed, failed, err := run(*server, dir, *only, *seed)
+		if err != nil {
+			fmt.Println(err)
+			failed++
+		}
+		return suite.Verdict(passed, failed)
+	})
 }

@@ -16,6 +16,8 @@ import (
 	"golang.org/x/net/http2"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -245,14 +247,7 @@ func greet(address string) (net.Conn, error) {
 }
 
 func awaitFiles(t *target, enough func(int) bool) bool {
-	limit := time.Now().Add(releasedLimit)
-	for !enough(files(t)) {
-		if time.Now().After(limit) {
-			return false
-		}
-		time.Sleep(50 * time.Millisecond)
-	}
-	return true
+	return suite.Eventually(releasedLimit, 50*time.Millisecond, func() bool { return enough(files(t)) })
 }
 
 // released waits until the member holds about as many descriptors as before.

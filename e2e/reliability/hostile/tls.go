@@ -2,15 +2,9 @@ package main
 
 import (
 	"context"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	crand "crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"crypto/x509/pkix"
-	"encoding/pem"
 	"fmt"
-	"math/big"
 	"net"
 	"os"
 	"path/filepath"
@@ -29,39 +23,12 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// authority signs certificates.
-type authority struct {
-	certificate *x509.Certificate
-	key         *ecdsa.PrivateKey
-	encoded     []byte
-}
-
-func newAuthority(name string) *authority {
-	key, _ := ecdsa.GenerateKey(elliptic.P256(), crand.Reader)
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: name}, NotBefore: time.Now().Add(-time.Hour),
-		NotAfter: time.Now().Add(time.Hour), IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageDigitalSignature}
-	der, _ := x509.CreateCertificate(crand.Reader, template, template, &key.PublicKey, key)
-	certificate, _ := x509.ParseCertificate(der)
-	return &authority{certificate, key, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})}
-}
-
-// issue makes a certificate and its key as PEM.
-func (a *authority) issue(name string, notAfter time.Time) (certificate, key []byte) {
-	own, _ := ecdsa.GenerateKey(elliptic.P256(), crand.Reader)
-	template := &x509.Certificate{SerialNumber: big.NewInt(time.Now().UnixNano()), Subject: pkix.Name{CommonName: name}, NotBefore: time.Now().Add(-2 * time.Hour),
-		NotAfter: notAfter, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, KeyUsage: x509.KeyUsageDigitalSignature,
-		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}}
-	der, _ := x509.CreateCertificate(crand.Reader, template, a.certificate, &own.PublicKey, a.key)
-	encodedKey, _ := x509.MarshalPKCS8PrivateKey(own)
-	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: encodedKey})
-}
-
 // secured attacks another member, one that takes TLS with client certificates alone.
 func secured(server, dir string) func(context.Context, *target) error {
 	return func(ctx context.Context, t *target) error {
-		ca, other := newAuthority("ca"), newAuthority("another")
-		certificate, key := ca.issue("member", time.Now().Add(time.Hour))
-		for name, content := range map[string][]byte{"ca.pem": ca.encoded, "cert.pem": certificate, "key.pem": key} {
+		ca, other := local.NewAuthority("ca"), local.NewAuthority("another")
+		certificate, key := ca.Issue("member", "127.0.0.1", time.Now().Add(time.Hour))
+		for name, content := range map[string][]byte{"ca.pem": ca.PEM, "cert.pem": certificate, "key.pem": key} {
 			if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {
 				return err
 			}
@@ -78,7 +45,7 @@ func secured(server, dir string) func(context.Context, *target) error {
 			return err
 		}
 		address := strings.TrimPrefix(m.Client, "https://")
-		good, err := pair(ca.issue("client", time.Now().Add(time.Hour)))
+		good, err := pair(ca.Issue("client", "127.0.0.1", time.Now().Add(time.Hour)))
 		if err != nil {
 			return err
 		}
@@ -109,23 +76,23 @@ func secured(server, dir string) func(context.Context, *target) error {
 
 func pair(certificate, key []byte) (tls.Certificate, error) { return tls.X509KeyPair(certificate, key) }
 
-func trusting(ca *authority, own ...tls.Certificate) *tls.Config {
+func trusting(ca *local.Authority, own ...tls.Certificate) *tls.Config {
 	pool := x509.NewCertPool()
-	pool.AddCert(ca.certificate)
+	pool.AddCert(ca.Certificate)
 	return &tls.Config{RootCAs: pool, Certificates: own, NextProtos: []string{"h2"}}
 }
 
 // strangers come without TLS, without certificate, with one that is wrong or too old, and with versions that are.
-func strangers(address string, ca, other *authority) error {
-	expired, err := pair(ca.issue("expired", time.Now().Add(-time.Hour)))
+func strangers(address string, ca, other *local.Authority) error {
+	expired, err := pair(ca.Issue("expired", "127.0.0.1", time.Now().Add(-time.Hour)))
 	if err != nil {
 		return err
 	}
-	foreign, err := pair(other.issue("foreign", time.Now().Add(time.Hour)))
+	foreign, err := pair(other.Issue("foreign", "127.0.0.1", time.Now().Add(time.Hour)))
 	if err != nil {
 		return err
 	}
-	good, err := pair(ca.issue("client", time.Now().Add(time.Hour)))
+	good, err := pair(ca.Issue("client", "127.0.0.1", time.Now().Add(time.Hour)))
 	if err != nil {
 		return err
 	}

@@ -1,13 +1,10 @@
 package soak
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -108,17 +105,11 @@ func compactAndMeasure(t *testing.T, p product, m *local.Member, client *clientv
 	return s
 }
 
-// cpuTime returns the user and system time of a member's process, which Linux counts in hundredths of a second.
-func cpuTime(t *testing.T, m *local.Member) (total time.Duration) {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", m.Pid()))
+// cpuTime returns the user and system time of a member's process.
+func cpuTime(t *testing.T, m *local.Member) time.Duration {
+	used, err := m.CPUTime()
 	check(t, err)
-	afterName := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
-	for _, field := range afterName[11:13] {
-		ticks, err := strconv.Atoi(field)
-		check(t, err)
-		total += time.Duration(ticks) * 10 * time.Millisecond
-	}
-	return total
+	return used
 }
 
 // eachFile visits the files below a directory with the MiB that they take on disk. Files that a running member deletes meanwhile are skipped.
@@ -135,12 +126,9 @@ func eachFile(t *testing.T, dir string, visit func(path string, size float64)) {
 }
 
 func get(t *testing.T, url string) string {
-	response, err := (&http.Client{Timeout: requestLimit, Transport: &http.Transport{DisableKeepAlives: true}}).Get(url)
+	body, err := local.Get(url, requestLimit)
 	check(t, err)
-	defer response.Body.Close()
-	body, err := io.ReadAll(response.Body)
-	check(t, err)
-	return string(body)
+	return body
 }
 
 // numberAfter returns the number in the line that begins with the name.

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"kvorum.io/e2e/harness/local"
+	"kvorum.io/e2e/harness/suite"
 )
 
 // product is what differs between Kvorum and etcd in a soak. Its methods end the test when they fail.
@@ -32,9 +33,7 @@ func run(t *testing.T, program string, args ...string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), startLimit)
 	defer cancel()
-	if out, err := exec.CommandContext(ctx, program, args...).CombinedOutput(); err != nil {
-		t.Fatalf("%s %s: %v\n%s", filepath.Base(program), strings.Join(args, " "), err, out)
-	}
+	check(t, suite.ErrorOf(suite.Output(exec.CommandContext(ctx, program, args...))))
 }
 
 type kvorum struct {

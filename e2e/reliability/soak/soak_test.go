@@ -130,8 +130,7 @@ func newCluster(t *testing.T, p product, members int) *local.Cluster {
 // restore starts a cluster from the newest backup.
 func restore(t *testing.T, p product, c *local.Cluster, w *workload) {
 	for _, m := range c.Members {
-		p.restore("--data-dir="+m.Dir, "--name="+m.Name, "--initial-cluster="+c.Initial(), "--initial-cluster-token="+filepath.Base(c.Dir),
-			"--initial-advertise-peer-urls="+m.Peer)
+		p.restore(c.Identity(m)...)
 	}
 	check(t, c.StartAll(startLimit))
 	compareMembers(t, c, w)

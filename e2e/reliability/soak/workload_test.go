@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math/rand"
 	"slices"
-	"sync"
 	"testing"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -208,17 +208,7 @@ func commit(client *clientv3.Client, ops []clientv3.Op, size int) error {
 }
 
 func inParallel(requests []func(context.Context) error) error {
-	errs := make([]error, writers)
-	var running sync.WaitGroup
-	for writer := range writers {
-		running.Go(func() {
-			for i := writer; i < len(requests) && errs[writer] == nil; i += writers {
-				errs[writer] = retried(requests[i])
-			}
-		})
-	}
-	running.Wait()
-	return errors.Join(errs...)
+	return suite.InParallel(writers, len(requests), func(i int) error { return retried(requests[i]) })
 }
 
 // retried repeats a request while a leader is elected. A full database is never retried.

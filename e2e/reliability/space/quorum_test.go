@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
 	"os"
 	"os/exec"
 	"strings"
@@ -42,12 +40,11 @@ func (r *rig) mustWrite(l load, keys int64) {
 
 func (r *rig) page(m *local.Member, path string) string {
 	r.Helper()
-	response, err := http.Get(m.Client + path)
-	r.must(err, "get "+path)
-	defer response.Body.Close()
-	body, err := io.ReadAll(response.Body)
-	r.must(err, "read "+path)
-	return string(body)
+	body, err := local.Get(m.Client+path, testLimit)
+	if body == "" { // An unhealthy member sends a body with its error status.
+		r.must(err, "get "+path)
+	}
+	return body
 }
 
 // status returns an empty response if the member does not answer, and fails if it has exited.

@@ -22,6 +22,7 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -98,10 +99,8 @@ func (r *rig) must(err error, what string) {
 
 func (r *rig) await(what string, condition func() bool) {
 	r.Helper()
-	for deadline := time.Now().Add(time.Minute); !condition(); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			r.Fatalf("waited a minute for this: %s", what)
-		}
+	if !suite.Eventually(time.Minute, 50*time.Millisecond, condition) {
+		r.Fatalf("waited a minute for this: %s", what)
 	}
 }
 
@@ -233,9 +232,7 @@ func (r *rig) walFiles() int {
 
 func (r *rig) logLine(text string) string {
 	r.Helper()
-	log, err := os.ReadFile(r.cluster.Members[0].LogTo)
-	r.must(err, "read the log")
-	for line := range strings.Lines(string(log)) {
+	for line := range strings.Lines(r.cluster.Members[0].Log()) {
 		if strings.Contains(line, text) {
 			return line
 		}

@@ -1,18 +1,15 @@
 package tenants
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -22,6 +19,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"kvorum.io/e2e/harness/local"
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -60,19 +58,19 @@ func startRegistry(t *testing.T) *registry {
 	auth := pb.NewAuthClient(admin)
 	// The user b has a second prefix, below which it can invent services.
 	for user, prefixes := range map[string][]string{"root": nil, "a": {"services/a/", "services/c/"}, "b": {"services/b/", "services/b-"}} {
-		must(t, errorOf(auth.UserAdd(ctx, &pb.AuthUserAddRequest{Name: user, Password: passwordOf(user)})), "add a user")
-		must(t, errorOf(auth.RoleAdd(ctx, &pb.AuthRoleAddRequest{Name: user})), "add a role")
-		must(t, errorOf(auth.UserGrantRole(ctx, &pb.AuthUserGrantRoleRequest{User: user, Role: user})), "grant a role")
+		must(t, suite.ErrorOf(auth.UserAdd(ctx, &pb.AuthUserAddRequest{Name: user, Password: passwordOf(user)})), "add a user")
+		must(t, suite.ErrorOf(auth.RoleAdd(ctx, &pb.AuthRoleAddRequest{Name: user})), "add a role")
+		must(t, suite.ErrorOf(auth.UserGrantRole(ctx, &pb.AuthUserGrantRoleRequest{User: user, Role: user})), "grant a role")
 		permit := func(kind authpb.Permission_Type, prefix string) {
 			permission := &authpb.Permission{PermType: kind, Key: []byte(prefix), RangeEnd: endOf(prefix)}
-			must(t, errorOf(auth.RoleGrantPermission(ctx, &pb.AuthRoleGrantPermissionRequest{Name: user, Perm: permission})), "grant a permission")
+			must(t, suite.ErrorOf(auth.RoleGrantPermission(ctx, &pb.AuthRoleGrantPermissionRequest{Name: user, Perm: permission})), "grant a permission")
 		}
 		permit(authpb.Permission_READ, "services/")
 		for _, prefix := range prefixes {
 			permit(authpb.Permission_READWRITE, prefix)
 		}
 	}
-	must(t, errorOf(auth.AuthEnable(ctx, &pb.AuthEnableRequest{})), "enable authentication")
+	must(t, suite.ErrorOf(auth.AuthEnable(ctx, &pb.AuthEnableRequest{})), "enable authentication")
 	r.root, err = connect(ctx, r.endpoint, "root")
 	must(t, err, "log in as root")
 	r.b, err = connect(ctx, r.endpoint, "b")
@@ -82,7 +80,7 @@ func startRegistry(t *testing.T) *registry {
 }
 
 func (r *registry) deleteRange(t *testing.T, from, to string) {
-	must(t, errorOf(r.root.DeleteRange(t.Context(), &pb.DeleteRangeRequest{Key: []byte(from), RangeEnd: []byte(to)})), "delete entries")
+	must(t, suite.ErrorOf(r.root.DeleteRange(t.Context(), &pb.DeleteRangeRequest{Key: []byte(from), RangeEnd: []byte(to)})), "delete entries")
 }
 
 // leaseOf returns the lease of an instance of a, 0 if it is not registered, or -1 after an error.
@@ -135,9 +133,8 @@ func (r *registry) command(t *testing.T, program string, args ...string) (stdout
 }
 
 type agent struct {
-	process           *os.Process
-	ended             chan struct{}
-	dns, metrics, log string
+	*local.Member
+	dns, metrics string
 }
 
 func registering(instance, address string) []string {
@@ -150,36 +147,14 @@ func (r *registry) startAgent(t *testing.T, program string, flags ...string) *ag
 	port, err := local.FreePorts(3)
 	must(t, err, "find ports")
 	at := func(i int) string { return fmt.Sprint("127.0.0.1:", port+i) }
-	a := &agent{ended: make(chan struct{}), dns: at(1), metrics: "http://" + at(2), log: filepath.Join(r.dir, fmt.Sprint("agent-", port, ".log"))}
-	args := append([]string{"agent", "--listen-client-urls=http://" + at(0), "--listen-metrics-urls=" + a.metrics, "--control-socket=" + a.log + ".sock"}, flags...)
+	a := &agent{dns: at(1), metrics: "http://" + at(2), Member: &local.Member{Name: "the agent", LogTo: filepath.Join(r.dir, fmt.Sprint("agent-", port, ".log"))}}
+	args := append([]string{"agent", "--listen-client-urls=http://" + at(0), "--listen-metrics-urls=" + a.metrics, "--control-socket=" + a.LogTo + ".sock"}, flags...)
 	if !slices.Contains(flags, "--register-name=a-old") {
 		args = append(args, "--dns-listen="+a.dns)
 	}
-	log, err := os.Create(a.log)
-	must(t, err, "create a log")
-	defer log.Close()
-	cmd := r.asA(program, agentHeap, args...)
-	cmd.Stdout, cmd.Stderr = log, log
-	must(t, cmd.Start(), "start an agent")
-	a.process = cmd.Process
-	go func() {
-		_ = cmd.Wait()
-		close(a.ended)
-	}()
-	t.Cleanup(func() {
-		_ = a.process.Signal(syscall.SIGTERM)
-		select {
-		case <-a.ended:
-		case <-time.After(settleLimit):
-			a.kill()
-		}
-	})
+	must(t, a.Run(r.asA(program, agentHeap, args...)), "start an agent")
+	t.Cleanup(func() { _ = a.Stop(settleLimit) })
 	return a
-}
-
-func (a *agent) kill() {
-	_ = a.process.Kill()
-	<-a.ended
 }
 
 // await fails at once if the agent exits.
@@ -191,14 +166,11 @@ func (a *agent) await(t *testing.T, action string, check func() error) {
 		}
 	}(time.Now())
 	must(t, await(agentLimit, func() error {
-		select {
-		case <-a.ended:
-			log, _ := os.ReadFile(a.log)
-			t.Fatalf("cannot %s, because the agent has exited: %s", action, log[max(0, len(log)-500):])
-		default:
+		if !a.Running() {
+			t.Fatalf("cannot %s, because the agent has exited: %s", action, a.Tail())
 		}
 		return check()
-	}), action+" (see "+a.log+")")
+	}), action+" (see "+a.LogTo+")")
 }
 
 // awaitAddresses waits until DNS has exactly these addresses, which must be sorted.
@@ -219,28 +191,15 @@ func (a *agent) awaitAddresses(t *testing.T, service string, wanted ...string) {
 
 func (a *agent) awaitMetric(t *testing.T, name string, holds func(int) bool) {
 	t.Helper()
-	series := regexp.MustCompile(`(?m)^` + name + ` (.+)$`)
-	web := http.Client{Timeout: callLimit, Transport: &http.Transport{DisableKeepAlives: true}}
 	a.await(t, "get the expected "+name, func() error {
-		response, err := web.Get(a.metrics + "/metrics")
-		if err != nil {
-			return err
-		}
-		defer response.Body.Close()
-		text, _ := io.ReadAll(response.Body)
-		match := series.FindSubmatch(text)
-		if match == nil {
-			return errors.New("it is missing")
-		}
-		value, err := strconv.ParseFloat(string(match[1]), 64)
-		return require(err == nil && holds(int(value)), "it is "+string(match[1]))
+		value, err := local.Metric(a.metrics, name, callLimit)
+		return cmp.Or(err, require(holds(int(value)), fmt.Sprint("it is ", value)))
 	})
 }
 
 func (a *agent) awaitLog(t *testing.T, text string) {
 	t.Helper()
 	a.await(t, "find a warning", func() error {
-		log, _ := os.ReadFile(a.log)
-		return require(strings.Contains(string(log), text), "no line has "+text)
+		return require(strings.Contains(a.Log(), text), "no line has "+text)
 	})
 }

@@ -19,6 +19,7 @@ import (
 	"google.golang.org/grpc"
 
 	"kvorum.io/e2e/harness/local"
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -87,7 +88,7 @@ func launch(t testing.TB, bugs []bug, members []*local.Member, niceness int) (al
 	return all
 }
 
-func (a *application) begin() error { return errorOf(a.input.Write([]byte{'\n'})) }
+func (a *application) begin() error { return suite.ErrorOf(a.input.Write([]byte{'\n'})) }
 
 // holding is a row of top that says how much of a resource a client or a prefix holds.
 type holding struct {
@@ -165,7 +166,7 @@ func runApplication(name string, endpoints []string) error {
 			}
 		}()
 	}
-	return errorOf(io.Copy(io.Discard, os.Stdin))
+	return suite.ErrorOf(io.Copy(io.Discard, os.Stdin))
 }
 
 func (b bug) open(ctx context.Context, endpoint string) (*client, error) {

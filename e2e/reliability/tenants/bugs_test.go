@@ -14,6 +14,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -122,10 +124,12 @@ type worker struct {
 	transaction       *pb.TxnRequest
 }
 
-func (w *worker) rewriteKey() error { return errorOf(w.put(w.ctx, "buggy/state", 100_000, 0)) }
+func (w *worker) rewriteKey() error { return suite.ErrorOf(w.put(w.ctx, "buggy/state", 100_000, 0)) }
 
 // putLargeValue and putThroughGateway name a lease that does not exist, so that they add no history.
-func (w *worker) putLargeValue() error { return errorOf(w.put(w.ctx, largeKey, catalogBytes, -1)) }
+func (w *worker) putLargeValue() error {
+	return suite.ErrorOf(w.put(w.ctx, largeKey, catalogBytes, -1))
+}
 
 func (w *worker) putThroughGateway() error {
 	put := map[string]any{"key": []byte(largeKey), "value": make([]byte, catalogBytes), "lease": "-1"}
@@ -173,13 +177,13 @@ func (w *worker) attachKeys() error {
 	return nil
 }
 
-func (w *worker) leakWatchStream() error { return errorOf(w.watch(w.ctx, smallKey)) }
+func (w *worker) leakWatchStream() error { return suite.ErrorOf(w.watch(w.ctx, smallKey)) }
 
 func (w *worker) leakKeepAliveStream() error {
 	if err := w.ensureLease(); err != nil {
 		return err
 	}
-	return errorOf(w.keepAlive(w.ctx, w.lease))
+	return suite.ErrorOf(w.keepAlive(w.ctx, w.lease))
 }
 
 func (w *worker) leakWatchers() (err error) {
@@ -196,9 +200,9 @@ const ignoredStreams = 200
 // ignoreEvents opens watch streams that it never reads, and then writes their key.
 func (w *worker) ignoreEvents() error {
 	if w.steps < ignoredStreams {
-		return errorOf(w.watch(w.ctx, "buggy/feed"))
+		return suite.ErrorOf(w.watch(w.ctx, "buggy/feed"))
 	}
-	return errorOf(w.put(w.ctx, "buggy/feed", largeValueBytes, 0))
+	return suite.ErrorOf(w.put(w.ctx, "buggy/feed", largeValueBytes, 0))
 }
 
 func (w *worker) getSmallKey() error { return w.get(w.ctx, smallKey, 0) }
@@ -206,7 +210,7 @@ func (w *worker) getSmallKey() error { return w.get(w.ctx, smallKey, 0) }
 func (w *worker) getLargeKey() error { return w.get(w.ctx, largeKey, 0) }
 
 func (w *worker) getPage() error {
-	return errorOf(w.Range(w.ctx, &pb.RangeRequest{Key: []byte(pagePrefix), RangeEnd: endOf(pagePrefix), Limit: pageKeys}))
+	return suite.ErrorOf(w.Range(w.ctx, &pb.RangeRequest{Key: []byte(pagePrefix), RangeEnd: endOf(pagePrefix), Limit: pageKeys}))
 }
 
 // sendGet does not wait for the response.
@@ -237,7 +241,7 @@ func (w *worker) ignoreResponse() error {
 	if err := w.getLargeKey(); err != nil {
 		return err
 	}
-	return errorOf(w.sendGet(w.ctx, largeKey))
+	return suite.ErrorOf(w.sendGet(w.ctx, largeKey))
 }
 
 // logInAndGet takes a new token for a request. It sometimes tries an old token to see whether that
@@ -269,7 +273,7 @@ func invalid(err error) error {
 func (w *worker) sendNestedTransaction() error {
 	const prefix, end, width = "buggy/report/", "buggy/report0", 60
 	if w.batches++; w.batches <= reportBatches {
-		return errorOf(w.Txn(w.ctx, puts(prefix, w.batches*100, 100, 0)))
+		return suite.ErrorOf(w.Txn(w.ctx, puts(prefix, w.batches*100, 100, 0)))
 	}
 	read, txn := &pb.RangeRequest{Key: []byte(smallKey)}, &pb.TxnRequest{}
 	if w.batches%2 == 0 {
@@ -277,18 +281,18 @@ func (w *worker) sendNestedTransaction() error {
 	}
 	inner := &pb.TxnRequest{Success: slices.Repeat([]*pb.RequestOp{{Request: &pb.RequestOp_RequestRange{RequestRange: read}}}, width)}
 	txn.Success = append(txn.Success, slices.Repeat([]*pb.RequestOp{{Request: &pb.RequestOp_RequestTxn{RequestTxn: inner}}}, width)...)
-	return errorOf(w.Txn(w.ctx, txn))
+	return suite.ErrorOf(w.Txn(w.ctx, txn))
 }
 
 func (w *worker) retryWrongPassword() error {
-	return invalid(errorOf(w.logIn(w.ctx, jobUser, "an old password")))
+	return invalid(suite.ErrorOf(w.logIn(w.ctx, jobUser, "an old password")))
 }
 
 func (w *worker) sendHugeTransaction() error {
 	if w.transaction == nil {
 		w.transaction = puts("import/", 0, 40_000, 0)
 	}
-	return invalid(errorOf(w.Txn(w.ctx, w.transaction)))
+	return invalid(suite.ErrorOf(w.Txn(w.ctx, w.transaction)))
 }
 
 // leakConnection creates a client for one request, and does not close it even if that is refused.

@@ -148,5 +148,3 @@ func renew(stream pb.Lease_LeaseKeepAliveClient, lease int64) error {
 }
 
 func endOf(prefix string) []byte { return []byte(clientv3.GetPrefixRangeEnd(prefix)) }
-
-func errorOf[T any](_ T, err error) error { return err }

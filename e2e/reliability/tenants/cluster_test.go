@@ -2,7 +2,6 @@ package tenants
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -13,7 +12,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -23,12 +21,14 @@ import (
 	"google.golang.org/grpc/status"
 
 	"kvorum.io/e2e/harness/local"
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
-	memberCount  = 3
-	openFilesMax = 512
-	cleanUpLimit = 3 * time.Minute
+	memberCount   = 3
+	openFilesMax  = 512
+	parallelCalls = 128
+	cleanUpLimit  = 3 * time.Minute
 )
 
 // cluster is three members with authentication, fair shares, prefix quotas and audit logs.
@@ -86,30 +86,30 @@ func (c *cluster) setUp(ctx context.Context, t testing.TB) {
 	defer admin.Close()
 	auth := pb.NewAuthClient(admin)
 	for _, user := range []string{"root", "shop", "buggy"} {
-		must(t, errorOf(auth.UserAdd(ctx, &pb.AuthUserAddRequest{Name: user, Password: passwordOf(user)})), "add a user")
-		must(t, errorOf(auth.RoleAdd(ctx, &pb.AuthRoleAddRequest{Name: user})), "add a role")
-		must(t, errorOf(auth.UserGrantRole(ctx, &pb.AuthUserGrantRoleRequest{User: user, Role: user})), "grant a role")
+		must(t, suite.ErrorOf(auth.UserAdd(ctx, &pb.AuthUserAddRequest{Name: user, Password: passwordOf(user)})), "add a user")
+		must(t, suite.ErrorOf(auth.RoleAdd(ctx, &pb.AuthRoleAddRequest{Name: user})), "add a role")
+		must(t, suite.ErrorOf(auth.UserGrantRole(ctx, &pb.AuthUserGrantRoleRequest{User: user, Role: user})), "grant a role")
 		if user == "root" {
 			continue
 		}
 		own := &authpb.Permission{PermType: authpb.Permission_READWRITE, Key: []byte(user + "/"), RangeEnd: endOf(user + "/")}
-		must(t, errorOf(auth.RoleGrantPermission(ctx, &pb.AuthRoleGrantPermissionRequest{Name: user, Perm: own})), "grant a permission")
+		must(t, suite.ErrorOf(auth.RoleGrantPermission(ctx, &pb.AuthRoleGrantPermissionRequest{Name: user, Perm: own})), "grant a permission")
 		quota := map[string]any{"quota": map[string]any{"prefix": own.Key, "max_bytes": 8 << 20, "max_keys": 50_000}}
 		// A new cluster takes quotas only after its members have agreed on a feature level.
 		must(t, await(settleLimit, func() error {
 			return callJSON(ctx, c.Members[0].Client+"/v3/kvorum/quota/set", "", quota, new(any))
 		}), "set a quota")
 	}
-	must(t, errorOf(admin.put(ctx, catalogKey, catalogBytes, 0)), "write shop's data")
-	must(t, errorOf(admin.put(ctx, smallKey, 16, 0)), "write buggy's data")
-	must(t, errorOf(admin.put(ctx, largeKey, catalogBytes, 0)), "write buggy's data")
+	must(t, suite.ErrorOf(admin.put(ctx, catalogKey, catalogBytes, 0)), "write shop's data")
+	must(t, suite.ErrorOf(admin.put(ctx, smallKey, 16, 0)), "write buggy's data")
+	must(t, suite.ErrorOf(admin.put(ctx, largeKey, catalogBytes, 0)), "write buggy's data")
 	for i := range pageKeys + 1 {
-		must(t, errorOf(admin.put(ctx, fmt.Sprint(pagePrefix, i), 60<<10, 0)), "write buggy's data")
+		must(t, suite.ErrorOf(admin.put(ctx, fmt.Sprint(pagePrefix, i), 60<<10, 0)), "write buggy's data")
 	}
 	hash := base64.StdEncoding.EncodeToString([]byte("$2a$10$" + strings.Repeat("e", 53)))
-	must(t, errorOf(auth.UserAdd(ctx, &pb.AuthUserAddRequest{Name: jobUser})), "add a user")
-	must(t, errorOf(auth.UserChangePassword(ctx, &pb.AuthUserChangePasswordRequest{Name: jobUser, HashedPassword: hash})), "set a password that nobody knows")
-	must(t, errorOf(auth.AuthEnable(ctx, &pb.AuthEnableRequest{})), "enable authentication")
+	must(t, suite.ErrorOf(auth.UserAdd(ctx, &pb.AuthUserAddRequest{Name: jobUser})), "add a user")
+	must(t, suite.ErrorOf(auth.UserChangePassword(ctx, &pb.AuthUserChangePasswordRequest{Name: jobUser, HashedPassword: hash})), "set a password that nobody knows")
+	must(t, suite.ErrorOf(auth.AuthEnable(ctx, &pb.AuthEnableRequest{})), "enable authentication")
 }
 
 // fromLeader returns all members, beginning with the one that is offset places after the leader.
@@ -148,7 +148,7 @@ func (c *cluster) cleanUp(ctx context.Context, beforeCompaction func(revision in
 	if err != nil {
 		return err
 	}
-	err = inParallel(len(list.Leases), func(i int) error {
+	err = suite.InParallel(parallelCalls, len(list.Leases), func(i int) error {
 		if id := list.Leases[i].ID; id > chosenLeaseMax {
 			if _, err := c.root[i%memberCount].LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: id}); status.Code(err) != codes.NotFound {
 				return err
@@ -164,22 +164,7 @@ func (c *cluster) cleanUp(ctx context.Context, beforeCompaction func(revision in
 		return err
 	}
 	beforeCompaction(revision)
-	return errorOf(root.Compact(ctx, &pb.CompactionRequest{Revision: revision, Physical: true}))
-}
-
-// inParallel makes count calls, a limited number at a time, and returns one of their errors.
-func inParallel(count int, call func(i int) error) error {
-	failures := make([]error, 128)
-	var all sync.WaitGroup
-	for worker := range failures {
-		all.Go(func() {
-			for i := worker; i < count && failures[worker] == nil; i += len(failures) {
-				failures[worker] = call(i)
-			}
-		})
-	}
-	all.Wait()
-	return cmp.Or(failures...)
+	return suite.ErrorOf(root.Compact(ctx, &pb.CompactionRequest{Revision: revision, Physical: true}))
 }
 
 // callJSON uses a new connection, as a probe or a command does. A nil request makes it a GET.

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 var (
@@ -48,7 +50,7 @@ func (c *cluster) warmUp(b *testing.B) {
 		for _, m := range c.Members {
 			shop, err := connect(b.Context(), m.Client, "shop")
 			must(b, err, "log in as shop")
-			err = inParallel(1_000, func(int) error {
+			err = suite.InParallel(parallelCalls, 1_000, func(int) error {
 				return within(b.Context(), func(ctx context.Context) error {
 					return putAndGet(ctx, shop, m, measuredKey, 256, 0, func(write) {})
 				})
@@ -119,7 +121,7 @@ func (s scenario) benchmark(b *testing.B, c *cluster) {
 func (l *latencies) measure(ctx context.Context, shop *client, duration time.Duration, harm *errorCounts) {
 	calls := [2]func(context.Context) error{
 		func(ctx context.Context) error { return shop.get(ctx, measuredKey, 0) },
-		func(ctx context.Context) error { return errorOf(shop.put(ctx, measuredKey, 256, 0)) },
+		func(ctx context.Context) error { return suite.ErrorOf(shop.put(ctx, measuredKey, 256, 0)) },
 	}
 	interval := time.Second / time.Duration(2**rate)
 	took := make([]time.Duration, (*ramp+duration)/interval)

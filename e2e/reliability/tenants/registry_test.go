@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -61,7 +63,7 @@ func (r *registry) besideTheLastRelease(t *testing.T) {
 	r.command(t, *server, "services", "restore", "a", "a-2")
 
 	inherited := r.awaitLease(t, "a-1", 0)
-	earlier.kill()
+	earlier.Kill()
 	r.startAgent(t, *server, registering("a-1", "10.0.0.4:80")...)
 	r.awaitLease(t, "a-1", inherited)
 	current.awaitAddresses(t, "a", "10.0.0.1", "10.0.0.3", "10.0.0.4")
@@ -93,19 +95,19 @@ func (r *registry) expiredLease(t *testing.T) {
 	a := r.startAgent(t, *server, append(registering("a-4", "10.0.0.5:80"), "--register-ttl=4")...)
 	for _, withKey := range []bool{false, true} {
 		seen := r.awaitLease(t, "a-4", 0)
-		must(t, a.process.Signal(syscall.SIGSTOP), "pause the agent")
+		must(t, a.Signal(syscall.SIGSTOP), "pause the agent")
 		r.awaitAbsent(t, "a-4")
 		r.occupy(t, seen, withKey)
-		must(t, a.process.Signal(syscall.SIGCONT), "resume the agent")
+		must(t, a.Signal(syscall.SIGCONT), "resume the agent")
 		r.awaitLease(t, "a-4", seen)
 	}
 }
 
 // occupy grants a lease with this id as b.
 func (r *registry) occupy(t *testing.T, id int64, withKey bool) {
-	must(t, errorOf(r.b.LeaseGrant(t.Context(), &pb.LeaseGrantRequest{ID: id, TTL: dayInTTL})), "grant the id as b")
+	must(t, suite.ErrorOf(r.b.LeaseGrant(t.Context(), &pb.LeaseGrantRequest{ID: id, TTL: dayInTTL})), "grant the id as b")
 	if withKey {
-		must(t, errorOf(r.b.put(t.Context(), "services/b/hold", 0, id)), "attach a key as b")
+		must(t, suite.ErrorOf(r.b.put(t.Context(), "services/b/hold", 0, id)), "attach a key as b")
 	}
 }
 
@@ -135,7 +137,7 @@ func (r *registry) largeEntries(t *testing.T) {
 	for _, flags := range [][]string{nil, {"--mirror=services/"}} {
 		started := r.startAgent(t, *server, flags...)
 		check(started)
-		started.kill()
+		started.Kill()
 	}
 	out, warnings := r.command(t, *server, "services", "--instances")
 	must(t, require(len(out) < 1<<20 && strings.Contains(out, "10.0.0.1:80"), "the table is too large or lacks a"), "list the instances")
@@ -172,7 +174,7 @@ func (r *registry) manyServices(t *testing.T) {
 	must(t, require(strings.Count(out, "\n") == 1+flood+3, "rows are missing"), "list all services")
 
 	a.awaitAddresses(t, "a", "10.0.0.1")
-	a.kill()
+	a.Kill()
 	a = r.startAgent(t, *server, flags...)
 	a.awaitMetric(t, "kvorum_agent_dns_watching", func(n int) bool { return n == 1 })
 	a.awaitAddresses(t, "a", "10.0.0.1")
@@ -191,6 +193,6 @@ func (r *registry) putAll(t *testing.T, count, together int, entry func(i int) (
 		puts = append(puts, &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte(key), Value: []byte(value)}}})
 	}
 	for some := range slices.Chunk(puts, together) {
-		must(t, within(t.Context(), func(ctx context.Context) error { return errorOf(r.b.Txn(ctx, &pb.TxnRequest{Success: some})) }), "write as b")
+		must(t, within(t.Context(), func(ctx context.Context) error { return suite.ErrorOf(r.b.Txn(ctx, &pb.TxnRequest{Success: some})) }), "write as b")
 	}
 }

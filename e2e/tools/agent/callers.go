@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,6 +12,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc/metadata"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 // nobody has no rights on this machine.
@@ -20,11 +21,6 @@ const nobody = 65534
 
 func metadataOf(ctx context.Context, name, value string) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, name, value)
-}
-
-func readAll(in io.Reader) string {
-	b, _ := io.ReadAll(in)
-	return string(b)
 }
 
 // callers: the agent listens on loopback alone, tells users of the machine apart, and takes a token that can be changed.
@@ -47,7 +43,7 @@ func callers(w *world) error {
 		}
 		defer c.Close()
 		for _, options := range [][]clientv3.OpOption{nil, {clientv3.WithSerializable()}} {
-			if _, err := call(func(ctx context.Context) (*clientv3.GetResponse, error) { return c.Get(ctx, mirrored+"x", options...) }); err != nil {
+			if _, err := c.Get(suite.Within(callLimit), mirrored+"x", options...); err != nil {
 				return err
 			}
 		}
@@ -84,9 +80,7 @@ func callers(w *world) error {
 	if err := get(with("first token")); err == nil {
 		return fmt.Errorf("the old token is served after the change")
 	}
-	if _, err := call(func(ctx context.Context) (*clientv3.PutResponse, error) {
-		return w.root.Put(ctx, mirrored+"secret", "x")
-	}); err != nil {
+	if _, err := w.root.Put(suite.Within(callLimit), mirrored+"secret", "x"); err != nil {
 		return err
 	}
 	select {
@@ -102,10 +96,10 @@ func callers(w *world) error {
 // another user of the machine, with the right token, is refused on every way in.
 func another(a *agent) error {
 	for _, args := range [][]string{
-		{"-s", "-m", "5", "-H", "Authorization: second token", "-X", "POST", "-d", `{"key":"YXBwL3g="}`, a.url + "/v3/kv/range"},
-		{"-s", "-m", "5", "-H", "Authorization: second token", "-X", "POST", "-d", `{"key":"YXBwL3g=","serializable":true}`, a.url + "/v3/kv/range"},
+		{"-s", "-m", "5", "-H", "Authorization: second token", "-X", "POST", "-d", `{"key":"YXBwL3g="}`, a.Client + "/v3/kv/range"},
+		{"-s", "-m", "5", "-H", "Authorization: second token", "-X", "POST", "-d", `{"key":"YXBwL3g=","serializable":true}`, a.Client + "/v3/kv/range"},
 		{"-s", "-m", "5", "--http2-prior-knowledge", "-H", "content-type: application/grpc", "-H", "te: trailers", "-H", "token: second token", "-D", "-", "-X", "POST",
-			"--data-binary", "\x00\x00\x00\x00\x00", a.url + "/etcdserverpb.KV/Range"},
+			"--data-binary", "\x00\x00\x00\x00\x00", a.Client + "/etcdserverpb.KV/Range"},
 	} {
 		cmd := exec.Command("curl", args...)
 		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}

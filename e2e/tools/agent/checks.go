@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"strconv"
 	"strings"
 	"sync"
@@ -12,6 +11,9 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
+
+	"kvorum.io/e2e/harness/local"
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -39,7 +41,7 @@ func reads(w *world) error {
 	}
 	for i := range 200 {
 		key, value := fmt.Sprintf("%s%d", mirrored, i%20), strconv.Itoa(i)
-		put, err := call(func(ctx context.Context) (*clientv3.PutResponse, error) { return c.Put(ctx, key, value) })
+		put, err := c.Put(suite.Within(callLimit), key, value)
 		if err != nil {
 			return err
 		}
@@ -47,11 +49,11 @@ func reads(w *world) error {
 			return err
 		}
 		// Elsewhere things happen too, which the copy does not hold.
-		if _, err := call(func(ctx context.Context) (*clientv3.PutResponse, error) { return w.root.Put(ctx, "other/x", value) }); err != nil {
+		if _, err := w.root.Put(suite.Within(callLimit), "other/x", value); err != nil {
 			return err
 		}
 		for _, options := range [][]clientv3.OpOption{{clientv3.WithSerializable()}, nil, {clientv3.WithSerializable()}} {
-			got, err := call(func(ctx context.Context) (*clientv3.GetResponse, error) { return c.Get(ctx, key, options...) })
+			got, err := c.Get(suite.Within(callLimit), key, options...)
 			if err != nil {
 				return err
 			}
@@ -80,13 +82,11 @@ func same(w *world, c *clientv3.Client, revision int64) error {
 		{clientv3.WithPrefix(), clientv3.WithRev(revision - 1)},
 	}
 	for i, shape := range shapes {
-		theirs, err := call(func(ctx context.Context) (*clientv3.GetResponse, error) { return w.root.Get(ctx, mirrored, shape...) })
+		theirs, err := w.root.Get(suite.Within(callLimit), mirrored, shape...)
 		if err != nil {
 			return err
 		}
-		ours, err := call(func(ctx context.Context) (*clientv3.GetResponse, error) {
-			return c.Get(ctx, mirrored, append([]clientv3.OpOption{clientv3.WithSerializable()}, shape...)...)
-		})
+		ours, err := c.Get(suite.Within(callLimit), mirrored, append([]clientv3.OpOption{clientv3.WithSerializable()}, shape...)...)
 		if err != nil {
 			return err
 		}
@@ -102,28 +102,22 @@ func same(w *world, c *clientv3.Client, revision int64) error {
 
 // others: leases, transactions, locks.
 func others(c *clientv3.Client) error {
-	lease, err := call(func(ctx context.Context) (*clientv3.LeaseGrantResponse, error) { return c.Grant(ctx, 60) })
+	lease, err := c.Grant(suite.Within(callLimit), 60)
 	if err != nil {
 		return err
 	}
-	if _, err := call(func(ctx context.Context) (*clientv3.LeaseKeepAliveResponse, error) {
-		return c.KeepAliveOnce(ctx, lease.ID)
-	}); err != nil {
+	if _, err := c.KeepAliveOnce(suite.Within(callLimit), lease.ID); err != nil {
 		return err
 	}
-	txn, err := call(func(ctx context.Context) (*clientv3.TxnResponse, error) {
-		return c.Txn(ctx).If(clientv3.Compare(clientv3.CreateRevision(mirrored+"leased"), "=", 0)).
-			Then(clientv3.OpPut(mirrored+"leased", "x", clientv3.WithLease(lease.ID))).Commit()
-	})
+	txn, err := c.Txn(suite.Within(callLimit)).If(clientv3.Compare(clientv3.CreateRevision(mirrored+"leased"), "=", 0)).
+		Then(clientv3.OpPut(mirrored+"leased", "x", clientv3.WithLease(lease.ID))).Commit()
 	if err != nil || !txn.Succeeded {
 		return fmt.Errorf("transaction: %v, %w", txn, err)
 	}
-	if _, err := call(func(ctx context.Context) (*clientv3.LeaseRevokeResponse, error) { return c.Revoke(ctx, lease.ID) }); err != nil {
+	if _, err := c.Revoke(suite.Within(callLimit), lease.ID); err != nil {
 		return err
 	}
-	got, err := call(func(ctx context.Context) (*clientv3.GetResponse, error) {
-		return c.Get(ctx, mirrored+"leased", clientv3.WithSerializable())
-	})
+	got, err := c.Get(suite.Within(callLimit), mirrored+"leased", clientv3.WithSerializable())
 	if err != nil || len(got.Kvs) != 0 {
 		return fmt.Errorf("after the lease: %v, %w", got, err)
 	}
@@ -145,32 +139,13 @@ func watchersOf(w *world) (int, error) {
 		if !m.Running() {
 			continue
 		}
-		n, err := metric(m.Client+"/metrics", "etcd_debugging_mvcc_watcher_total")
+		n, err := local.Metric(m.Client, "etcd_debugging_mvcc_watcher_total", callLimit)
 		if err != nil {
 			return 0, err
 		}
 		sum += int(n)
 	}
 	return sum, nil
-}
-
-// metric is one figure without labels.
-func metric(url, name string) (float64, error) {
-	r, err := (&http.Client{Timeout: callLimit}).Get(url)
-	if err != nil {
-		return 0, err
-	}
-	defer r.Body.Close()
-	text := new(strings.Builder)
-	if _, err := fmt.Fprint(text, readAll(r.Body)); err != nil {
-		return 0, err
-	}
-	for line := range strings.Lines(text.String()) {
-		if rest, ok := strings.CutPrefix(line, name+" "); ok {
-			return strconv.ParseFloat(strings.TrimSpace(rest), 64)
-		}
-	}
-	return 0, fmt.Errorf("%s has no %s", url, name)
 }
 
 // watchers: a thousand at the agent are one at the cluster, and each sees every change once and in order; a past revision works as well.
@@ -187,7 +162,7 @@ func watchers(w *world) error {
 	if err != nil {
 		return err
 	}
-	first, err := call(func(ctx context.Context) (*clientv3.PutResponse, error) { return writer.Put(ctx, mirrored+"k", "0") })
+	first, err := writer.Put(suite.Within(callLimit), mirrored+"k", "0")
 	if err != nil {
 		return err
 	}
@@ -220,9 +195,7 @@ func watchers(w *world) error {
 		return fmt.Errorf("%d watchers at the agent are %d at the cluster", localWatchers, during-before)
 	}
 	for i := 1; i <= changes; i++ {
-		if _, err := call(func(ctx context.Context) (*clientv3.PutResponse, error) {
-			return w.root.Put(ctx, mirrored+"k", strconv.Itoa(i))
-		}); err != nil {
+		if _, err := w.root.Put(suite.Within(callLimit), mirrored+"k", strconv.Itoa(i)); err != nil {
 			return err
 		}
 	}
@@ -323,15 +296,13 @@ func permissions(w *world) error {
 		},
 	}
 	for name, do := range denied {
-		_, err := call(func(ctx context.Context) (any, error) { return nil, do(ctx) })
+		err := do(suite.Within(callLimit))
 		if err == nil || !strings.Contains(err.Error(), "permission denied") {
 			return fmt.Errorf("%s: %v", name, err)
 		}
 	}
 	// A caller that has stolen nothing cannot make itself somebody else by naming him.
-	if _, err := call(func(ctx context.Context) (*clientv3.GetResponse, error) {
-		return c.Get(metadataOf(ctx, "token", "root.1"), "other/secret")
-	}); err == nil {
+	if _, err := c.Get(metadataOf(suite.Within(callLimit), "token", "root.1"), "other/secret"); err == nil {
 		return errors.New("a made-up token reads what the agent's user may not")
 	}
 	return nil

@@ -16,6 +16,8 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 // memberKilled: members die one after the other while a local watcher follows and reads go on; no event is lost or doubled, and no revision goes back.
@@ -56,18 +58,16 @@ func memberKilled(w *world) error {
 			return err
 		}
 		if err := await("the copy to be of use again", startLimit, func() error {
-			got, err := call(func(ctx context.Context) (*clientv3.GetResponse, error) {
-				return c.Get(ctx, mirrored+"n", clientv3.WithSerializable())
-			})
+			got, err := c.Get(suite.Within(callLimit), mirrored+"n", clientv3.WithSerializable())
 			if err != nil {
 				return err
 			}
 			if got.Header.Revision < newest {
-				return permanent{fmt.Errorf("revision %d after %d", got.Header.Revision, newest)}
+				return suite.Permanent{Err: fmt.Errorf("revision %d after %d", got.Header.Revision, newest)}
 			}
 			newest = got.Header.Revision
 			if string(got.Kvs[0].Value) != value {
-				return permanent{fmt.Errorf("read %s behind the put of %s", got.Kvs[0].Value, value)}
+				return suite.Permanent{Err: fmt.Errorf("read %s behind the put of %s", got.Kvs[0].Value, value)}
 			}
 			return nil
 		}); err != nil {
@@ -79,32 +79,26 @@ func memberKilled(w *world) error {
 
 // once puts a value unless it is there.
 func once(c *clientv3.Client, key, value string) error {
-	_, err := call(func(ctx context.Context) (*clientv3.TxnResponse, error) {
-		return c.Txn(ctx).If(clientv3.Compare(clientv3.Value(key), "!=", value)).Then(clientv3.OpPut(key, value)).
-			Else(clientv3.OpTxn([]clientv3.Cmp{clientv3.Compare(clientv3.Version(key), "=", 0)}, []clientv3.Op{clientv3.OpPut(key, value)}, nil)).Commit()
-	})
+	_, err := c.Txn(suite.Within(callLimit)).If(clientv3.Compare(clientv3.Value(key), "!=", value)).Then(clientv3.OpPut(key, value)).
+		Else(clientv3.OpTxn([]clientv3.Cmp{clientv3.Compare(clientv3.Version(key), "=", 0)}, []clientv3.Op{clientv3.OpPut(key, value)}, nil)).Commit()
 	return err
 }
 
 // serializable reads without clientv3's own repetitions, with what stands in the headers.
 func serializable(a *agent) (*pb.RangeResponse, metadata.MD, error) {
-	conn, err := grpc.NewClient(strings.TrimPrefix(a.url, "http://"), grpc.WithTransportCredentials(insecure.NewCredentials()))
+	conn, err := grpc.NewClient(strings.TrimPrefix(a.Client, "http://"), grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {
 		return nil, nil, err
 	}
 	defer conn.Close()
 	var headers metadata.MD
-	got, err := call(func(ctx context.Context) (*pb.RangeResponse, error) {
-		return pb.NewKVClient(conn).Range(ctx, &pb.RangeRequest{Key: []byte(mirrored + "x"), Serializable: true}, grpc.Header(&headers))
-	})
+	got, err := pb.NewKVClient(conn).Range(suite.Within(callLimit), &pb.RangeRequest{Key: []byte(mirrored + "x"), Serializable: true}, grpc.Header(&headers))
 	return got, headers, err
 }
 
 // cutOff: without the cluster an agent serves serializable reads if it was asked to, marked, and refuses the rest in time; it recovers by itself.
 func cutOff(w *world) error {
-	if _, err := call(func(ctx context.Context) (*clientv3.PutResponse, error) {
-		return w.root.Put(ctx, mirrored+"x", "before")
-	}); err != nil {
+	if _, err := w.root.Put(suite.Within(callLimit), mirrored+"x", "before"); err != nil {
 		return err
 	}
 	for _, stale := range []bool{true, false} {
@@ -162,7 +156,7 @@ func cutOff(w *world) error {
 
 // refused: linearizable reads and writes end with an error of etcd's, in time.
 func refused(a *agent) error {
-	conn, err := grpc.NewClient(strings.TrimPrefix(a.url, "http://"), grpc.WithTransportCredentials(insecure.NewCredentials()))
+	conn, err := grpc.NewClient(strings.TrimPrefix(a.Client, "http://"), grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {
 		return err
 	}
@@ -178,7 +172,7 @@ func refused(a *agent) error {
 			return err
 		},
 	} {
-		if _, err := call(func(ctx context.Context) (any, error) { return nil, do(ctx) }); err == nil || !strings.Contains(err.Error(), "etcdserver: ") {
+		if err := do(suite.Within(callLimit)); err == nil || !strings.Contains(err.Error(), "etcdserver: ") {
 			return fmt.Errorf("%s without the cluster: %v", name, err)
 		}
 	}
@@ -191,7 +185,7 @@ func compacted(w *world) error {
 	if err != nil {
 		return err
 	}
-	if _, err := call(func(ctx context.Context) (*clientv3.PutResponse, error) { return w.root.Put(ctx, mirrored+"gone", "x") }); err != nil {
+	if _, err := w.root.Put(suite.Within(callLimit), mirrored+"gone", "x"); err != nil {
 		return err
 	}
 	a, err := w.start(urls, "--stale-reads")
@@ -211,24 +205,18 @@ func compacted(w *world) error {
 	for _, g := range all {
 		g.close()
 	}
-	if _, err := call(func(ctx context.Context) (*clientv3.DeleteResponse, error) {
-		return w.root.Delete(ctx, mirrored+"gone")
-	}); err != nil {
+	if _, err := w.root.Delete(suite.Within(callLimit), mirrored+"gone"); err != nil {
 		return err
 	}
 	var newest int64
 	for i := range 50 {
-		put, err := call(func(ctx context.Context) (*clientv3.PutResponse, error) {
-			return w.root.Put(ctx, mirrored+"kept", strconv.Itoa(i))
-		})
+		put, err := w.root.Put(suite.Within(callLimit), mirrored+"kept", strconv.Itoa(i))
 		if err != nil {
 			return err
 		}
 		newest = put.Header.Revision
 	}
-	if _, err := call(func(ctx context.Context) (*clientv3.CompactResponse, error) {
-		return w.root.Compact(ctx, newest, clientv3.WithCompactPhysical())
-	}); err != nil {
+	if _, err := w.root.Compact(suite.Within(callLimit), newest, clientv3.WithCompactPhysical()); err != nil {
 		return err
 	}
 	for _, g := range all {
@@ -243,9 +231,7 @@ func compacted(w *world) error {
 		return errors.New("the watch was told nothing")
 	}
 	return await("the new state", eventually, func() error {
-		got, err := call(func(ctx context.Context) (*clientv3.GetResponse, error) {
-			return c.Get(ctx, mirrored, clientv3.WithPrefix(), clientv3.WithSerializable())
-		})
+		got, err := c.Get(suite.Within(callLimit), mirrored, clientv3.WithPrefix(), clientv3.WithSerializable())
 		if err == nil && (len(got.Kvs) != 1 || string(got.Kvs[0].Value) != "49" || got.Header.Revision < newest) {
 			err = fmt.Errorf("%v at %d", got.Kvs, got.Header.Revision)
 		}
@@ -255,7 +241,7 @@ func compacted(w *world) error {
 
 // revoked: once the agent's user is gone nothing comes through it any more, also not from its copy.
 func revoked(w *world) error {
-	if _, err := call(func(ctx context.Context) (*clientv3.PutResponse, error) { return w.root.Put(ctx, mirrored+"x", "x") }); err != nil {
+	if _, err := w.root.Put(suite.Within(callLimit), mirrored+"x", "x"); err != nil {
 		return err
 	}
 	a, err := w.start(nil, "--stale-reads")
@@ -275,9 +261,7 @@ func revoked(w *world) error {
 	if r := <-events; r.Err() != nil {
 		return r.Err()
 	}
-	if _, err := call(func(ctx context.Context) (*clientv3.AuthUserDeleteResponse, error) {
-		return w.root.UserDelete(ctx, user)
-	}); err != nil {
+	if _, err := w.root.UserDelete(suite.Within(callLimit), user); err != nil {
 		return err
 	}
 	begin := time.Now()
@@ -291,9 +275,7 @@ func revoked(w *world) error {
 		return err
 	}
 	w.note("noticed after %s", time.Since(begin).Round(10*time.Millisecond))
-	if _, err := call(func(ctx context.Context) (*clientv3.PutResponse, error) {
-		return w.root.Put(ctx, mirrored+"secret", "x")
-	}); err != nil {
+	if _, err := w.root.Put(suite.Within(callLimit), mirrored+"secret", "x"); err != nil {
 		return err
 	}
 	deadline := time.After(2 * time.Second)
@@ -326,8 +308,8 @@ func stopped(w *world) error {
 		return err
 	}
 	// As etcd does: its work done, it ends by the signal that it was sent.
-	if status := a.cmd.ProcessState.Sys().(syscall.WaitStatus); !status.Signaled() || status.Signal() != syscall.SIGTERM {
-		return fmt.Errorf("ended with %s: %s", a.cmd.ProcessState, a.tail())
+	if status := a.State().Sys().(syscall.WaitStatus); !status.Signaled() || status.Signal() != syscall.SIGTERM {
+		return fmt.Errorf("ended with %s: %s", a.State(), a.Tail())
 	}
 	w.note("ended after %s", time.Since(begin).Round(10*time.Millisecond))
 	return nil

@@ -9,10 +9,11 @@ package main
 import (
 	"flag"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -46,28 +47,22 @@ func main() {
 	dir := flag.String("dir", "", "where data and logs are kept (default: a temporary directory, removed when all is well)")
 	measured := flag.Bool("measure", false, "compare instead of checking")
 	flag.Parse()
-	at := *dir
-	if at == "" {
-		made, err := os.MkdirTemp("", "agent")
-		if err != nil {
-			fail(err)
+	suite.Main(*dir, "agent", func(dir string) error {
+		if *measured {
+			return measure(*server, dir)
 		}
-		at = made
-	}
-	if *measured {
-		if err := measure(*server, at); err != nil {
-			fail(err)
-		}
-		os.RemoveAll(at)
-		return
-	}
+		return run(*server, dir, *only)
+	})
+}
+
+func run(server, dir, only string) error {
 	passed, failed := 0, 0
 	for _, c := range checks {
-		if *only != "" && !slices.Contains(strings.Split(*only, ","), c.name) {
+		if only != "" && !slices.Contains(strings.Split(only, ","), c.name) {
 			continue
 		}
 		begin := time.Now()
-		w, err := newWorld(*server, at, c.name)
+		w, err := newWorld(server, dir, c.name)
 		if err == nil {
 			err = c.run(w)
 		}
@@ -83,18 +78,5 @@ func main() {
 			fmt.Printf("%s: ok, %s%s\n", c.name, took, w.told())
 		}
 	}
-	if failed == 0 && *dir == "" {
-		os.RemoveAll(at)
-	} else {
-		fmt.Printf("data and logs are in %s\n", at)
-	}
-	fmt.Printf("%d passed, %d failed\n", passed, failed)
-	if failed > 0 {
-		os.Exit(1)
-	}
-}
-
-func fail(err error) {
-	fmt.Fprintln(os.Stderr, err)
-	os.Exit(1)
+	return suite.Verdict(passed, failed)
 }

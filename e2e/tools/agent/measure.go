@@ -1,23 +1,22 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"kvorum.io/e2e/harness/local"
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
 	rounds        = 10
 	readsPerRound = 2_000
 	valueBytes    = 100
-	// Clock ticks in /proc/PID/stat.
-	ticksPerSecond = 100
 )
 
 // measure compares one client's reads of one key: from the agent's copy, and over the network (here loopback) from the cluster, in interleaved rounds after one that
@@ -56,9 +55,7 @@ func measure(server, dir string) error {
 			before := cpu(w, a)
 			for n := range readsPerRound {
 				begin := time.Now()
-				if _, err := call(func(ctx context.Context) (*clientv3.GetResponse, error) {
-					return k.client.Get(ctx, key(n%10_000), k.options...)
-				}); err != nil {
+				if _, err := k.client.Get(suite.Within(callLimit), key(n%10_000), k.options...); err != nil {
 					return err
 				}
 				if round > 0 {
@@ -105,9 +102,7 @@ func fill(w *world, keys int) error {
 		for j := range together {
 			puts = append(puts, clientv3.OpPut(key(i+j), value))
 		}
-		if _, err := call(func(ctx context.Context) (*clientv3.TxnResponse, error) {
-			return w.root.Txn(ctx).Then(puts...).Commit()
-		}); err != nil {
+		if _, err := w.root.Txn(suite.Within(callLimit)).Then(puts...).Commit(); err != nil {
 			return err
 		}
 	}
@@ -116,19 +111,12 @@ func fill(w *world, keys int) error {
 
 // cpu is what the members and the agent have used.
 func cpu(w *world, a *agent) time.Duration {
-	sum := ticks(a.cmd.Process.Pid)
+	sum, _ := a.CPUTime()
 	for _, m := range w.cluster.Members {
-		sum += ticks(m.Pid())
+		used, _ := m.CPUTime()
+		sum += used
 	}
-	return time.Duration(sum) * time.Second / ticksPerSecond
-}
-
-func ticks(pid int) int64 {
-	b, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	fields := strings.Fields(string(b)[strings.LastIndexByte(string(b), ')')+1:])
-	user, _ := strconv.ParseInt(fields[11], 10, 64)
-	system, _ := strconv.ParseInt(fields[12], 10, 64)
-	return user + system
+	return sum
 }
 
 // memory tells the agent's figures once its copy is complete.
@@ -138,9 +126,7 @@ func memory(a *agent, keys int) error {
 		return err
 	}
 	if err := await("the copy", startLimit, func() error {
-		got, err := call(func(ctx context.Context) (*clientv3.GetResponse, error) {
-			return c.Get(ctx, mirrored, clientv3.WithPrefix(), clientv3.WithCountOnly(), clientv3.WithSerializable())
-		})
+		got, err := c.Get(suite.Within(callLimit), mirrored, clientv3.WithPrefix(), clientv3.WithCountOnly(), clientv3.WithSerializable())
 		if err == nil && got.Count < int64(keys) {
 			err = fmt.Errorf("%d keys", got.Count)
 		}
@@ -148,7 +134,7 @@ func memory(a *agent, keys int) error {
 	}); err != nil {
 		return err
 	}
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", a.cmd.Process.Pid))
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", a.Pid()))
 	if err != nil {
 		return err
 	}
@@ -158,7 +144,7 @@ func memory(a *agent, keys int) error {
 			lines = append(lines, strings.Join(strings.Fields(line), " "))
 		}
 	}
-	text, err := a.get("/metrics")
+	text, err := local.Get(a.probes+"/metrics", callLimit)
 	if err != nil {
 		return err
 	}

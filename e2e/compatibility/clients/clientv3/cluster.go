@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -55,7 +56,7 @@ var clusterCases = []check{
 				return err
 			}
 		}
-		return first(expect(len(hashes) == 1, "%d different hashes", len(hashes)), expect(len(leaders) == 1 && !leaders[0], "leaders %v", leaders))
+		return cmp.Or(expect(len(hashes) == 1, "%d different hashes", len(hashes)), expect(len(leaders) == 1 && !leaders[0], "leaders %v", leaders))
 	}},
 	{"move leader", func(w *world) error {
 		l, err := w.cluster.Leader(10 * time.Second)
@@ -83,7 +84,7 @@ var clusterCases = []check{
 				}
 				now, err := c.Status(w.ctx, l.Client)
 				_, not := c.MoveLeader(w.ctx, st.Leader)
-				return first(err, expect(now.Leader == m.ID, "leader is %x, not %x", now.Leader, m.ID), expect(bad != nil && bad.Error() == "etcdserver: bad leader transferee", "%v", bad),
+				return cmp.Or(err, expect(now.Leader == m.ID, "leader is %x, not %x", now.Leader, m.ID), expect(bad != nil && bad.Error() == "etcdserver: bad leader transferee", "%v", bad),
 					expect(errors.Is(not, rpctypes.ErrNotLeader), "%v", not))
 			}
 		}
@@ -105,7 +106,7 @@ var clusterCases = []check{
 			return err
 		}
 		t, err := w.c.TimeToLive(w.ctx, g.ID)
-		if err := first(err, expect(err != nil || t.TTL > 25, "%v", t)); err != nil {
+		if err := cmp.Or(err, expect(err != nil || t.TTL > 25, "%v", t)); err != nil {
 			return err
 		}
 		if err := w.cluster.Start(l); err != nil {
@@ -186,7 +187,7 @@ var clusterCases = []check{
 			break
 		}
 		t, err := w.c.TimeToLive(w.ctx, lease.ID)
-		return first(err, expect(t.TTL > 0, "lease lost: %v", t))
+		return cmp.Or(err, expect(t.TTL > 0, "lease lost: %v", t))
 	}},
 	{"learner: add, refuse, catch up, promote, remove", func(w *world) error {
 		for i := 0; i < 100; i++ {
@@ -205,7 +206,7 @@ var clusterCases = []check{
 		}
 		_, second := addWhenHealthy(w, "http://127.0.0.1:1") // maybe at another member, which restarted later
 		_, early := w.c.MemberPromote(w.ctx, added.Member.ID)
-		if err := first(expect(added.Member.IsLearner && len(added.Members) == 4, "%v", added), expect(errors.Is(second, rpctypes.ErrTooManyLearners), "second learner: %v", second),
+		if err := cmp.Or(expect(added.Member.IsLearner && len(added.Members) == 4, "%v", added), expect(errors.Is(second, rpctypes.ErrTooManyLearners), "second learner: %v", second),
 			expect(errors.Is(early, rpctypes.ErrMemberLearnerNotReady), "promotion before start: %v", early)); err != nil {
 			return err
 		}
@@ -249,7 +250,7 @@ var clusterCases = []check{
 			return err
 		}
 		g, err := c.Get(w.ctx, w.prefix, clientv3.WithPrefix(), clientv3.WithCountOnly())
-		if err := first(err, expect(err != nil || g.Count == 100, "%v", g)); err != nil {
+		if err := cmp.Or(err, expect(err != nil || g.Count == 100, "%v", g)); err != nil {
 			return err
 		}
 		if _, err := voters.MemberRemove(w.ctx, added.Member.ID); err != nil {
@@ -270,7 +271,7 @@ var clusterCases = []check{
 			return err
 		}
 		_, exists := w.c.MemberAdd(w.ctx, list.Members[0].PeerURLs)
-		return first(expect(bad != nil, "a bad URL was taken"), expect(errors.Is(unknown, rpctypes.ErrMemberNotFound), "%v", unknown),
+		return cmp.Or(expect(bad != nil, "a bad URL was taken"), expect(errors.Is(unknown, rpctypes.ErrMemberNotFound), "%v", unknown),
 			expect(errors.Is(exists, rpctypes.ErrPeerURLExist), "%v", exists))
 	}},
 	{"all members restart and nothing is lost", func(w *world) error {

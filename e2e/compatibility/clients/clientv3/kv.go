@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -30,7 +31,7 @@ var kvCases = []check{
 			return err
 		}
 		again, err := w.c.Delete(w.ctx, w.key("a"))
-		return first(err,
+		return cmp.Or(err,
 			expect(string(kv.Value) == "1" && kv.Version == 1 && kv.CreateRevision == p.Header.Revision && kv.ModRevision == p.Header.Revision, "%v", kv),
 			expect(d.Deleted == 1 && d.Header.Revision == p.Header.Revision+1, "delete %v", d),
 			expect(again.Deleted == 0 && again.Header.Revision == d.Header.Revision, "a delete of nothing moved the revision: %v", again))
@@ -61,7 +62,7 @@ var kvCases = []check{
 			return err
 		}
 		_, missing := w.c.Put(w.ctx, w.key("none"), "", clientv3.WithIgnoreValue())
-		return first(expect(string(g.Kvs[0].Value) == "3" && g.Kvs[0].Lease == int64(l.ID) && g.Kvs[0].Version == 4, "%v", g.Kvs[0]),
+		return cmp.Or(expect(string(g.Kvs[0].Value) == "3" && g.Kvs[0].Lease == int64(l.ID) && g.Kvs[0].Version == 4, "%v", g.Kvs[0]),
 			expect(errors.Is(missing, rpctypes.ErrKeyNotFound), "ignore value on a missing key: %v", missing))
 	}},
 	{"empty key is refused, empty value is kept", func(w *world) error {
@@ -73,7 +74,7 @@ var kvCases = []check{
 			return err
 		}
 		g, err := w.c.Get(w.ctx, w.key("e"))
-		return first(err, expect(g.Count == 1 && len(g.Kvs[0].Value) == 0, "%v", g))
+		return cmp.Or(err, expect(g.Count == 1 && len(g.Kvs[0].Value) == 0, "%v", g))
 	}},
 	{"keys of any bytes", func(w *world) error {
 		k := w.key("\x00\xff\x80 \n")
@@ -82,7 +83,7 @@ var kvCases = []check{
 			return err
 		}
 		g, err := w.c.Get(w.ctx, k)
-		return first(err, expect(len(g.Kvs) == 1 && string(g.Kvs[0].Key) == k && string(g.Kvs[0].Value) == v, "%v", g))
+		return cmp.Or(err, expect(len(g.Kvs) == 1 && string(g.Kvs[0].Key) == k && string(g.Kvs[0].Value) == v, "%v", g))
 	}},
 	{"prefix paging by more and count", func(w *world) error {
 		const n = 250
@@ -114,7 +115,7 @@ var kvCases = []check{
 			from = string(g.Kvs[len(g.Kvs)-1].Key) + "\x00"
 		}
 		c, err := w.c.Get(w.ctx, w.key("p"), clientv3.WithPrefix(), clientv3.WithCountOnly())
-		return first(err, expect(seen == n, "%d seen", seen), expect(c.Count == n && len(c.Kvs) == 0, "count only %v", c))
+		return cmp.Or(err, expect(seen == n, "%d seen", seen), expect(c.Count == n && len(c.Kvs) == 0, "count only %v", c))
 	}},
 	{"sort, keys only, from key, revision filters", func(w *world) error {
 		var revs []int64
@@ -141,7 +142,7 @@ var kvCases = []check{
 			return err
 		}
 		is := func(want, got string) error { return expect(want == got, "want %s, got %s", want, got) }
-		return first(
+		return cmp.Or(
 			is("cba", order(clientv3.WithSort(clientv3.SortByKey, clientv3.SortDescend))),
 			is("cab", order(clientv3.WithSort(clientv3.SortByModRevision, clientv3.SortAscend))),
 			is("bac", order(clientv3.WithSort(clientv3.SortByCreateRevision, clientv3.SortDescend))),
@@ -175,7 +176,7 @@ var kvCases = []check{
 		_, compacted := w.c.Get(w.ctx, w.key("a"), clientv3.WithRev(p1.Header.Revision))
 		at, err := w.c.Get(w.ctx, w.key("a"), clientv3.WithRev(p2.Header.Revision))
 		_, twice := w.c.Compact(w.ctx, p2.Header.Revision)
-		return first(err,
+		return cmp.Or(err,
 			expect(string(old.Kvs[0].Value) == "1" && old.Header.Revision >= p2.Header.Revision, "old %v", old),
 			expect(errors.Is(future, rpctypes.ErrFutureRev), "future: %v", future),
 			expect(errors.Is(compacted, rpctypes.ErrCompacted), "compacted: %v", compacted),
@@ -196,7 +197,7 @@ var kvCases = []check{
 				_, err = c.Get(w.ctx, w.key("a"), clientv3.WithSerializable())
 			}
 			c.Close()
-			if err := first(err, expect(lin.Count == 1, "%s misses an acknowledged write", m.Name)); err != nil {
+			if err := cmp.Or(err, expect(lin.Count == 1, "%s misses an acknowledged write", m.Name)); err != nil {
 				return err
 			}
 		}
@@ -220,7 +221,7 @@ var kvCases = []check{
 			return err
 		}
 		del, err := w.c.Do(w.ctx, clientv3.OpDelete(w.prefix, clientv3.WithPrefix(), clientv3.WithPrevKV()))
-		return first(err, expect(put.Put() != nil, "put"), expect(t.Succeeded && len(t.Responses) == 3, "%v", t),
+		return cmp.Or(err, expect(put.Put() != nil, "put"), expect(t.Succeeded && len(t.Responses) == 3, "%v", t),
 			expect(string(t.Responses[1].GetResponseRange().Kvs[0].Value) == "2", "a range sees the put before it"),
 			expect(t.Responses[2].GetResponseTxn().Responses[0].GetResponseDeleteRange().Deleted == 1, "nested delete"),
 			expect(get.Get().Count == 1, "%v", get.Get()), expect(del.Del().Deleted == 1 && len(del.Del().PrevKvs) == 1, "%v", del.Del()))
@@ -268,7 +269,7 @@ var kvCases = []check{
 			}
 			want := (*pb.RangeResponse)(whole)
 			want.Header.MemberId = merged.GetHeader().GetMemberId() // whichever was asked
-			if err := first(expect(proto.Equal(want, merged), "%s: %d pairs, count %d, more %t, %v; the range has %d, %d, %t, %v", c.name, len(merged.Kvs), merged.Count,
+			if err := cmp.Or(expect(proto.Equal(want, merged), "%s: %d pairs, count %d, more %t, %v; the range has %d, %d, %t, %v", c.name, len(merged.Kvs), merged.Count,
 				merged.More, merged.Header, len(want.Kvs), want.Count, want.More, want.Header), expect(c.parts == (parts > 1), "%s: %d parts", c.name, parts)); err != nil {
 				return err
 			}

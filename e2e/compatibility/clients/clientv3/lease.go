@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -42,14 +43,14 @@ var leaseCases = []check{
 		}
 		gone, err := w.c.TimeToLive(w.ctx, l.ID)
 		_, twice := w.c.Revoke(w.ctx, l.ID)
-		return first(err, expect(t.TTL >= 55 && t.TTL <= 60 && t.GrantedTTL == 60 && len(t.Keys) == 2, "%v", t), expect(listed, "not listed"),
+		return cmp.Or(err, expect(t.TTL >= 55 && t.TTL <= 60 && t.GrantedTTL == 60 && len(t.Keys) == 2, "%v", t), expect(listed, "not listed"),
 			expect(g.Count == 0 && g.Header.Revision == r.Header.Revision, "keys outlive their lease: %v", g),
 			expect(gone.TTL == -1, "%v", gone), expect(errors.Is(twice, rpctypes.ErrLeaseNotFound), "%v", twice))
 	}},
 	{"bounds of the time to live", func(w *world) error {
 		_, large := w.c.Grant(w.ctx, 9_000_000_001)
 		small, err := w.c.Grant(w.ctx, 1)
-		return first(err, expect(errors.Is(large, rpctypes.ErrLeaseTTLTooLarge), "%v", large), expect(small.TTL == 2, "%v", small))
+		return cmp.Or(err, expect(errors.Is(large, rpctypes.ErrLeaseTTLTooLarge), "%v", large), expect(small.TTL == 2, "%v", small))
 	}},
 	{"keep alive on every member", func(w *world) error {
 		for _, m := range w.cluster.Members {
@@ -62,7 +63,7 @@ var leaseCases = []check{
 				return fmt.Errorf("%s: %w", m.Name, err)
 			}
 			r, err := c.KeepAliveOnce(w.ctx, l.ID)
-			if err := first(err, expect(err != nil || r.TTL == 3, "%v", r)); err != nil {
+			if err := cmp.Or(err, expect(err != nil || r.TTL == 3, "%v", r)); err != nil {
 				return fmt.Errorf("%s: %w", m.Name, err)
 			}
 			ch, err := c.KeepAlive(w.ctx, l.ID)

@@ -16,6 +16,7 @@ import (
 	"kvorum.io/e2e/harness/local"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"kvorum.io/e2e/harness/suite"
 )
 
 // world is what a case may use.
@@ -42,33 +43,21 @@ func main() {
 		flag.Usage()
 		os.Exit(2)
 	}
-	os.Exit(run(*server, *dir, *only))
+	suite.Main(*dir, "clientv3-", func(dir string) error { return run(*server, dir, *only) })
 }
 
-func run(server, dir, only string) int {
-	temporary := dir == ""
-	if temporary {
-		d, err := os.MkdirTemp("", "clientv3-")
-		if err != nil {
-			fmt.Println(err)
-			return 1
-		}
-		dir = d
-	}
+func run(server, dir, only string) error {
 	cluster, err := local.New(server, dir, 3)
 	if err != nil {
-		fmt.Println(err)
-		return 1
+		return err
 	}
 	defer cluster.StopAll()
 	if err := cluster.StartAll(local.StartLimit); err != nil {
-		fmt.Println(err)
-		return 1
+		return err
 	}
 	c, err := cluster.Client()
 	if err != nil {
-		fmt.Println(err)
-		return 1
+		return err
 	}
 	defer c.Close()
 	var cases []check
@@ -94,16 +83,7 @@ func run(server, dir, only string) int {
 			fmt.Printf("ok   %s (%.2fs)\n", k.name, time.Since(start).Seconds())
 		}
 	}
-	fmt.Printf("%d passed, %d failed\n", passed, failed)
-	if failed > 0 || passed == 0 {
-		fmt.Println("logs are in", dir)
-		return 1
-	}
-	if temporary {
-		cluster.StopAll()
-		os.RemoveAll(dir)
-	}
-	return 0
+	return suite.Verdict(passed, failed)
 }
 
 func expect(ok bool, format string, args ...any) error {
@@ -111,13 +91,4 @@ func expect(ok bool, format string, args ...any) error {
 		return nil
 	}
 	return fmt.Errorf(format, args...)
-}
-
-func first(errs ...error) error {
-	for _, e := range errs {
-		if e != nil {
-			return e
-		}
-	}
-	return nil
 }

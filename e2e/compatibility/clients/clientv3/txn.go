@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -40,7 +41,7 @@ var txnCases = []check{
 			{true, clientv3.Compare(clientv3.CreateRevision(w.key("x")), "=", 0).WithRange(w.key("y"))},
 		} {
 			r, err := w.c.Txn(w.ctx).If(t.cmp).Then().Else().Commit()
-			if err := first(err, expect(err != nil || r.Succeeded == t.want, "%v: %v", t.cmp, r)); err != nil {
+			if err := cmp.Or(err, expect(err != nil || r.Succeeded == t.want, "%v: %v", t.cmp, r)); err != nil {
 				return err
 			}
 		}
@@ -59,7 +60,7 @@ var txnCases = []check{
 			return err
 		}
 		kvs := r.Responses[2].GetResponseRange().Kvs
-		return first(expect(r.Succeeded && len(kvs) == 2 && kvs[0].ModRevision == kvs[1].ModRevision && kvs[0].ModRevision == r.Header.Revision, "%v", r),
+		return cmp.Or(expect(r.Succeeded && len(kvs) == 2 && kvs[0].ModRevision == kvs[1].ModRevision && kvs[0].ModRevision == r.Header.Revision, "%v", r),
 			expect(!again.Succeeded && again.Header.Revision == r.Header.Revision && string(again.Responses[0].GetResponseRange().Kvs[0].Value) == "1", "%v", again))
 	}},
 	{"duplicate keys and too many operations are refused", func(w *world) error {
@@ -71,7 +72,7 @@ var txnCases = []check{
 		}
 		_, many := w.c.Txn(w.ctx).Then(ops...).Commit()
 		_, fits := w.c.Txn(w.ctx).Then(ops[:128]...).Commit()
-		return first(expect(errors.Is(dup, rpctypes.ErrDuplicateKey), "%v", dup), expect(errors.Is(overlap, rpctypes.ErrDuplicateKey), "%v", overlap),
+		return cmp.Or(expect(errors.Is(dup, rpctypes.ErrDuplicateKey), "%v", dup), expect(errors.Is(overlap, rpctypes.ErrDuplicateKey), "%v", overlap),
 			expect(errors.Is(many, rpctypes.ErrTooManyOps), "%v", many), fits)
 	}},
 	{"a refused operation applies nothing", func(w *world) error {
@@ -80,7 +81,7 @@ var txnCases = []check{
 			return err
 		}
 		g, err := w.c.Get(w.ctx, w.prefix, clientv3.WithPrefix())
-		return first(err, expect(g.Count == 0, "%v", g))
+		return cmp.Or(err, expect(g.Count == 0, "%v", g))
 	}},
 	{"software transactional memory", func(w *world) error {
 		for i := 0; i < 10; i++ {
@@ -92,7 +93,7 @@ var txnCases = []check{
 			}
 		}
 		g, err := w.c.Get(w.ctx, w.key("n"))
-		return first(err, expect(string(g.Kvs[0].Value) == "xxxxxxxxxx", "%s", g.Kvs[0].Value))
+		return cmp.Or(err, expect(string(g.Kvs[0].Value) == "xxxxxxxxxx", "%s", g.Kvs[0].Value))
 	}},
 	{"mutex and election recipes", func(w *world) error {
 		s, err := concurrency.NewSession(w.c, concurrency.WithTTL(10))
@@ -120,6 +121,6 @@ var txnCases = []check{
 			return err
 		}
 		l, err := e.Leader(w.ctx)
-		return first(err, expect(string(l.Kvs[0].Value) == "me", "%v", l), e.Resign(w.ctx))
+		return cmp.Or(err, expect(string(l.Kvs[0].Value) == "me", "%v", l), e.Resign(w.ctx))
 	}},
 }

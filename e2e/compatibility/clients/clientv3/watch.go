@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,7 +52,7 @@ var watchCases = []check{
 		if err != nil {
 			return err
 		}
-		return first(expect(ev[0].IsCreate() && ev[0].PrevKv == nil, "%v", ev[0]), expect(ev[1].IsModify() && string(ev[1].PrevKv.Value) == "1", "%v", ev[1]),
+		return cmp.Or(expect(ev[0].IsCreate() && ev[0].PrevKv == nil, "%v", ev[0]), expect(ev[1].IsModify() && string(ev[1].PrevKv.Value) == "1", "%v", ev[1]),
 			expect(ev[2].Type == clientv3.EventTypeDelete && string(ev[2].PrevKv.Value) == "2" && len(ev[2].Kv.Value) == 0, "%v", ev[2]))
 	}},
 	{"from an old revision, in order, one response a revision", func(w *world) error {
@@ -107,7 +108,7 @@ var watchCases = []check{
 			return err
 		}
 		le, err := collect(w, late, 2)
-		return first(err, expect(pe[1].Kv.ModRevision == p.Header.Revision+3, "%v", pe), expect(de[0].Kv.ModRevision == p.Header.Revision+2, "%v", de),
+		return cmp.Or(err, expect(pe[1].Kv.ModRevision == p.Header.Revision+3, "%v", pe), expect(de[0].Kv.ModRevision == p.Header.Revision+2, "%v", de),
 			expect(le[0].Kv.ModRevision == p.Header.Revision+3, "%v", le))
 	}},
 	{"compacted start is cancelled with the floor", func(w *world) error {
@@ -129,7 +130,7 @@ var watchCases = []check{
 			return err
 		}
 		for r := range c.Watch(w.ctx, w.key("a"), clientv3.WithRev(p.Header.Revision)) {
-			return first(expect(r.Canceled && r.CompactRevision == q.Header.Revision, "%v", r), expect(errors.Is(r.Err(), rpctypes.ErrCompacted), "%v", r.Err()))
+			return cmp.Or(expect(r.Canceled && r.CompactRevision == q.Header.Revision, "%v", r), expect(errors.Is(r.Err(), rpctypes.ErrCompacted), "%v", r.Err()))
 		}
 		return errors.New("closed without a word")
 	}},
@@ -180,7 +181,7 @@ var watchCases = []check{
 			return err
 		}
 		ev, err := collect(w, w.c.Watch(ctx, w.prefix, clientv3.WithPrefix(), clientv3.WithFragment(), clientv3.WithRev(p.Header.Revision+1)), 120)
-		return first(err, expect(len(ev) == 120, "%d events", len(ev)))
+		return cmp.Or(err, expect(len(ev) == 120, "%d events", len(ev)))
 	}},
 	{"a hundred watchers on one stream", func(w *world) error {
 		ctx, cancel := context.WithCancel(w.ctx)

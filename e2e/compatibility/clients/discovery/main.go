@@ -17,6 +17,7 @@ import (
 	"kvorum.io/e2e/harness/local"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -34,16 +35,9 @@ func main() {
 		flag.Usage()
 		os.Exit(2)
 	}
-	dir, err := os.MkdirTemp("", "discovery-")
-	if err == nil {
-		err = run(*server, dir, []string{*java, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "--sun-misc-unsafe-memory-access=allow", "--enable-native-access=ALL-UNNAMED", "-cp", *classpath, *caller, "kvorum:///" + service})
-	}
-	if err != nil {
-		fmt.Println("discovery:", err)
-		fmt.Println("logs are in", dir)
-		os.Exit(1)
-	}
-	os.RemoveAll(dir)
+	suite.Main("", "discovery-", func(dir string) error {
+		return run(*server, dir, []string{*java, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "--sun-misc-unsafe-memory-access=allow", "--enable-native-access=ALL-UNNAMED", "-cp", *classpath, *caller, "kvorum:///" + service})
+	})
 }
 
 // world is the store and those who use it.
@@ -113,7 +107,7 @@ func run(program, dir string, java []string) error {
 		}
 		w.clients = append(w.clients, cl)
 	}
-	javaClient, err := newJavaClient(java, []string{agent.url})
+	javaClient, err := newJavaClient(java, []string{agent.Client})
 	if err != nil {
 		return err
 	}

@@ -2,10 +2,8 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -13,6 +11,7 @@ import (
 	"time"
 
 	"kvorum.io/e2e/harness/local"
+	"kvorum.io/e2e/harness/suite"
 )
 
 // readiness is the name by which an agent asks a backend; no client's.
@@ -20,8 +19,7 @@ const readiness = "readiness"
 
 // sidecar is an agent beside a backend: it registers the backend for as long as that says that it is ready, and answers DNS.
 type sidecar struct {
-	agent   *exec.Cmd
-	log     *os.File
+	*local.Member
 	program string
 	control string
 	dns     string
@@ -35,23 +33,17 @@ func startSidecar(program, dir string, w *world, b *backend) (*sidecar, error) {
 	}
 	dns := fmt.Sprintf("127.0.0.1:%d", port)
 	s := &sidecar{program: program, control: filepath.Join(dir, b.name+".sock"), dns: dns}
-	if s.log, err = os.Create(filepath.Join(dir, b.name+".log")); err != nil {
-		return nil, err
-	}
+	s.Member = &local.Member{Name: "the agent of " + b.name, LogTo: filepath.Join(dir, b.name+".log")}
 	prefix, name, _ := strings.Cut(service, "/")
-	s.agent = exec.Command(program, "agent", "--endpoints="+strings.Join(w.cluster.Endpoints(), ","), "--listen-client-urls=unix://"+filepath.Join(dir, b.name+".etcd"),
+	cmd := exec.Command(program, "agent", "--endpoints="+strings.Join(w.cluster.Endpoints(), ","), "--listen-client-urls=unix://"+filepath.Join(dir, b.name+".etcd"),
 		"--register="+name, "--register-prefix="+prefix, "--register-name="+b.name, "--register-address="+b.address, fmt.Sprintf("--register-ttl=%d", ttl),
 		"--register-metadata=zone=here,weight=1", "--readiness=grpc://"+b.address+"/"+readiness, "--readiness-period=200ms", "--control-socket="+s.control,
 		"--dns-listen="+dns)
-	s.agent.Stdout, s.agent.Stderr = s.log, s.log
-	return s, s.agent.Start()
+	return s, s.Run(cmd)
 }
 
 func (s *sidecar) deregister() error {
-	if out, err := exec.Command(s.program, "agent", "deregister", "--control-socket="+s.control).CombinedOutput(); err != nil {
-		return fmt.Errorf("deregister: %w: %s", err, out)
-	}
-	return nil
+	return suite.ErrorOf(suite.Output(exec.Command(s.program, "agent", "deregister", "--control-socket="+s.control)))
 }
 
 // lookup asks the agent's DNS, with Go's own resolver.
@@ -62,13 +54,6 @@ func (s *sidecar) lookup(ctx context.Context) ([]*net.SRV, error) {
 	_, name, _ := strings.Cut(service, "/")
 	_, found, err := resolver.LookupSRV(ctx, name, "tcp", "services.kvorum.local.")
 	return found, err
-}
-
-// kill is for what is still there.
-func (s *sidecar) kill() {
-	_ = s.agent.Process.Kill()
-	_ = s.agent.Wait()
-	s.log.Close()
 }
 
 // sidecars has backends that know nothing of the store: what an agent does for them is all that the clients see. others are registered already, all the while.
@@ -83,7 +68,7 @@ func (w *world) sidecars(program, dir string, others []*backend) error {
 	if err != nil {
 		return err
 	}
-	defer agent.kill()
+	defer agent.Kill()
 	with := append([]*backend{s}, others...)
 	if err := w.probed(agent, s); err != nil {
 		return err
@@ -133,13 +118,10 @@ func (w *world) sidecars(program, dir string, others []*backend) error {
 
 // probed waits until the agent has asked.
 func (w *world) probed(agent *sidecar, b *backend) error {
-	for deadline := time.Now().Add(30 * time.Second); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
-		if b.counts()[readiness] > 0 {
-			return nil
-		}
+	if !suite.Eventually(30*time.Second, 50*time.Millisecond, func() bool { return b.counts()[readiness] > 0 }) {
+		return fmt.Errorf("the agent of %s does not ask it; it said:\n%s", b.name, agent.Log())
 	}
-	said, err := os.ReadFile(agent.log.Name())
-	return errors.Join(fmt.Errorf("the agent of %s does not ask it; it said:\n%s", b.name, said), err)
+	return nil
 }
 
 // inDNS waits until all are there.
@@ -169,16 +151,18 @@ func (w *world) stopped(program, dir string, others []*backend) error {
 		if err != nil {
 			return err
 		}
-		defer agent.kill()
+		defer agent.Kill()
 		if err := w.balanced(30*time.Second, append([]*backend{b}, others...), nil); err != nil {
 			return fmt.Errorf("%s has come: %w", b.name, err)
 		}
 		began := time.Now()
-		if err := agent.agent.Process.Signal(signal); err != nil {
+		if err := agent.Signal(signal); err != nil {
 			return err
 		}
 		if signal == syscall.SIGTERM {
-			_ = agent.agent.Wait()
+			if _, err := agent.AwaitEnd(time.Minute); err != nil {
+				return err
+			}
 			if found, err := w.store.Get(context.Background(), b.key()); err != nil || len(found.Kvs) > 0 {
 				return fmt.Errorf("the agent has ended and left %v, %v", found, err)
 			}

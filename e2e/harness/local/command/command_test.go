@@ -6,15 +6,8 @@ package main
 import (
 	"bytes"
 	"context"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
-	"crypto/x509"
-	"encoding/pem"
 	"flag"
 	"fmt"
-	"math/big"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -31,6 +24,7 @@ import (
 	"go.uber.org/zap"
 
 	"kvorum.io/e2e/harness/local"
+	"kvorum.io/e2e/harness/suite"
 )
 
 var server = flag.String("server", "", "a program that takes etcd's flags")
@@ -90,10 +84,8 @@ func fail(t *testing.T, message string, args ...string) {
 
 func await(t *testing.T, what string, condition func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(limit); !condition(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within %s: %s", limit, what)
-		}
+	if !suite.Eventually(limit, 20*time.Millisecond, condition) {
+		t.Fatalf("not within %s: %s", limit, what)
 	}
 }
 
@@ -194,19 +186,10 @@ func TestAMemberJoins(t *testing.T) {
 }
 
 func TestTLSAndNames(t *testing.T) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	must(t, err)
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
-		IsCA: true, BasicConstraintsValid: true, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}}
-	template.Subject.CommonName = "test"
-	cert, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-	must(t, err)
-	private, err := x509.MarshalPKCS8PrivateKey(key)
-	must(t, err)
-	files := t.TempDir()
-	for name, block := range map[string]*pem.Block{"ca.crt": {Type: "CERTIFICATE", Bytes: cert}, "server.crt": {Type: "CERTIFICATE", Bytes: cert},
-		"server.key.insecure": {Type: "PRIVATE KEY", Bytes: private}} {
-		must(t, os.WriteFile(filepath.Join(files, name), pem.EncodeToMemory(block), 0o600))
+	ca, files := local.NewAuthority("ca"), t.TempDir()
+	cert, key := ca.Issue("test", "127.0.0.1", time.Now().Add(time.Hour))
+	for name, content := range map[string][]byte{"ca.crt": ca.PEM, "server.crt": cert, "server.key.insecure": key} {
+		must(t, os.WriteFile(filepath.Join(files, name), content, 0o600))
 	}
 	t.Setenv("TLS", files)
 	t.Setenv("NAME", "node")

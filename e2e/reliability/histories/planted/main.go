@@ -17,6 +17,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 const (
@@ -87,10 +89,7 @@ func try(server, source, only string, seed int64) (failed int, err error) {
 }
 
 func run(name string, args ...string) error {
-	if out, err := exec.Command(name, args...).CombinedOutput(); err != nil {
-		return fmt.Errorf("%s: %w: %s", name, err, out)
-	}
-	return nil
+	return suite.ErrorOf(suite.Output(exec.Command(name, args...)))
 }
 
 // convict requires the suite to fail and to report a violation.
