@@ -1,14 +1,6 @@
 package mixed
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
-	"crypto/x509"
-	"crypto/x509/pkix"
-	"encoding/pem"
-	"math/big"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -20,29 +12,21 @@ import (
 
 const mixedCluster = "members of etcd and Kvorum cannot form one cluster"
 
-// withPeerTLS makes all members require one self-signed certificate of each other.
+// withPeerTLS makes all members require a certificate of each other.
 func withPeerTLS(t *testing.T, c *local.Cluster) {
 	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	must(t, err)
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "peer"},
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
-		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, IsCA: true, BasicConstraintsValid: true,
-		KeyUsage:    x509.KeyUsageDigitalSignature | x509.KeyUsageCertSign,
-		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}}
-	certificate, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
-	must(t, err)
-	private, err := x509.MarshalPKCS8PrivateKey(key)
-	must(t, err)
-	certFile, keyFile := filepath.Join(c.Dir, "peer.crt"), filepath.Join(c.Dir, "peer.key")
-	must(t, os.WriteFile(certFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate}), 0o600))
-	must(t, os.WriteFile(keyFile, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}), 0o600))
+	ca := local.NewAuthority("peers")
+	certificate, key := ca.Issue("peer", "127.0.0.1", time.Now().Add(time.Hour))
+	caFile, certFile, keyFile := filepath.Join(c.Dir, "ca.crt"), filepath.Join(c.Dir, "peer.crt"), filepath.Join(c.Dir, "peer.key")
+	for file, content := range map[string][]byte{caFile: ca.PEM, certFile: certificate, keyFile: key} {
+		must(t, os.WriteFile(file, content, 0o600))
+	}
 	for _, m := range c.Members {
 		m.Peer = strings.Replace(m.Peer, "http:", "https:", 1)
 	}
 	c.Founding(strings.ReplaceAll(c.Initial(), "http:", "https:"))
 	c.Extra = []string{"--peer-cert-file", certFile, "--peer-key-file", keyFile,
-		"--peer-trusted-ca-file", certFile, "--peer-client-cert-auth"}
+		"--peer-trusted-ca-file", caFile, "--peer-client-cert-auth"}
 }
 
 func withAndWithoutTLS(t *testing.T, test func(*testing.T, *local.Cluster)) {

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"maps"
 	"strconv"
 	"strings"
 	"time"
@@ -21,10 +22,7 @@ func (w *world) check(ctx context.Context) error {
 	floor := make([]map[string]int, len(w.writers))
 	for i, wr := range w.writers {
 		wr.mu.Lock()
-		floor[i] = map[string]int{}
-		for k, n := range wr.acked {
-			floor[i][k] = n
-		}
+		floor[i] = maps.Clone(wr.acked)
 		wr.mu.Unlock()
 	}
 	var revision int64

@@ -23,11 +23,7 @@ const (
 
 // reads: own writes are read at once by whatever read, revisions never go back, and all other services work as ever.
 func reads(w *world) error {
-	a, err := w.start(nil)
-	if err != nil {
-		return err
-	}
-	c, err := a.client()
+	_, c, err := w.startWithClient(nil)
 	if err != nil {
 		return err
 	}
@@ -154,11 +150,7 @@ func watchers(w *world) error {
 	if err != nil {
 		return err
 	}
-	a, err := w.start(nil)
-	if err != nil {
-		return err
-	}
-	writer, err := a.client()
+	a, writer, err := w.startWithClient(nil)
 	if err != nil {
 		return err
 	}
@@ -242,11 +234,7 @@ func follow(events clientv3.WatchChan, last int, past bool, created func()) erro
 
 // permissions: what the agent's user may not do is refused, whatever the way.
 func permissions(w *world) error {
-	a, err := w.start(nil)
-	if err != nil {
-		return err
-	}
-	c, err := a.client()
+	_, c, err := w.startWithClient(nil)
 	if err != nil {
 		return err
 	}

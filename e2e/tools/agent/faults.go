@@ -22,11 +22,7 @@ import (
 
 // memberKilled: members die one after the other while a local watcher follows and reads go on; no event is lost or doubled, and no revision goes back.
 func memberKilled(w *world) error {
-	a, err := w.start(nil)
-	if err != nil {
-		return err
-	}
-	c, err := a.client()
+	_, c, err := w.startWithClient(nil)
 	if err != nil {
 		return err
 	}
@@ -188,11 +184,7 @@ func compacted(w *world) error {
 	if _, err := w.root.Put(suite.Within(callLimit), mirrored+"gone", "x"); err != nil {
 		return err
 	}
-	a, err := w.start(urls, "--stale-reads")
-	if err != nil {
-		return err
-	}
-	c, err := a.client()
+	_, c, err := w.startWithClient(urls, "--stale-reads")
 	if err != nil {
 		return err
 	}

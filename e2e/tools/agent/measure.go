@@ -30,11 +30,7 @@ func measure(server, dir string) error {
 	if err := fill(w, 10_000); err != nil {
 		return err
 	}
-	a, err := w.start(nil)
-	if err != nil {
-		return err
-	}
-	near, err := a.client()
+	a, near, err := w.startWithClient(nil)
 	if err != nil {
 		return err
 	}

@@ -121,6 +121,15 @@ func (w *world) start(endpoints []string, more ...string) (*agent, error) {
 	})
 }
 
+func (w *world) startWithClient(endpoints []string, more ...string) (*agent, *clientv3.Client, error) {
+	a, err := w.start(endpoints, more...)
+	if err != nil {
+		return nil, nil, err
+	}
+	c, err := a.client()
+	return a, c, err
+}
+
 // client is one of the pod's own programs; it has no credentials unless some are given.
 func (a *agent) client(change ...func(*clientv3.Config)) (*clientv3.Client, error) {
 	config := clientv3.Config{Endpoints: []string{a.Client}, DialTimeout: callLimit, Logger: zap.NewNop()}

@@ -24,7 +24,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
@@ -95,20 +94,7 @@ class KeptInstancesIT {
     protected Supplier<Set<String>> consume(String name, Duration keepExpired) {
       SynchronizationContext context =
           new SynchronizationContext(Thread.currentThread().getThreadGroup());
-      NameResolver.Args args =
-          NameResolver.Args.newBuilder()
-              .setDefaultPort(80)
-              .setProxyDetector(address -> null)
-              .setSynchronizationContext(context)
-              .setScheduledExecutorService(timer)
-              .setServiceConfigParser(
-                  new NameResolver.ServiceConfigParser() {
-                    @Override
-                    public NameResolver.ConfigOrError parseServiceConfig(Map<String, ?> raw) {
-                      return NameResolver.ConfigOrError.fromConfig(raw);
-                    }
-                  })
-              .build();
+      NameResolver.Args args = KvorumNameResolverTest.arguments(context, timer).build();
       URI target =
           URI.create(
               "kvorum:///services/" + name + "?keep-expired=" + keepExpired.toSeconds() + "s");

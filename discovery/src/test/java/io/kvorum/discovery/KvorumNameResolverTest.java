@@ -77,7 +77,7 @@ class KvorumNameResolverTest {
     offload.shutdownNow();
   }
 
-  private NameResolver.Args args() {
+  static NameResolver.Args.Builder arguments(SynchronizationContext context, ScheduledExecutorService timer) {
     return NameResolver.Args.newBuilder()
         .setDefaultPort(80)
         .setProxyDetector(address -> null)
@@ -89,7 +89,11 @@ class KvorumNameResolverTest {
               public NameResolver.ConfigOrError parseServiceConfig(Map<String, ?> raw) {
                 return NameResolver.ConfigOrError.fromConfig(raw);
               }
-            })
+            });
+  }
+
+  private NameResolver.Args args() {
+    return arguments(context, timer)
         .setOffloadExecutor(offload)
         .build();
   }

@@ -1,5 +1,6 @@
 package io.kvorum.discovery;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -140,10 +141,6 @@ abstract class RegistrationContract {
         Map.of());
   }
 
-  private static ByteString bytes(String text) {
-    return ByteString.copyFromUtf8(text);
-  }
-
   private void addUser(String name) {
     root.write(
         AuthGrpc.getUserAddMethod(),
@@ -156,9 +153,10 @@ abstract class RegistrationContract {
 
   /** A name that ends with a slash is a prefix. */
   private void permit(Permission.Type type, String name) {
-    Permission.Builder permission = Permission.newBuilder().setPermType(type).setKey(bytes(name));
+    Permission.Builder permission =
+        Permission.newBuilder().setPermType(type).setKey(copyFromUtf8(name));
     if (name.endsWith("/")) {
-      permission.setRangeEnd(Followed.behind(bytes(name)));
+      permission.setRangeEnd(Followed.behind(copyFromUtf8(name)));
     }
     root.write(
         AuthGrpc.getRoleGrantPermissionMethod(),
@@ -198,7 +196,7 @@ abstract class RegistrationContract {
   private RangeResponse range(String name, long revision) {
     return root.read(
         KVGrpc.getRangeMethod(),
-        RangeRequest.newBuilder().setKey(bytes(name)).setRevision(revision).build());
+        RangeRequest.newBuilder().setKey(copyFromUtf8(name)).setRevision(revision).build());
   }
 
   Optional<KeyValue> pair(String name) {
@@ -231,7 +229,7 @@ abstract class RegistrationContract {
   }
 
   private List<KeyValue> keysOfService() {
-    ByteString prefix = bytes("services/" + service + "/");
+    ByteString prefix = copyFromUtf8("services/" + service + "/");
     return root.read(
             KVGrpc.getRangeMethod(),
             RangeRequest.newBuilder().setKey(prefix).setRangeEnd(Followed.behind(prefix)).build())
@@ -241,12 +239,17 @@ abstract class RegistrationContract {
   private void put(String value, long lease) {
     root.write(
         KVGrpc.getPutMethod(),
-        PutRequest.newBuilder().setKey(bytes(key)).setValue(bytes(value)).setLease(lease).build());
+        PutRequest.newBuilder()
+            .setKey(copyFromUtf8(key))
+            .setValue(copyFromUtf8(value))
+            .setLease(lease)
+            .build());
   }
 
   private void delete() {
     root.write(
-        KVGrpc.getDeleteRangeMethod(), DeleteRangeRequest.newBuilder().setKey(bytes(key)).build());
+        KVGrpc.getDeleteRangeMethod(),
+        DeleteRangeRequest.newBuilder().setKey(copyFromUtf8(key)).build());
   }
 
   private long grant() {
@@ -361,7 +364,10 @@ abstract class RegistrationContract {
     if (withKey) {
       root.write(
           KVGrpc.getPutMethod(),
-          PutRequest.newBuilder().setKey(bytes("services/other/hold")).setLease(seen).build());
+          PutRequest.newBuilder()
+              .setKey(copyFromUtf8("services/other/hold"))
+              .setLease(seen)
+              .build());
     }
     proxy.heal();
     awaitHeld(subject);
@@ -592,7 +598,7 @@ abstract class RegistrationContract {
   void anOverrideLastsWhileItsInstanceRunsAndExpiresAfterwards() throws Exception {
     Subject subject = registered(LONG_TTL);
     new InstanceAdmin(root, Duration.ofSeconds(SHORT_TTL), new Random(1))
-        .drain(bytes(key), "", false);
+        .drain(copyFromUtf8(key), "", false);
     awaitRenewals(5);
     assertThat(keysOfService()).hasSize(2);
     subject.leave(true);

@@ -1,8 +1,8 @@
 package io.kvorum.discovery;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.kvorum.protocol.authpb.Permission;
 import io.kvorum.protocol.etcdserverpb.AuthEnableRequest;
@@ -28,10 +28,6 @@ class SecuredIT {
 
   @TempDir Path temp;
 
-  private static ByteString utf8(String text) {
-    return ByteString.copyFromUtf8(text);
-  }
-
   private static void users(Channel channel) {
     AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(channel);
     for (String user : List.of("root", "orders")) {
@@ -39,7 +35,7 @@ class SecuredIT {
       auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(user).build());
       auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(user).build());
     }
-    Permission own = Permission.newBuilder().setPermType(Permission.Type.READWRITE).setKey(utf8("services/orders/")).setRangeEnd(utf8("services/orders0")).build();
+    Permission own = Permission.newBuilder().setPermType(Permission.Type.READWRITE).setKey(copyFromUtf8("services/orders/")).setRangeEnd(copyFromUtf8("services/orders0")).build();
     auth.roleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder().setName("orders").setPerm(own).build());
     auth.authEnable(AuthEnableRequest.getDefaultInstance());
   }

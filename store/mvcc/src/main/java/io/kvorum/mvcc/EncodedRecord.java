@@ -1,14 +1,10 @@
 package io.kvorum.mvcc;
 
-import java.io.IOException;
-import java.io.OutputStream;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 
 /** A record over a slice of memory that holds its encoding; fields are parsed when first asked for. Used by one thread at a time. */
 public final class EncodedRecord implements Record {
-  private static final int COPY_BYTES = 16 << 10;
-
   private final long main;
   private final long sub;
   private final boolean tombstone;
@@ -48,17 +44,6 @@ public final class EncodedRecord implements Record {
   @Override
   public MemorySegment bytes() {
     return bytes;
-  }
-
-  @Override
-  public void writeTo(OutputStream out) throws IOException {
-    int length = length();
-    byte[] scratch = new byte[Math.min(length, COPY_BYTES)];
-    for (int at = 0; at < length; at += scratch.length) {
-      int part = Math.min(scratch.length, length - at);
-      MemorySegment.copy(bytes, ValueLayout.JAVA_BYTE, at, scratch, 0, part);
-      out.write(scratch, 0, part);
-    }
   }
 
   @Override

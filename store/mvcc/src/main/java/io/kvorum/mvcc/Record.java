@@ -1,7 +1,5 @@
 package io.kvorum.mvcc;
 
-import java.io.IOException;
-import java.io.OutputStream;
 import java.lang.foreign.MemorySegment;
 import java.util.function.Supplier;
 
@@ -25,9 +23,6 @@ public interface Record {
 
   /** The encoding itself, zero copy. */
   MemorySegment bytes();
-
-  /** Writes the encoding; copies through a bounded scratch buffer, never the whole record at once on the heap. */
-  void writeTo(OutputStream out) throws IOException;
 
   byte[] toByteArray();
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
@@ -75,9 +74,7 @@ class KeyValueCodecTest {
     assertThat(record.version()).isEqualTo(version);
     assertThat(record.value()).isEqualTo(value);
     assertThat(record.lease()).isEqualTo(lease);
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    record.writeTo(out);
-    assertThat(out.toByteArray()).isEqualTo(encoded).isEqualTo(record.toByteArray());
+    assertThat(record.toByteArray()).isEqualTo(encoded);
   }
 
   @Test

@@ -23,11 +23,15 @@ public interface ClusterSource {
     return clusters().stream().filter(cluster -> ref(cluster).equals(ref)).findFirst();
   }
 
-  /** Returns the cluster's backups in any order. */
-  List<KvorumBackup> backups(ClusterRef cluster);
+  /** Returns the cluster's backups in any order. Only a source on Kubernetes has any. */
+  default List<KvorumBackup> backups(ClusterRef cluster) {
+    return List.of();
+  }
 
   /** Returns the cluster's backup schedules. */
-  List<KvorumBackupSchedule> schedules(ClusterRef cluster);
+  default List<KvorumBackupSchedule> schedules(ClusterRef cluster) {
+    return List.of();
+  }
 
   /** Returns the cluster's Events, newest first. */
   List<ClusterEvent> events(ClusterRef cluster);

@@ -4,7 +4,6 @@ import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.crd.KvorumBackup;
-import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Examples;
 import io.kvorum.operator.store.StoreAccess;
@@ -34,16 +33,6 @@ final class FakeClusterSource implements ClusterSource {
   @Override
   public List<KvorumCluster> clusters() {
     return List.copyOf(known.values());
-  }
-
-  @Override
-  public List<KvorumBackup> backups(ClusterRef cluster) {
-    return List.of();
-  }
-
-  @Override
-  public List<KvorumBackupSchedule> schedules(ClusterRef cluster) {
-    return List.of();
   }
 
   @Override

@@ -9,7 +9,6 @@ import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
-import io.grpc.stub.StreamObserver;
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.etcdserverpb.AuthGrpc;
 import io.kvorum.protocol.etcdserverpb.AuthUserChangePasswordRequest;
@@ -22,6 +21,7 @@ import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.etcdserverpb.WatchGrpc;
 import io.kvorum.protocol.etcdserverpb.WatchRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
+import io.kvorum.server.base.Observers;
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.runtime.LoneMember;
 import io.kvorum.server.runtime.PermissionWorld;
@@ -142,22 +142,10 @@ class AgentAccessTest {
       CompletableFuture<Object> watched = new CompletableFuture<>();
       WatchGrpc.newStub(agent.channel)
           .watch(
-              new StreamObserver<>() {
-                @Override
-                public void onNext(WatchResponse response) {
-                  watched.complete(response);
-                }
-
-                @Override
-                public void onError(Throwable failure) {
-                  watched.complete(failure.getMessage());
-                }
-
-                @Override
-                public void onCompleted() {
-                  watched.complete("completed");
-                }
-              })
+              Observers.of(
+                  watched::complete,
+                  failure -> watched.complete(failure.getMessage()),
+                  () -> watched.complete("completed")))
           .onNext(WatchRequest.newBuilder().setCreateRequest(WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8("a"))).build());
       assertThat(watched.get(30, TimeUnit.SECONDS).toString()).startsWith(retry);
 

@@ -1,9 +1,9 @@
 package io.kvorum.server.agent;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
@@ -45,12 +45,8 @@ class AgentCopyTest {
 
   @TempDir Path temp;
 
-  private static ByteString utf8(String text) {
-    return ByteString.copyFromUtf8(text);
-  }
-
   private static RangeRequest prefix(String prefix) {
-    return RangeRequest.newBuilder().setKey(utf8(prefix)).setRangeEnd(utf8(prefix.substring(0, prefix.length() - 1) + (char) (prefix.charAt(prefix.length() - 1) + 1))).build();
+    return RangeRequest.newBuilder().setKey(copyFromUtf8(prefix)).setRangeEnd(copyFromUtf8(prefix.substring(0, prefix.length() - 1) + (char) (prefix.charAt(prefix.length() - 1) + 1))).build();
   }
 
   private static RangeRequest local(RangeRequest request) {
@@ -58,7 +54,7 @@ class AgentCopyTest {
   }
 
   private static long put(Channel channel, String key, String value) {
-    return AgentTest.kv(channel).put(PutRequest.newBuilder().setKey(utf8(key)).setValue(utf8(value)).build()).getHeader().getRevision();
+    return AgentTest.kv(channel).put(PutRequest.newBuilder().setKey(copyFromUtf8(key)).setValue(copyFromUtf8(value)).build()).getHeader().getRevision();
   }
 
   private static long metric(TestAgent agent, String sample) throws Exception {
@@ -103,7 +99,7 @@ class AgentCopyTest {
     assertThat(metric(agent, "kvorum_agent_local_reads_total") - before).isEqualTo(2);
     assertThat(metric(agent, "kvorum_agent_ranges_passed_on_total")).isEqualTo(passedOn);
     assertThat(AgentTest.kv(agent.channel).range(local(prefix("c/"))).getKvsList()).isEqualTo(AgentTest.kv(member.channel).range(prefix("c/")).getKvsList());
-    assertThat(AgentTest.kv(agent.channel).range(local(prefix("a/").toBuilder().setRangeEnd(utf8("b0")).build())).getCount()).as("two prefixes").isEqualTo(50);
+    assertThat(AgentTest.kv(agent.channel).range(local(prefix("a/").toBuilder().setRangeEnd(copyFromUtf8("b0")).build())).getCount()).as("two prefixes").isEqualTo(50);
     assertThat(metric(agent, "kvorum_agent_ranges_passed_on_total") - passedOn).isEqualTo(2);
     assertThatThrownBy(() -> AgentTest.kv(agent.channel).range(local(prefix("a/")).toBuilder().setRevision(3).build()))
         .hasMessage("OUT_OF_RANGE: etcdserver: mvcc: required revision has been compacted");
@@ -124,13 +120,13 @@ class AgentCopyTest {
         switch (random.nextInt(4)) {
           case 0 -> {
             told = put(agent.channel, key, "v" + i);
-            RangeResponse read = AgentTest.kv(agent.channel).range(local(RangeRequest.newBuilder().setKey(utf8(key)).build()));
+            RangeResponse read = AgentTest.kv(agent.channel).range(local(RangeRequest.newBuilder().setKey(copyFromUtf8(key)).build()));
             assertThat(read.getKvs(0).getValue().toStringUtf8()).isEqualTo("v" + i);
             assertThat(read.getKvs(0).getModRevision()).isEqualTo(told);
           }
           case 1 -> {
-            told = AgentTest.kv(agent.channel).deleteRange(DeleteRangeRequest.newBuilder().setKey(utf8(key)).build()).getHeader().getRevision();
-            assertThat(AgentTest.kv(agent.channel).range(local(RangeRequest.newBuilder().setKey(utf8(key)).build())).getCount()).isZero();
+            told = AgentTest.kv(agent.channel).deleteRange(DeleteRangeRequest.newBuilder().setKey(copyFromUtf8(key)).build()).getHeader().getRevision();
+            assertThat(AgentTest.kv(agent.channel).range(local(RangeRequest.newBuilder().setKey(copyFromUtf8(key)).build())).getCount()).isZero();
           }
           case 2 -> told = put(agent.channel, "elsewhere", "v" + i);
           default -> {

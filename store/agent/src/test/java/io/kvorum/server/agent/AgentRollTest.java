@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
+import io.kvorum.server.base.Await;
 import io.kvorum.server.runtime.LoneMember;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -79,10 +80,6 @@ class AgentRollTest {
   }
 
   private static void awaitCalls(AtomicInteger calls, int count) throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (calls.get() < count) {
-      assertThat(System.nanoTime()).as("calls " + calls).isLessThan(deadline);
-      Thread.sleep(20);
-    }
+    Await.until(count + " calls", () -> calls.get() >= count);
   }
 }

@@ -1,5 +1,6 @@
 package io.kvorum.server.agent;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -27,6 +28,8 @@ import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.protocol.v3lockpb.LockGrpc;
 import io.kvorum.protocol.v3lockpb.LockRequest;
+import io.kvorum.server.base.Await;
+import io.kvorum.server.base.Pages;
 import io.kvorum.server.runtime.LoneMember;
 import io.kvorum.server.runtime.PermissionWorld;
 import java.net.URI;
@@ -65,20 +68,16 @@ public class AgentTest {
     member.close();
   }
 
-  private static ByteString utf8(String text) {
-    return ByteString.copyFromUtf8(text);
-  }
-
   public static KVGrpc.KVBlockingStub kv(Channel channel) {
     return KVGrpc.newBlockingStub(channel).withDeadlineAfter(SECONDS, TimeUnit.SECONDS);
   }
 
   private static PutRequest put(String key, String value) {
-    return PutRequest.newBuilder().setKey(utf8(key)).setValue(utf8(value)).build();
+    return PutRequest.newBuilder().setKey(copyFromUtf8(key)).setValue(copyFromUtf8(value)).build();
   }
 
   private static RangeRequest get(String key) {
-    return RangeRequest.newBuilder().setKey(utf8(key)).build();
+    return RangeRequest.newBuilder().setKey(copyFromUtf8(key)).build();
   }
 
   @Test
@@ -88,7 +87,7 @@ public class AgentTest {
     assertThat(direct.getKvs(0).getModRevision()).isEqualTo(revision);
     assertThat(kv(agent.channel).range(get("a"))).isEqualTo(direct);
     Compare same =
-        Compare.newBuilder().setKey(utf8("a")).setTarget(Compare.CompareTarget.MOD).setResult(Compare.CompareResult.EQUAL).setModRevision(revision).build();
+        Compare.newBuilder().setKey(copyFromUtf8("a")).setTarget(Compare.CompareTarget.MOD).setResult(Compare.CompareResult.EQUAL).setModRevision(revision).build();
     TxnRequest swap = TxnRequest.newBuilder().addCompare(same).addSuccess(RequestOp.newBuilder().setRequestPut(put("a", "2"))).build();
     assertThat(kv(agent.channel).txn(swap).getSucceeded()).isTrue();
     assertThat(kv(agent.channel).txn(swap).getSucceeded()).isFalse();
@@ -113,10 +112,7 @@ public class AgentTest {
 
   /** Puts that a member was sent, whatever became of them. */
   private static String putsReceived() throws Exception {
-    try (HttpClient client = HttpClient.newHttpClient()) {
-      String metrics = client.send(HttpRequest.newBuilder(URI.create(member.url + "/metrics")).build(), HttpResponse.BodyHandlers.ofString()).body();
-      return metrics.lines().filter(line -> line.startsWith("grpc_server_msg_received_total{grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\"")).findFirst().orElseThrow();
-    }
+    return Pages.get(member.url + "/metrics").lines().filter(line -> line.startsWith("grpc_server_msg_received_total{grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\"")).findFirst().orElseThrow();
   }
 
   @Test
@@ -165,17 +161,13 @@ public class AgentTest {
 
   @Test
   void a_lock_waits_as_long_as_it_has_to_and_gives_up_with_its_caller() {
-    LockRequest request = LockRequest.newBuilder().setName(utf8("lock")).build();
+    LockRequest request = LockRequest.newBuilder().setName(copyFromUtf8("lock")).build();
     ByteString first = LockGrpc.newBlockingStub(agent.channel).withDeadlineAfter(SECONDS, TimeUnit.SECONDS).lock(request.toBuilder().setLease(lease()).build()).getKey();
     assertThatThrownBy(() -> LockGrpc.newBlockingStub(agent.channel).withDeadlineAfter(500, TimeUnit.MILLISECONDS).lock(request.toBuilder().setLease(lease()).build()))
         .isInstanceOfSatisfying(StatusRuntimeException.class, late -> assertThat(late.getStatus().getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED));
     // Whoever gave up is no longer in the line: its key is gone.
-    RangeRequest line = RangeRequest.newBuilder().setKey(utf8("lock/")).setRangeEnd(utf8("lock0")).setKeysOnly(true).build();
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
-    while (kv(member.channel).range(line).getKvsCount() > 1) {
-      assertThat(System.nanoTime()).isLessThan(deadline);
-      Thread.onSpinWait();
-    }
+    RangeRequest line = RangeRequest.newBuilder().setKey(copyFromUtf8("lock/")).setRangeEnd(copyFromUtf8("lock0")).setKeysOnly(true).build();
+    Await.until("one key at most", SECONDS, () -> kv(member.channel).range(line).getKvsCount() <= 1);
     assertThat(kv(member.channel).range(line).getKvs(0).getKey()).isEqualTo(first);
   }
 

@@ -2,7 +2,6 @@ package io.kvorum.server.apply;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.kvorum.client.EtcdError;
 import io.kvorum.mvcc.KeySizes;
 import io.kvorum.mvcc.KeySpan;
@@ -10,13 +9,11 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.StoreClosedException;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
-import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.internal.LogRequest;
-import io.kvorum.protocol.internal.MemberContext;
 import io.kvorum.protocol.v1.Holding;
 import io.kvorum.protocol.v1.Quota;
-import io.kvorum.raft.MembershipChange;
 import io.kvorum.server.base.Completion;
+import io.kvorum.server.base.ForwardingProposals;
 import io.kvorum.server.base.Proposals;
 import io.kvorum.server.quota.PrefixText;
 import io.kvorum.server.quota.QuotaTable;
@@ -51,13 +48,12 @@ import java.util.stream.Stream;
  * <p>Members compact at different times, so this is decided before a request is proposed. A member
  * cannot see what the others have in progress, and assumes that each has as much as itself.
  */
-public final class StorageShares implements Proposals {
+public final class StorageShares extends ForwardingProposals {
   /** A sample is taken again when its total has changed by 1/256 of the capacity. */
   private static final int DRIFT_DIVISOR = 256;
 
   private static final long THREAD_IDLE_SECONDS = 10;
 
-  private final Proposals log;
   private final MvccStore store;
   private final Quotas quotas;
   private final Predicate<PutRequest> permitted;
@@ -133,8 +129,8 @@ public final class StorageShares implements Proposals {
       Predicate<PutRequest> permitted,
       Capacity capacity,
       Executor background) {
+    super(log);
     this.background = background;
-    this.log = log;
     this.store = store;
     this.quotas = quotas;
     this.permitted = permitted;
@@ -160,26 +156,11 @@ public final class StorageShares implements Proposals {
       }
     }
     costs.forEach((prefix, bytes) -> prefix.pendingBytes.addAndGet(bytes));
-    log.propose(request, new Pending<>(costs, completion));
+    log.propose(request, completion.after(() -> release(costs)));
   }
 
-  private record Pending<T>(Map<Prefix, Long> costs, Completion<T> completion)
-      implements Completion<T> {
-    @Override
-    public void done(T response) {
-      release();
-      completion.done(response);
-    }
-
-    @Override
-    public void failed(StatusRuntimeException reason) {
-      release();
-      completion.failed(reason);
-    }
-
-    private void release() {
-      costs.forEach((prefix, bytes) -> prefix.pendingBytes.addAndGet(-bytes));
-    }
+  private static void release(Map<Prefix, Long> costs) {
+    costs.forEach((prefix, bytes) -> prefix.pendingBytes.addAndGet(-bytes));
   }
 
   private Map<Prefix, Long> costs(QuotaTable table, LogRequest.Builder request) {
@@ -337,14 +318,5 @@ public final class StorageShares implements Proposals {
   private Stream<Holding> holdings(BiFunction<QuotaTable, Prefix, Holding> holding) {
     QuotaTable table = quotas.table();
     return table.all().stream().map(quota -> holding.apply(table, prefixOf(table, quota)));
-  }
-
-  @Override
-  public void proposeMembership(
-      MembershipChange.Kind kind,
-      long memberId,
-      MemberContext.Builder context,
-      Completion<ResponseHeader> completion) {
-    log.proposeMembership(kind, memberId, context, completion);
   }
 }

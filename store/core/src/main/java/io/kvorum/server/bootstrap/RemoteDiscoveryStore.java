@@ -1,5 +1,7 @@
 package io.kvorum.server.bootstrap;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
+
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.ChannelCredentials;
@@ -143,14 +145,18 @@ final class RemoteDiscoveryStore implements DiscoveryStore {
   @Override
   public List<String> read(String key)
       throws IOException, BootstrapException, InterruptedException {
-    RangeRequest request = RangeRequest.newBuilder().setKey(utf8(key)).build();
+    RangeRequest request = RangeRequest.newBuilder().setKey(copyFromUtf8(key)).build();
     return range(request).getKvsList().stream().map(kv -> kv.getValue().toStringUtf8()).toList();
   }
 
   @Override
   public Listing list(String prefix) throws IOException, BootstrapException, InterruptedException {
     RangeResponse found =
-        range(RangeRequest.newBuilder().setKey(utf8(prefix)).setRangeEnd(rangeEnd(prefix)).build());
+        range(
+            RangeRequest.newBuilder()
+                .setKey(copyFromUtf8(prefix))
+                .setRangeEnd(rangeEnd(prefix))
+                .build());
     return new Listing(
         found.getKvsList().stream()
             .map(
@@ -166,7 +172,8 @@ final class RemoteDiscoveryStore implements DiscoveryStore {
   @Override
   public void put(String key, String value)
       throws IOException, BootstrapException, InterruptedException {
-    PutRequest request = PutRequest.newBuilder().setKey(utf8(key)).setValue(utf8(value)).build();
+    PutRequest request =
+        PutRequest.newBuilder().setKey(copyFromUtf8(key)).setValue(copyFromUtf8(value)).build();
     invoke(channel -> KVGrpc.newBlockingStub(channel).withDeadlineAfter(timeout).put(request));
   }
 
@@ -175,7 +182,7 @@ final class RemoteDiscoveryStore implements DiscoveryStore {
       throws IOException, BootstrapException, InterruptedException {
     WatchCreateRequest create =
         WatchCreateRequest.newBuilder()
-            .setKey(utf8(prefix))
+            .setKey(copyFromUtf8(prefix))
             .setRangeEnd(rangeEnd(prefix))
             .setStartRevision(revision)
             .build();
@@ -196,14 +203,10 @@ final class RemoteDiscoveryStore implements DiscoveryStore {
     }
   }
 
-  private static ByteString utf8(String text) {
-    return ByteString.copyFromUtf8(text);
-  }
-
   /** Returns the range end for a prefix whose last character is a letter. */
   private static ByteString rangeEnd(String prefix) {
     int last = prefix.length() - 1;
-    return utf8(prefix.substring(0, last) + (char) (prefix.charAt(last) + 1));
+    return copyFromUtf8(prefix.substring(0, last) + (char) (prefix.charAt(last) + 1));
   }
 
   @Override

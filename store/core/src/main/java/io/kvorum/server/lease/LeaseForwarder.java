@@ -2,8 +2,6 @@ package io.kvorum.server.lease;
 
 import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveResponse;
-import io.kvorum.protocol.etcdserverpb.LeaseLeasesRequest;
-import io.kvorum.protocol.etcdserverpb.LeaseLeasesResponse;
 import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveResponse;
 import io.kvorum.server.base.Completion;
@@ -25,6 +23,4 @@ public interface LeaseForwarder {
   void renew(long leader, LeaseKeepAliveRequest request, boolean mayWait, Completion<LeaseKeepAliveResponse> completion);
 
   void timeToLive(long leader, LeaseTimeToLiveRequest request, Completion<LeaseTimeToLiveResponse> completion);
-
-  void leases(long leader, LeaseLeasesRequest request, Completion<LeaseLeasesResponse> completion);
 }

@@ -1,6 +1,5 @@
 package io.kvorum.server.lease;
 
-import io.grpc.StatusRuntimeException;
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.etcdserverpb.LeaseCheckpoint;
 import io.kvorum.protocol.etcdserverpb.LeaseCheckpointRequest;
@@ -255,24 +254,18 @@ public final class LeaseKeeper implements MetricSource, AutoCloseable {
     propose(
         keptTerm,
         request,
-        new Completion<>() {
-          @Override
-          public void done(LeaseCheckpointResponse answer) {
-            ended();
-          }
+        Completion.of(
+            _ -> checkpointEnded(due),
+            _ -> {
+              // After a time-out the entry may still commit.
+              due.forEach(Lease::checkpointInDoubt);
+              checkpointEnded(due);
+            }));
+  }
 
-          @Override
-          public void failed(StatusRuntimeException reason) {
-            // After a time-out the entry may still commit.
-            due.forEach(Lease::checkpointInDoubt);
-            ended();
-          }
-
-          private void ended() {
-            due.forEach(Lease::checkpointEnds);
-            executor.execute(() -> checkpointing = false);
-          }
-        });
+  private void checkpointEnded(List<Lease> leases) {
+    leases.forEach(Lease::checkpointEnds);
+    executor.execute(() -> checkpointing = false);
   }
 
   /** A renewed lease has its full TTL on the next leader too: takes its checkpoint back. Any thread. */

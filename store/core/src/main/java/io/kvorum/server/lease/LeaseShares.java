@@ -2,13 +2,11 @@ package io.kvorum.server.lease;
 
 import io.grpc.Status;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
-import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.internal.LogRequest;
-import io.kvorum.protocol.internal.MemberContext;
 import io.kvorum.protocol.v1.Holding;
-import io.kvorum.raft.MembershipChange;
 import io.kvorum.server.apply.PutCost;
 import io.kvorum.server.base.Completion;
+import io.kvorum.server.base.ForwardingProposals;
 import io.kvorum.server.base.Proposals;
 import io.kvorum.server.share.Account;
 import io.kvorum.server.share.Client;
@@ -22,15 +20,14 @@ import java.util.function.LongSupplier;
  * further keys for a full lease. All writes wait while a revocation deletes a lease's keys.
  * Requests that are already in progress can exceed both limits.
  */
-public final class LeaseShares implements Proposals {
-  private final Proposals log;
+public final class LeaseShares extends ForwardingProposals {
   private final Lessor lessor;
   private final LeaseOwners owners;
   private final Ledger ledger;
   private final LongSupplier keysMax;
 
   public LeaseShares(Proposals log, Lessor lessor, LongSupplier keysMax) {
-    this.log = log;
+    super(log);
     this.lessor = lessor;
     this.owners = lessor.owners();
     this.ledger = owners.ledger();
@@ -99,14 +96,5 @@ public final class LeaseShares implements Proposals {
       }
     }
     return Status.OK;
-  }
-
-  @Override
-  public void proposeMembership(
-      MembershipChange.Kind kind,
-      long memberId,
-      MemberContext.Builder context,
-      Completion<ResponseHeader> completion) {
-    log.proposeMembership(kind, memberId, context, completion);
   }
 }

@@ -12,8 +12,6 @@ import io.kvorum.protocol.etcdserverpb.HashKVRequest;
 import io.kvorum.protocol.etcdserverpb.HashKVResponse;
 import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveResponse;
-import io.kvorum.protocol.etcdserverpb.LeaseLeasesRequest;
-import io.kvorum.protocol.etcdserverpb.LeaseLeasesResponse;
 import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveResponse;
 import io.kvorum.protocol.etcdserverpb.MemberPromoteRequest;
@@ -59,11 +57,6 @@ public final class PeerCalls implements LeaseForwarder, PromoteForwarder {
   @Override
   public void timeToLive(long leader, LeaseTimeToLiveRequest request, Completion<LeaseTimeToLiveResponse> completion) {
     call(leader, PeerGrpc.getLeaseTimeToLiveMethod(), request, completion);
-  }
-
-  @Override
-  public void leases(long leader, LeaseLeasesRequest request, Completion<LeaseLeasesResponse> completion) {
-    call(leader, PeerGrpc.getLeaseLeasesMethod(), request, completion);
   }
 
   @Override

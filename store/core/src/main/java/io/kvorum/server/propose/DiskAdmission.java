@@ -66,7 +66,7 @@ final class DiskAdmission {
       return completion;
     }
     long bytesMax = (space.headroomBytes() + space.workBytes() / 2) / DISK_BYTES_PER_REQUEST_BYTE;
-    Completion<T> counted = new Counted<>(completion, putBytes, bytes);
+    Completion<T> counted = completion.after(() -> putBytes.addAndGet(-bytes));
     long inFlight = putBytes.addAndGet(bytes);
     if (inFlight > bytes && inFlight > bytesMax) {
       counted.failed(EtcdError.TOO_MANY_REQUESTS.exception());
@@ -92,7 +92,7 @@ final class DiskAdmission {
     if (bytes == 0) {
       return completion;
     }
-    Completion<T> counted = new Counted<>(completion, tombstoneBytes, bytes);
+    Completion<T> counted = completion.after(() -> tombstoneBytes.addAndGet(-bytes));
     long bytesMax =
         store.takesSmallWrites() ? Math.max(availableBytes, SMALL_DELETE_BYTES) : availableBytes;
     if (tombstoneBytes.addAndGet(bytes) > bytesMax) {
@@ -156,22 +156,6 @@ final class DiskAdmission {
     try (ReadView view = store.view()) {
       return view.range(new RangeQuery(key, delete.getRangeEnd().toByteArray(), 0, 0, true))
           .count();
-    }
-  }
-
-  /** Subtracts a request's bytes from a counter when the request completes. */
-  private record Counted<T>(Completion<T> completion, AtomicLong counter, long bytes)
-      implements Completion<T> {
-    @Override
-    public void done(T answer) {
-      counter.addAndGet(-bytes);
-      completion.done(answer);
-    }
-
-    @Override
-    public void failed(StatusRuntimeException reason) {
-      counter.addAndGet(-bytes);
-      completion.failed(reason);
     }
   }
 }

@@ -1,12 +1,10 @@
 package io.kvorum.server.propose;
 
 import io.grpc.Status;
-import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.internal.LogRequest;
-import io.kvorum.protocol.internal.MemberContext;
-import io.kvorum.raft.MembershipChange;
 import io.kvorum.server.apply.PutCost;
 import io.kvorum.server.base.Completion;
+import io.kvorum.server.base.ForwardingProposals;
 import io.kvorum.server.base.MemoryShares;
 import io.kvorum.server.base.Proposals;
 import io.kvorum.server.logging.Log;
@@ -21,7 +19,7 @@ import java.util.function.LongSupplier;
  * size, also at each restart. No alarm is raised: writes are accepted again as soon as a compaction
  * or the removal of leases has freed memory.
  */
-public final class HeapQuota implements Proposals {
+public final class HeapQuota extends ForwardingProposals {
   private static final Log LOG = Log.of(HeapQuota.class);
 
   /**
@@ -31,7 +29,6 @@ public final class HeapQuota implements Proposals {
 
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  private final Proposals log;
   private final LongSupplier storeBytes;
   private final IntSupplier leases;
   private final long limitBytes;
@@ -50,7 +47,7 @@ public final class HeapQuota implements Proposals {
       IntSupplier leases,
       long limitBytes,
       LongSupplier nanoTime) {
-    this.log = log;
+    super(log);
     this.storeBytes = storeBytes;
     this.leases = leases;
     this.limitBytes = limitBytes;
@@ -94,14 +91,5 @@ public final class HeapQuota implements Proposals {
     if (now - last >= WARNING_INTERVAL_NANOS && warnedNanos.compareAndSet(last, now)) {
       LOG.warn("refusing puts and lease grants: memory quota exceeded", "reason", reason);
     }
-  }
-
-  @Override
-  public void proposeMembership(
-      MembershipChange.Kind kind,
-      long memberId,
-      MemberContext.Builder context,
-      Completion<ResponseHeader> completion) {
-    log.proposeMembership(kind, memberId, context, completion);
   }
 }

@@ -89,11 +89,6 @@ public final class WatchHub implements ChangeListener, MetricSource, AutoCloseab
     this.thread = Thread.ofPlatform().name("watch").daemon().unstarted(this::run);
   }
 
-  /** As the other constructor, from a running member's parts, with the system's clock. */
-  public WatchHub(Kernel kernel, RandomGenerator random) {
-    this(kernel.store(), kernel::header, kernel.limits(), System::nanoTime, random);
-  }
-
   public void start() {
     running = true;
     thread.start();

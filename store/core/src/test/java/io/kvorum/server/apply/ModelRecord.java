@@ -3,8 +3,6 @@ package io.kvorum.server.apply;
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.Record;
 import io.kvorum.protocol.mvccpb.KeyValue;
-import java.io.IOException;
-import java.io.OutputStream;
 import java.lang.foreign.MemorySegment;
 
 /** One revision of one key, on the heap. */
@@ -17,11 +15,6 @@ record ModelRecord(long main, long sub, boolean tombstone, byte[] key, byte[] va
   @Override
   public MemorySegment bytes() {
     return MemorySegment.ofArray(toByteArray());
-  }
-
-  @Override
-  public void writeTo(OutputStream out) throws IOException {
-    out.write(toByteArray());
   }
 
   @Override

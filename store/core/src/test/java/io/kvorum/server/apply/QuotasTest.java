@@ -1,9 +1,9 @@
 package io.kvorum.server.apply;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.mvcc.MvccOptions;
@@ -75,18 +75,19 @@ class QuotasTest {
         VersionedStore.open(directory.resolve(name), OPTIONS), new Lessor(() -> 0));
   }
 
-  private static ByteString utf8(String text) {
-    return ByteString.copyFromUtf8(text);
-  }
-
   private void quota(String prefix, long maxBytes, long maxKeys) {
     Quota.Builder quota =
-        Quota.newBuilder().setPrefix(utf8(prefix)).setMaxBytes(maxBytes).setMaxKeys(maxKeys);
+        Quota.newBuilder()
+            .setPrefix(copyFromUtf8(prefix))
+            .setMaxBytes(maxBytes)
+            .setMaxKeys(maxKeys);
     log.call(LogRequest.newBuilder().setQuotaChange(QuotaChange.newBuilder().setSet(quota)));
   }
 
   private static PutRequest.Builder pair(String key, int valueBytes) {
-    return PutRequest.newBuilder().setKey(utf8(key)).setValue(utf8("v".repeat(valueBytes)));
+    return PutRequest.newBuilder()
+        .setKey(copyFromUtf8(key))
+        .setValue(copyFromUtf8("v".repeat(valueBytes)));
   }
 
   private static RequestOp putOp(String key, int valueBytes) {
@@ -96,7 +97,9 @@ class QuotasTest {
   private static RequestOp deleteOp(String key, String end) {
     return RequestOp.newBuilder()
         .setRequestDeleteRange(
-            DeleteRangeRequest.newBuilder().setKey(utf8(key)).setRangeEnd(utf8(end)))
+            DeleteRangeRequest.newBuilder()
+                .setKey(copyFromUtf8(key))
+                .setRangeEnd(copyFromUtf8(end)))
         .build();
   }
 
@@ -125,7 +128,7 @@ class QuotasTest {
 
   private KeyUsage usage(String prefix) {
     try (ReadView view = log.store.view()) {
-      return Sizes.below(view.sizes(), utf8(prefix));
+      return Sizes.below(view.sizes(), copyFromUtf8(prefix));
     }
   }
 
@@ -145,14 +148,15 @@ class QuotasTest {
     put("/a/1", 1);
     put("/a/2", 1);
     assertRefused("/a/", () -> put("/a/3", 1));
-    assertThat(log.machine.quotas().rejections(utf8("/a/"))).isOne();
+    assertThat(log.machine.quotas().rejections(copyFromUtf8("/a/"))).isOne();
     put("/a/2", 1_000);
     put("/a", 1);
     put("/a0", 1);
     txn(deleteOp("/a/1", ""));
     put("/a/3", 1);
     log.call(
-        LogRequest.newBuilder().setQuotaChange(QuotaChange.newBuilder().setDelete(utf8("/a/"))));
+        LogRequest.newBuilder()
+            .setQuotaChange(QuotaChange.newBuilder().setDelete(copyFromUtf8("/a/"))));
     put("/a/4", 1);
     assertThat(usage("/a/").getKeys()).isEqualTo(3);
   }
@@ -201,7 +205,7 @@ class QuotasTest {
                 putOp("/a/1", 1),
                 nested(putOp("/a/2", 1), nested(putOp("/a/3", 1)))));
     assertThat(usage("").getKeys()).isZero();
-    Compare never = Compare.newBuilder().setKey(utf8("absent")).setVersion(1).build();
+    Compare never = Compare.newBuilder().setKey(copyFromUtf8("absent")).setVersion(1).build();
     log.call(
         LogRequest.newBuilder()
             .setTxn(
@@ -266,7 +270,7 @@ class QuotasTest {
       changes
           .addRowsBuilder()
           .getPairBuilder()
-          .setKey(utf8("/a/" + revision))
+          .setKey(copyFromUtf8("/a/" + revision))
           .setCreateRevision(revision)
           .setModRevision(revision)
           .setVersion(1);

@@ -1,5 +1,6 @@
 package io.kvorum.server.auth;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -151,17 +152,13 @@ class AuthServiceTest {
     return with(stub, "token", token);
   }
 
-  private static ByteString utf8(String text) {
-    return ByteString.copyFromUtf8(text);
-  }
-
   /** root; bob, who may read and write [a,c); auth is on. */
   private void world() {
     auth().userAdd(AuthUserAddRequest.newBuilder().setName("root").setPassword("secret-of-root").build());
     auth().userAdd(AuthUserAddRequest.newBuilder().setName("bob").setPassword("secret-of-bob").build());
     auth().userAdd(AuthUserAddRequest.newBuilder().setName("np").setOptions(UserAddOptions.newBuilder().setNoPassword(true)).build());
     auth().roleAdd(AuthRoleAddRequest.newBuilder().setName("r").build());
-    Permission permission = Permission.newBuilder().setPermType(Permission.Type.READWRITE).setKey(utf8("a")).setRangeEnd(utf8("c")).build();
+    Permission permission = Permission.newBuilder().setPermType(Permission.Type.READWRITE).setKey(copyFromUtf8("a")).setRangeEnd(copyFromUtf8("c")).build();
     auth().roleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder().setName("r").setPerm(permission).build());
     auth().userGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser("bob").setRole("r").build());
     auth().userGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build());
@@ -186,11 +183,11 @@ class AuthServiceTest {
   }
 
   private static RangeRequest range(String key) {
-    return RangeRequest.newBuilder().setKey(utf8(key)).build();
+    return RangeRequest.newBuilder().setKey(copyFromUtf8(key)).build();
   }
 
   private static PutRequest put(String key) {
-    return PutRequest.newBuilder().setKey(utf8(key)).setValue(utf8("v")).build();
+    return PutRequest.newBuilder().setKey(copyFromUtf8(key)).setValue(copyFromUtf8("v")).build();
   }
 
   @Test
@@ -344,9 +341,9 @@ class AuthServiceTest {
     ByteString zero = ByteString.copyFrom(new byte[1]);
     Caller bob = Caller.of("bob", state.view().revision());
 
-    assertThat(access.watch(WatchCreateRequest.newBuilder().setKey(utf8("a")).build()).getDescription()).isEqualTo(EtcdError.USER_NAME_IS_EMPTY.text());
-    assertThat(access.read(bob, utf8("a"), utf8("c"))).isNull();
-    assertThat(access.read(bob, utf8("a"), zero)).isEqualTo(EtcdError.PERMISSION_DENIED);
+    assertThat(access.watch(WatchCreateRequest.newBuilder().setKey(copyFromUtf8("a")).build()).getDescription()).isEqualTo(EtcdError.USER_NAME_IS_EMPTY.text());
+    assertThat(access.read(bob, copyFromUtf8("a"), copyFromUtf8("c"))).isNull();
+    assertThat(access.read(bob, copyFromUtf8("a"), zero)).isEqualTo(EtcdError.PERMISSION_DENIED);
     assertThat(access.read(Caller.of("root", bob.revision()), zero, zero)).isNull();
   }
 

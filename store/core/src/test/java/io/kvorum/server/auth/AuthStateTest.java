@@ -1,5 +1,6 @@
 package io.kvorum.server.auth;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -52,10 +53,6 @@ class AuthStateTest {
   private static final String HASH = Base64.getEncoder().encodeToString("hash".getBytes());
 
   private final DirectLog log = new DirectLog(new ModelStore());
-
-  private static ByteString utf8(String text) {
-    return ByteString.copyFromUtf8(text);
-  }
 
   private static LogRequest.Builder request() {
     return LogRequest.newBuilder();
@@ -110,7 +107,7 @@ class AuthStateTest {
   }
 
   private static LogRequest.Builder grant(String role, Permission.Type type, String key, ByteString end) {
-    Permission permission = Permission.newBuilder().setPermType(type).setKey(utf8(key)).setRangeEnd(end).build();
+    Permission permission = Permission.newBuilder().setPermType(type).setKey(copyFromUtf8(key)).setRangeEnd(end).build();
     return request().setAuthRoleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder().setName(role).setPerm(permission));
   }
 
@@ -121,9 +118,9 @@ class AuthStateTest {
     log.call(grantRole("root", "root"));
     log.call(addRole("r"));
     log.call(addRole("w"));
-    log.call(grant("r", Permission.Type.READ, "a", utf8("c")));
-    log.call(grant("w", Permission.Type.READ, "c", utf8("e")));
-    log.call(grant("w", Permission.Type.WRITE, "b", utf8("d")));
+    log.call(grant("r", Permission.Type.READ, "a", copyFromUtf8("c")));
+    log.call(grant("w", Permission.Type.READ, "c", copyFromUtf8("e")));
+    log.call(grant("w", Permission.Type.WRITE, "b", copyFromUtf8("d")));
     log.call(grantRole("bob", "r"));
     log.call(grantRole("bob", "w"));
     log.call(enable());
@@ -135,8 +132,8 @@ class AuthStateTest {
     bumps(1, addUser("root"));
     bumps(1, addUser("bob"));
     bumps(1, addRole("r"));
-    bumps(1, grant("r", Permission.Type.READ, "a", utf8("c")));
-    bumps(1, grant("r", Permission.Type.READ, "a", utf8("c")));
+    bumps(1, grant("r", Permission.Type.READ, "a", copyFromUtf8("c")));
+    bumps(1, grant("r", Permission.Type.READ, "a", copyFromUtf8("c")));
     bumps(1, grantRole("bob", "r"));
     bumps(0, grantRole("bob", "r"));
     bumps(1, grantRole("root", "root"));
@@ -170,13 +167,13 @@ class AuthStateTest {
     refused(EtcdError.ROLE_NAME_NOT_FOUND, deleteRole("root"));
     refused(EtcdError.ROLE_NAME_NOT_FOUND, grant("x", Permission.Type.READ, "a", ByteString.EMPTY));
     refused(EtcdError.PERMISSION_NOT_GIVEN, request().setAuthRoleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder().setName("r")));
-    refused(EtcdError.INVALID_AUTH_MANAGEMENT, grant("r", Permission.Type.READ, "", utf8("b")));
-    refused(EtcdError.INVALID_AUTH_MANAGEMENT, grant("r", Permission.Type.READ, "b", utf8("a")));
-    refused(EtcdError.INVALID_AUTH_MANAGEMENT, grant("r", Permission.Type.READ, "b", utf8("b")));
+    refused(EtcdError.INVALID_AUTH_MANAGEMENT, grant("r", Permission.Type.READ, "", copyFromUtf8("b")));
+    refused(EtcdError.INVALID_AUTH_MANAGEMENT, grant("r", Permission.Type.READ, "b", copyFromUtf8("a")));
+    refused(EtcdError.INVALID_AUTH_MANAGEMENT, grant("r", Permission.Type.READ, "b", copyFromUtf8("b")));
     log.call(grant("r", Permission.Type.READ, "b", ZERO));
     refused(
         EtcdError.PERMISSION_IS_NOT_GRANTED_TO_THE_ROLE,
-        request().setAuthRoleRevokePermission(AuthRoleRevokePermissionRequest.newBuilder().setRole("r").setKey(utf8("b"))));
+        request().setAuthRoleRevokePermission(AuthRoleRevokePermissionRequest.newBuilder().setRole("r").setKey(copyFromUtf8("b"))));
     refused(EtcdError.ROOT_USER_DOES_NOT_EXIST, enable());
     log.call(addUser("root"));
     refused(EtcdError.ROOT_USER_DOES_NOT_HAVE_ROOT_ROLE, enable());
@@ -185,9 +182,9 @@ class AuthStateTest {
   @Test
   void the_same_range_is_granted_once_and_the_last_type_counts() {
     log.call(addRole("r"));
-    log.call(grant("r", Permission.Type.READ, "b", utf8("c")));
+    log.call(grant("r", Permission.Type.READ, "b", copyFromUtf8("c")));
     log.call(grant("r", Permission.Type.READ, "a", ByteString.EMPTY));
-    log.call(grant("r", Permission.Type.WRITE, "b", utf8("c")));
+    log.call(grant("r", Permission.Type.WRITE, "b", copyFromUtf8("c")));
     AuthRoleGetResponse role = log.call(request().setAuthRoleGet(AuthRoleGetRequest.newBuilder().setRole("r")));
 
     assertThat(role.getPermList()).extracting(p -> p.getKey().toStringUtf8() + p.getPermType()).containsExactly("aREAD", "bWRITE");
@@ -196,10 +193,10 @@ class AuthStateTest {
   @Test
   void permissions_are_sorted_by_key_and_then_as_they_were_granted() {
     log.call(addRole("r"));
-    log.call(grant("r", Permission.Type.READ, "b", utf8("d")));
-    log.call(grant("r", Permission.Type.READ, "b", utf8("c")));
+    log.call(grant("r", Permission.Type.READ, "b", copyFromUtf8("d")));
+    log.call(grant("r", Permission.Type.READ, "b", copyFromUtf8("c")));
     log.call(grant("r", Permission.Type.READ, "a", ByteString.EMPTY));
-    log.call(grant("r", Permission.Type.WRITE, "b", utf8("d")));
+    log.call(grant("r", Permission.Type.WRITE, "b", copyFromUtf8("d")));
     AuthRoleGetResponse role = log.call(request().setAuthRoleGet(AuthRoleGetRequest.newBuilder().setRole("r")));
 
     assertThat(role.getPermList()).extracting(p -> p.getKey().toStringUtf8() + p.getRangeEnd().toStringUtf8() + p.getPermType())
@@ -209,7 +206,7 @@ class AuthStateTest {
   @Test
   void the_root_role_shows_that_it_may_do_everything_whatever_was_granted_to_it() {
     log.call(addRole("root"));
-    log.call(grant("root", Permission.Type.READ, "b", utf8("c")));
+    log.call(grant("root", Permission.Type.READ, "b", copyFromUtf8("c")));
     AuthRoleGetResponse role = log.call(request().setAuthRoleGet(AuthRoleGetRequest.newBuilder().setRole("root")));
 
     assertThat(role.getPermList())
@@ -238,7 +235,7 @@ class AuthStateTest {
     log.call(by("root", put("z", 0, true)));
     log.call(by("bob", delete("b", "d", true)));
     refused(EtcdError.PERMISSION_DENIED, by("bob", delete("b", "e", false)));
-    refused(EtcdError.PERMISSION_DENIED, by("bob", request().setDeleteRange(DeleteRangeRequest.newBuilder().setKey(utf8("b")).setRangeEnd(ZERO))));
+    refused(EtcdError.PERMISSION_DENIED, by("bob", request().setDeleteRange(DeleteRangeRequest.newBuilder().setKey(copyFromUtf8("b")).setRangeEnd(ZERO))));
   }
 
   @Test
@@ -257,10 +254,10 @@ class AuthStateTest {
   @Test
   void a_transaction_takes_every_permission_of_both_branches_at_any_depth() {
     world();
-    RequestOp allowed = RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(utf8("b"))).build();
-    RequestOp hidden = RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(utf8("z"))).build();
-    RequestOp span = RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(utf8("a")).setRangeEnd(utf8("e"))).build();
-    Compare compare = Compare.newBuilder().setKey(utf8("y")).build();
+    RequestOp allowed = RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(copyFromUtf8("b"))).build();
+    RequestOp hidden = RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(copyFromUtf8("z"))).build();
+    RequestOp span = RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(copyFromUtf8("a")).setRangeEnd(copyFromUtf8("e"))).build();
+    Compare compare = Compare.newBuilder().setKey(copyFromUtf8("y")).build();
     TxnRequest fine = TxnRequest.newBuilder().addSuccess(allowed).addFailure(span).build();
 
     log.call(by("bob", request().setTxn(fine)));
@@ -298,7 +295,7 @@ class AuthStateTest {
     log.call(by("root", put("z", 7, false)));
 
     refused(EtcdError.PERMISSION_DENIED, by("bob", put("c", 7, false)));
-    RequestOp put = RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(utf8("c")).setLease(7)).build();
+    RequestOp put = RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(copyFromUtf8("c")).setLease(7)).build();
     refused(EtcdError.PERMISSION_DENIED, by("bob", request().setTxn(TxnRequest.newBuilder().addFailure(put))));
     refused(EtcdError.PERMISSION_DENIED, by("bob", request().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7))));
     refused(EtcdError.USER_NAME_IS_EMPTY, request().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7)));
@@ -342,11 +339,11 @@ class AuthStateTest {
   }
 
   private static LogRequest.Builder put(String key, long lease, boolean previous) {
-    return request().setPut(PutRequest.newBuilder().setKey(utf8(key)).setLease(lease).setPrevKv(previous));
+    return request().setPut(PutRequest.newBuilder().setKey(copyFromUtf8(key)).setLease(lease).setPrevKv(previous));
   }
 
   private static LogRequest.Builder delete(String key, String end, boolean previous) {
-    return request().setDeleteRange(DeleteRangeRequest.newBuilder().setKey(utf8(key)).setRangeEnd(utf8(end)).setPrevKv(previous));
+    return request().setDeleteRange(DeleteRangeRequest.newBuilder().setKey(copyFromUtf8(key)).setRangeEnd(copyFromUtf8(end)).setPrevKv(previous));
   }
 
   private static LogRequest.Builder lease(long id) {

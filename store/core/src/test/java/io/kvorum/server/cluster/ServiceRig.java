@@ -29,7 +29,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
-import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -136,10 +135,6 @@ public final class ServiceRig implements AutoCloseable, Proposals, LinearizableR
       return e;
     }
     throw new AssertionError("the call was not refused");
-  }
-
-  public static TreeSet<Long> set(Long... ids) {
-    return new TreeSet<>(List.of(ids));
   }
 
   @Override

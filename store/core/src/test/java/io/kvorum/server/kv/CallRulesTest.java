@@ -30,6 +30,8 @@ import io.kvorum.protocol.etcdserverpb.WatchRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.raft.Role;
 import io.kvorum.server.apply.ModelStore;
+import io.kvorum.server.base.Await;
+import io.kvorum.server.base.Observers;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -64,23 +66,13 @@ class CallRulesTest {
     public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> observer) {
       toClient = observer;
       ((ServerCallStreamObserver<WatchResponse>) observer).setOnCancelHandler(() -> server.add("cancelled"));
-      return new StreamObserver<>() {
-        @Override
-        public void onNext(WatchRequest request) {
-          observer.onNext(WatchResponse.newBuilder().setWatchId(1).build());
-        }
-
-        @Override
-        public void onError(Throwable reason) {
-          server.add("failed");
-        }
-
-        @Override
-        public void onCompleted() {
-          server.add("half closed");
-          observer.onCompleted();
-        }
-      };
+      return Observers.of(
+          _ -> observer.onNext(WatchResponse.newBuilder().setWatchId(1).build()),
+          _ -> server.add("failed"),
+          () -> {
+            server.add("half closed");
+            observer.onCompleted();
+          });
     }
   }
 
@@ -132,22 +124,10 @@ class CallRulesTest {
     return WatchGrpc.newStub(member.channel)
         .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
         .watch(
-            new StreamObserver<>() {
-              @Override
-              public void onNext(WatchResponse response) {
-                client.add(response);
-              }
-
-              @Override
-              public void onError(Throwable reason) {
-                client.add(reason);
-              }
-
-              @Override
-              public void onCompleted() {
-                client.add("completed");
-              }
-            });
+            Observers.of(
+                client::add,
+                client::add,
+                () -> client.add("completed")));
   }
 
   private Object heardByClient() throws InterruptedException {
@@ -157,11 +137,7 @@ class CallRulesTest {
   }
 
   private static void await(BooleanSupplier condition) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("within thirty seconds").isLessThan(deadline);
-      Thread.onSpinWait();
-    }
+    Await.until("the condition", 30, condition::getAsBoolean);
   }
 
   private void loseTheLeader() {

@@ -17,7 +17,6 @@ import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveResponse;
 import io.kvorum.protocol.etcdserverpb.LeaseLeasesRequest;
-import io.kvorum.protocol.etcdserverpb.LeaseLeasesResponse;
 import io.kvorum.protocol.etcdserverpb.LeaseRevokeRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseStatus;
 import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveRequest;
@@ -28,6 +27,7 @@ import io.kvorum.protocol.internal.StoredAuth;
 import io.kvorum.server.auth.Access;
 import io.kvorum.server.auth.AuthState;
 import io.kvorum.server.base.Completion;
+import io.kvorum.server.base.Observers;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -90,11 +90,6 @@ class LeaseServiceTest {
     @Override
     public void timeToLive(long leader, LeaseTimeToLiveRequest request, Completion<LeaseTimeToLiveResponse> completion) {
       answer(leader, completion, LeaseTimeToLiveResponse.newBuilder().setHeader(foreign()).setID(request.getID()).setTTL(22).build());
-    }
-
-    @Override
-    public void leases(long leader, LeaseLeasesRequest request, Completion<LeaseLeasesResponse> completion) {
-      throw new AssertionError("the list is the member's own");
     }
   }
 
@@ -196,22 +191,10 @@ class LeaseServiceTest {
   private StreamObserver<LeaseKeepAliveRequest> keepAlive() {
     return LeaseGrpc.newStub(channel)
         .leaseKeepAlive(
-            new StreamObserver<>() {
-              @Override
-              public void onNext(LeaseKeepAliveResponse response) {
-                heard.add(response);
-              }
-
-              @Override
-              public void onError(Throwable failure) {
-                heard.add(Status.fromThrowable(failure));
-              }
-
-              @Override
-              public void onCompleted() {
-                heard.add(END);
-              }
-            });
+            Observers.of(
+                heard::add,
+                failure -> heard.add(Status.fromThrowable(failure)),
+                () -> heard.add(END)));
   }
 
   private Object hear() throws InterruptedException {

@@ -4,12 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.StreamObserver;
 import io.kvorum.protocol.v1.PutWithLeaseRequest;
-import io.kvorum.protocol.v1.PutWithLeaseResponse;
 import io.kvorum.server.auth.Access;
 import io.kvorum.server.auth.AuthState;
 import io.kvorum.server.base.FeatureLevel;
+import io.kvorum.server.base.Observers;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -26,20 +25,10 @@ class LeasesServiceTest {
     AtomicReference<String> outcome = new AtomicReference<>();
     service.putWithLease(
         PutWithLeaseRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).setTtl(600).build(),
-        new StreamObserver<PutWithLeaseResponse>() {
-          @Override
-          public void onNext(PutWithLeaseResponse answer) {
-            outcome.set("OK");
-          }
-
-          @Override
-          public void onError(Throwable refusal) {
-            outcome.set(((StatusRuntimeException) refusal).getMessage());
-          }
-
-          @Override
-          public void onCompleted() {}
-        });
+        Observers.of(
+            _ -> outcome.set("OK"),
+            refusal -> outcome.set(((StatusRuntimeException) refusal).getMessage()),
+            () -> {}));
     return outcome.get();
   }
 

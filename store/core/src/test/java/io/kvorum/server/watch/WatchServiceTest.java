@@ -25,6 +25,7 @@ import io.kvorum.protocol.etcdserverpb.WatchProgressRequest;
 import io.kvorum.protocol.etcdserverpb.WatchRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.server.auth.Principal;
+import io.kvorum.server.base.Await;
 import io.kvorum.server.base.Limits;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -152,11 +153,7 @@ class WatchServiceTest {
   }
 
   private void awaitWatchers(int count) {
-    long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-    while (hub.watchers() != count) {
-      assertThat(System.nanoTime()).isLessThan(until);
-      Thread.onSpinWait();
-    }
+    Await.until(count + " watchers", 20, () -> hub.watchers() == count);
   }
 
   /** Seals what was written, and changes the word "fragile" in the files, which the store has mapped. */
@@ -338,11 +335,7 @@ class WatchServiceTest {
         assertThat(event.getKv().getModRevision()).isEqualTo(expected++);
       }
     }
-    long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-    while (hub.slowWatchers() == 0) {
-      assertThat(System.nanoTime()).as("8 MB do not fit into the stream's bound, so it is behind").isLessThan(until);
-      Thread.onSpinWait();
-    }
+    Await.until("8 MB do not fit into the stream's bound, so it is behind", 20, () -> hub.slowWatchers() != 0);
     List<Long> revisions = new ArrayList<>();
     while (revisions.size() < writes) {
       for (var event : slow.next().getEventsList()) {

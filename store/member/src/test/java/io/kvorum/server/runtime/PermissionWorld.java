@@ -1,6 +1,7 @@
 package io.kvorum.server.runtime;
 
-import com.google.protobuf.ByteString;
+import static com.google.protobuf.ByteString.copyFromUtf8;
+
 import io.grpc.Channel;
 import io.grpc.ClientInterceptor;
 import io.grpc.Metadata;
@@ -22,6 +23,7 @@ import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.etcdserverpb.WatchGrpc;
 import io.kvorum.protocol.etcdserverpb.WatchRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
+import io.kvorum.server.base.Observers;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -50,12 +52,8 @@ public final class PermissionWorld {
     return MetadataUtils.newAttachHeadersInterceptor(headers);
   }
 
-  private static ByteString utf8(String text) {
-    return ByteString.copyFromUtf8(text);
-  }
-
   public static void put(Channel channel, String token, String key, String value) {
-    KVGrpc.newBlockingStub(channel).withInterceptors(token(token)).put(PutRequest.newBuilder().setKey(utf8(key)).setValue(utf8(value)).build());
+    KVGrpc.newBlockingStub(channel).withInterceptors(token(token)).put(PutRequest.newBuilder().setKey(copyFromUtf8(key)).setValue(copyFromUtf8(value)).build());
   }
 
   /** Makes it all and switches permissions on; the users' tokens. */
@@ -80,12 +78,12 @@ public final class PermissionWorld {
 
   private void lease(long id, String key) {
     LeaseGrpc.newBlockingStub(channel).leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(1_000).build());
-    KVGrpc.newBlockingStub(channel).put(PutRequest.newBuilder().setKey(utf8(key)).setValue(utf8("0")).setLease(id).build());
+    KVGrpc.newBlockingStub(channel).put(PutRequest.newBuilder().setKey(copyFromUtf8(key)).setValue(copyFromUtf8("0")).setLease(id).build());
   }
 
   private static void role(AuthGrpc.AuthBlockingStub auth, String name, Permission.Type type) {
     auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(name).build());
-    Permission permission = Permission.newBuilder().setPermType(type).setKey(utf8("a")).setRangeEnd(utf8("c")).build();
+    Permission permission = Permission.newBuilder().setPermType(type).setKey(copyFromUtf8("a")).setRangeEnd(copyFromUtf8("c")).build();
     auth.roleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder().setName(name).setPerm(permission).build());
     auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(name).build());
   }
@@ -100,26 +98,14 @@ public final class PermissionWorld {
           WatchGrpc.newStub(channel)
               .withInterceptors(token(token))
               .watch(
-                  new StreamObserver<>() {
-                    @Override
-                    public void onNext(WatchResponse answer) {
-                      answers.add(answer);
-                    }
-
-                    @Override
-                    public void onError(Throwable reason) {
-                      answers.add(WatchResponse.newBuilder().setCancelReason(reason.getMessage()).build());
-                    }
-
-                    @Override
-                    public void onCompleted() {
-                      answers.add(WatchResponse.newBuilder().setCancelReason("completed").build());
-                    }
-                  });
+                  Observers.of(
+                      answers::add,
+                      reason -> answers.add(WatchResponse.newBuilder().setCancelReason(reason.getMessage()).build()),
+                      () -> answers.add(WatchResponse.newBuilder().setCancelReason("completed").build())));
     }
 
     public void watch(String key) {
-      requests.onNext(WatchRequest.newBuilder().setCreateRequest(WatchCreateRequest.newBuilder().setKey(utf8(key))).build());
+      requests.onNext(WatchRequest.newBuilder().setCreateRequest(WatchCreateRequest.newBuilder().setKey(copyFromUtf8(key))).build());
     }
 
     public WatchResponse next() throws InterruptedException {

@@ -20,6 +20,7 @@ import io.kvorum.protocol.internal.PeerGrpc;
 import io.kvorum.protocol.internal.RaftMessages;
 import io.kvorum.protocol.internal.StreamEnd;
 import io.kvorum.server.base.FreePorts;
+import io.kvorum.server.base.Observers;
 import io.kvorum.server.logging.LogCapture;
 import io.kvorum.server.maintenance.CorruptionCheck;
 import java.net.InetSocketAddress;
@@ -69,16 +70,7 @@ class SlowPeerHashTest {
 
     @Override
     public StreamObserver<RaftMessages> messages(StreamObserver<StreamEnd> out) {
-      return new StreamObserver<>() {
-        @Override
-        public void onNext(RaftMessages ignored) {}
-
-        @Override
-        public void onError(Throwable ignored) {}
-
-        @Override
-        public void onCompleted() {}
-      };
+      return Observers.of(_ -> {});
     }
   }
 

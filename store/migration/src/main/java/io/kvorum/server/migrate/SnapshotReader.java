@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.List;
 
 /** Reads a snapshot whose digest is correct, without making a store of it. */
@@ -32,11 +31,6 @@ public final class SnapshotReader implements AutoCloseable {
     file.verify(new Progress(silent, "checking", file.size(), System::nanoTime));
     this.file = file;
     this.state = EtcdState.read(BoltReader.open(file));
-  }
-
-  /** Opens and verifies a snapshot. */
-  public static SnapshotReader open(Path path) throws IOException {
-    return open(SnapshotFile.open(path));
   }
 
   /** Verifies a snapshot. The reader closes the file. */

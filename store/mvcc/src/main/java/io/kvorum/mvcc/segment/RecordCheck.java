@@ -34,11 +34,4 @@ final class RecordCheck {
     MemorySegment.copy(bytes, ValueLayout.JAVA_BYTE, offset, buffer, 0, length);
     return buffer;
   }
-
-  /** Whether what was read last has this checksum. */
-  boolean matches(int length, int expected) {
-    crc.reset();
-    crc.update(buffer, 0, length);
-    return (int) crc.getValue() == expected;
-  }
 }

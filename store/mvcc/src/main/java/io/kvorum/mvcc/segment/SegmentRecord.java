@@ -3,8 +3,6 @@ package io.kvorum.mvcc.segment;
 import io.kvorum.mvcc.EncodedRecord;
 import io.kvorum.mvcc.Record;
 import io.kvorum.mvcc.StoreCorruptException;
-import java.io.IOException;
-import java.io.OutputStream;
 import java.lang.foreign.MemorySegment;
 import java.util.function.Supplier;
 
@@ -194,11 +192,6 @@ final class SegmentRecord implements Record {
   @Override
   public MemorySegment bytes() {
     return encoding().bytes();
-  }
-
-  @Override
-  public void writeTo(OutputStream out) throws IOException {
-    encoding().writeTo(out);
   }
 
   @Override

@@ -223,29 +223,15 @@ final class MemoryRevisionLog implements RevisionLog {
     throw new UnsupportedOperationException();
   }
 
-  /** The next install brings this state, whatever directory it names. */
-  void offer(Disk snapshot) {
-    offered = snapshot;
-  }
-
   @Override
   public void truncate(long main) {
     records = new ConcurrentSkipListMap<>(records.headMap(new Position(main + 1, 0)));
     newest = records.isEmpty() ? new Position(0, 0) : records.lastKey();
   }
 
-  private Disk offered;
-
   @Override
   public void install(Path receivedDirectory) throws IOException {
-    if (offered == null) {
-      throw new IOException("nothing offered");
-    }
-    manifest = offered.manifest;
-    disk.manifest = offered.manifest;
-    disk.records = new ConcurrentSkipListMap<>(offered.records);
-    records = new ConcurrentSkipListMap<>(offered.records);
-    newest = records.isEmpty() ? new Position(0, 0) : records.lastKey();
+    throw new IOException("nothing offered");
   }
 
   @Override

@@ -60,6 +60,19 @@ public interface Completion<T> {
     return of(answer -> done(convert.apply(answer)), this::failed);
   }
 
+  /** Returns a completion that runs an action, and then passes either outcome to this one. */
+  default Completion<T> after(Runnable action) {
+    return of(
+        answer -> {
+          action.run();
+          done(answer);
+        },
+        reason -> {
+          action.run();
+          failed(reason);
+        });
+  }
+
   /** The request was refused or its outcome is unknown (the time-out family). */
   void failed(StatusRuntimeException reason);
 }

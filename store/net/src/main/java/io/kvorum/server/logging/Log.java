@@ -27,10 +27,6 @@ public final class Log {
     return new Log(owner.getName());
   }
 
-  public static Log of(String name) {
-    return new Log(name);
-  }
-
   public void debug(String event, Object... keysAndValues) {
     write(Level.FINE, event, null, keysAndValues);
   }

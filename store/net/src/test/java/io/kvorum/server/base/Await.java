@@ -2,6 +2,7 @@ package io.kvorum.server.base;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.StatusRuntimeException;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
@@ -14,6 +15,20 @@ public final class Await {
   /** Waits for up to a minute. */
   public static void until(String what, Callable<Boolean> condition) {
     until(what, 60, condition);
+  }
+
+  /** Repeats a gRPC call until it succeeds. After the deadline, its failure ends the test. */
+  public static void accepted(long seconds, Runnable call) throws InterruptedException {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+    while (true) {
+      try {
+        call.run();
+        return;
+      } catch (StatusRuntimeException refused) {
+        assertThat(System.nanoTime() - deadline).as("%s", refused).isNegative();
+        Thread.sleep(PAUSE_MILLIS_MAX);
+      }
+    }
   }
 
   public static void until(String what, long seconds, Callable<Boolean> condition) {

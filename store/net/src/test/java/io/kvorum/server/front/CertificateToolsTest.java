@@ -4,10 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
-import io.grpc.stub.StreamObserver;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
-import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.server.config.TlsSettings;
 import io.kvorum.server.tls.Authority;
 import io.kvorum.server.tls.IncomingTls;
@@ -215,14 +213,7 @@ class CertificateToolsTest {
   }
 
   private static long call(IncomingTls.Side side, TlsSettings settings) throws Exception {
-    var service =
-        new KVGrpc.KVImplBase() {
-          @Override
-          public void range(RangeRequest request, StreamObserver<RangeResponse> answer) {
-            answer.onNext(RangeResponse.newBuilder().setCount(1).build());
-            answer.onCompleted();
-          }
-        };
+    var service = new OneKey();
     try (EventLoops loops = EventLoops.single("tools");
         GrpcPort port =
             GrpcPort.open(

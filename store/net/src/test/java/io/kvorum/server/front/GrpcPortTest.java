@@ -27,6 +27,7 @@ import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.protocol.etcdserverpb.TxnResponse;
+import io.kvorum.server.base.Await;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -374,10 +375,6 @@ class GrpcPortTest {
   }
 
   private static void awaitHeld(OutboundBudget budget, long bytes) throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (budget.heldBytes() != bytes) {
-      assertThat(System.nanoTime()).as("%d bytes are held, not %d", budget.heldBytes(), bytes).isLessThan(deadline);
-      TimeUnit.MILLISECONDS.sleep(5);
-    }
+    Await.until(bytes + " held bytes", 30, () -> budget.heldBytes() == bytes);
   }
 }

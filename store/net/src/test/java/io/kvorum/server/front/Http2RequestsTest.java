@@ -5,10 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
-import io.grpc.stub.StreamObserver;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
-import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.server.config.TlsSettings;
 import io.kvorum.server.tls.Authority;
 import io.kvorum.server.tls.IncomingTls;
@@ -72,14 +70,7 @@ class Http2RequestsTest {
             List.of(),
             "TLS1.2",
             "");
-    var service =
-        new KVGrpc.KVImplBase() {
-          @Override
-          public void range(RangeRequest request, StreamObserver<RangeResponse> answer) {
-            answer.onNext(RangeResponse.newBuilder().setCount(1).build());
-            answer.onCompleted();
-          }
-        };
+    var service = new OneKey();
     port =
         GrpcPort.open(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),

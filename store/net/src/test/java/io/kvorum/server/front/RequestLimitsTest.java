@@ -18,6 +18,8 @@ import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.etcdserverpb.WatchGrpc;
 import io.kvorum.protocol.etcdserverpb.WatchRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
+import io.kvorum.server.base.Await;
+import io.kvorum.server.base.Observers;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -73,25 +75,16 @@ class RequestLimitsTest {
   private static final class Sizes extends WatchGrpc.WatchImplBase {
     @Override
     public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> answers) {
-      return new StreamObserver<>() {
-        @Override
-        public void onNext(WatchRequest request) {
-          answers.onNext(
-              WatchResponse.newBuilder()
-                  .setWatchId(request.getCreateRequest().getKey().size())
-                  .build());
-        }
-
-        @Override
-        public void onError(Throwable gone) {
-          // The client is gone, so there is nothing to report.
-        }
-
-        @Override
-        public void onCompleted() {
-          answers.onCompleted();
-        }
-      };
+      return Observers.of(
+          request ->
+              answers.onNext(
+                  WatchResponse.newBuilder()
+                      .setWatchId(request.getCreateRequest().getKey().size())
+                      .build()),
+          _ -> {
+            // The client is gone, so there is nothing to report.
+          },
+          answers::onCompleted);
     }
   }
 
@@ -148,13 +141,7 @@ class RequestLimitsTest {
   }
 
   private void awaitHeld(long bytes) throws InterruptedException {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
-    while (budget.heldBytes() != bytes) {
-      assertThat(System.nanoTime())
-          .as("held: " + budget.heldBytes() + ", not " + bytes)
-          .isLessThan(end);
-      Thread.sleep(5);
-    }
+    Await.until(bytes + " held bytes", SECONDS, () -> budget.heldBytes() == bytes);
   }
 
   @Test
@@ -214,22 +201,10 @@ class RequestLimitsTest {
     StreamObserver<WatchRequest> requests =
         WatchGrpc.newStub(channel)
             .watch(
-                new StreamObserver<>() {
-                  @Override
-                  public void onNext(WatchResponse answer) {
-                    answers.add(Long.toString(answer.getWatchId()));
-                  }
-
-                  @Override
-                  public void onError(Throwable refused) {
-                    answers.add(Status.fromThrowable(refused).getDescription());
-                  }
-
-                  @Override
-                  public void onCompleted() {
-                    answers.add("end");
-                  }
-                });
+                Observers.of(
+                    answer -> answers.add(Long.toString(answer.getWatchId())),
+                    refused -> answers.add(Status.fromThrowable(refused).getDescription()),
+                    () -> answers.add("end")));
     Random random = new Random(7);
     List<Integer> sizes =
         new ArrayList<>(

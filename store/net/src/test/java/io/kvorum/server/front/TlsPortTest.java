@@ -15,11 +15,9 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
-import io.grpc.stub.StreamObserver;
 import io.kvorum.client.x509.SubjectNames;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
-import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.server.config.TlsSettings;
 import io.kvorum.server.logging.LogCapture;
 import io.kvorum.server.tls.Authority;
@@ -99,14 +97,7 @@ class TlsPortTest {
   }
 
   private GrpcPort open(TlsSettings settings, boolean plainToo) throws IOException, TlsException {
-    var service =
-        new KVGrpc.KVImplBase() {
-          @Override
-          public void range(RangeRequest request, StreamObserver<RangeResponse> answer) {
-            answer.onNext(RangeResponse.newBuilder().setCount(1).build());
-            answer.onCompleted();
-          }
-        };
+    var service = new OneKey();
     ServerInterceptor look =
         new ServerInterceptor() {
           @Override

@@ -3,12 +3,10 @@ package io.kvorum.server.audit;
 import io.grpc.Status;
 import io.kvorum.protocol.etcdserverpb.LeaseRevokeRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseRevokeResponse;
-import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.internal.ExpiredLeases;
 import io.kvorum.protocol.internal.LogRequest;
-import io.kvorum.protocol.internal.MemberContext;
-import io.kvorum.raft.MembershipChange;
 import io.kvorum.server.base.Completion;
+import io.kvorum.server.base.ForwardingProposals;
 import io.kvorum.server.base.Proposals;
 import java.util.List;
 
@@ -16,36 +14,26 @@ import java.util.List;
  * Records what a member changes without a client: lease expiries, automatic compactions, and the
  * root user from the password file. A refused attempt changed nothing and is not recorded.
  */
-final class AuditedProposals implements Proposals {
+final class AuditedProposals extends ForwardingProposals {
   private static final String LEASE_EXPIRED = "LeaseExpired";
 
-  private final Proposals next;
-  private final AuditLog log;
+  private final AuditLog audit;
   private final RevokedKeys revoked;
 
-  AuditedProposals(Proposals next, AuditLog log, RevokedKeys revoked) {
-    this.next = next;
-    this.log = log;
+  AuditedProposals(Proposals next, AuditLog audit, RevokedKeys revoked) {
+    super(next);
+    this.audit = audit;
     this.revoked = revoked;
   }
 
   @Override
   public <T> void propose(LogRequest.Builder request, Completion<T> completion) {
-    next.propose(request, audited(request, completion));
+    log.propose(request, audited(request, completion));
   }
 
   @Override
   public <T> void proposeAsLeader(long term, LogRequest.Builder request, Completion<T> completion) {
-    next.proposeAsLeader(term, request, audited(request, completion));
-  }
-
-  @Override
-  public void proposeMembership(
-      MembershipChange.Kind kind,
-      long memberId,
-      MemberContext.Builder context,
-      Completion<ResponseHeader> completion) {
-    next.proposeMembership(kind, memberId, context, completion);
+    log.proposeAsLeader(term, request, audited(request, completion));
   }
 
   private <T> Completion<T> audited(LogRequest.Builder entry, Completion<T> then) {
@@ -113,7 +101,7 @@ final class AuditedProposals implements Proposals {
     List<Fields> operations = KeyOperations.of(request, response, revoked, event);
     boolean emptyLease = method.equals(LEASE_EXPIRED) && status.isOk() && operations.isEmpty();
     if (outcome != Outcome.REFUSED && !emptyLease) {
-      log.addOwn(event.object("details", RequestDetails.of(request, response)), operations);
+      audit.addOwn(event.object("details", RequestDetails.of(request, response)), operations);
     }
   }
 }

@@ -1,6 +1,5 @@
 package io.kvorum.raft.log;
 
-import io.kvorum.raft.HardState;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -58,11 +57,7 @@ final class StateCopy implements Closeable {
   record Mark(long offset, long lastIndex, long commit) {}
 
   /** {@code current} says that nothing beyond the mark was acknowledged. */
-  record Content(State state, Mark mark, boolean current) {
-    HardState hardState() {
-      return new HardState(state.term, state.vote, mark.commit);
-    }
-  }
+  record Content(State state, Mark mark, boolean current) {}
 
   private final Disk disk;
   private final Path path;

@@ -54,8 +54,4 @@ final class MpscQueue<T> {
   boolean isEmpty() {
     return places.get((int) head.get() & mask) == null;
   }
-
-  int size() {
-    return (int) Math.max(0, tail.get() - head.get());
-  }
 }

@@ -58,15 +58,6 @@ public final class FaultDisk implements Disk {
     return forces;
   }
 
-  synchronized void flip(Path file, int offset) {
-    names.get(file.toString()).now[offset] ^= 0x10;
-    names.get(file.toString()).durable[offset] ^= 0x10;
-  }
-
-  synchronized byte[] content(Path file) {
-    return names.get(file.toString()).now.clone();
-  }
-
   /** Stops this disk and returns what a power loss leaves: forced bytes, and any of the sectors and name changes that were not. */
   public synchronized FaultDisk crash(Random random) {
     dead = true;

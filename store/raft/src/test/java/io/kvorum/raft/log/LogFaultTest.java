@@ -1,6 +1,7 @@
 package io.kvorum.raft.log;
 
 import static io.kvorum.raft.log.LogFixture.all;
+import static io.kvorum.raft.log.LogFixture.await;
 import static io.kvorum.raft.log.LogFixture.entries;
 import static io.kvorum.raft.log.LogFixture.texts;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -16,7 +17,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -34,14 +34,6 @@ class LogFaultTest {
 
   static {
     QUIET.setLevel(Level.OFF);
-  }
-
-  private static void await(Callable<Boolean> condition) throws Exception {
-    long end = System.nanoTime() + 30_000_000_000L;
-    while (!condition.call()) {
-      assertThat(System.nanoTime()).as("deadline").isLessThan(end);
-      Thread.sleep(2);
-    }
   }
 
   @Test

@@ -1,10 +1,13 @@
 package io.kvorum.raft.log;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryType;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 
 /** Entries for tests. */
 final class LogFixture {
@@ -49,5 +52,13 @@ final class LogFixture {
       next += part.size();
     }
     return out;
+  }
+
+  static void await(Callable<Boolean> condition) throws Exception {
+    long end = System.nanoTime() + 30_000_000_000L;
+    while (!condition.call()) {
+      assertThat(System.nanoTime()).as("deadline").isLessThan(end);
+      Thread.sleep(2);
+    }
   }
 }

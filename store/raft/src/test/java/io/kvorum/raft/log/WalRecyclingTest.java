@@ -1,6 +1,7 @@
 package io.kvorum.raft.log;
 
 import static io.kvorum.raft.log.LogFixture.all;
+import static io.kvorum.raft.log.LogFixture.await;
 import static io.kvorum.raft.log.LogFixture.entries;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,9 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -89,13 +88,5 @@ class WalRecyclingTest {
       inodes.add(Files.getAttribute(file, "unix:ino"));
     }
     return inodes;
-  }
-
-  private static void await(BooleanSupplier condition) throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (!condition.getAsBoolean() && System.nanoTime() - deadline < 0) {
-      Thread.sleep(5);
-    }
-    assertThat(condition.getAsBoolean()).isTrue();
   }
 }

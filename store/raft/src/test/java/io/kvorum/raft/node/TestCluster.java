@@ -25,7 +25,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
@@ -267,10 +266,6 @@ final class TestCluster implements AutoCloseable {
         () -> members.values().stream().filter(m -> m.node != null).map(m -> m.machine.published()).distinct().count() == 1
             && members.values().stream().filter(m -> m.node != null).map(m -> m.node.status().applied()).distinct().count() == 1);
     return members.values().stream().filter(m -> m.node != null).findFirst().orElseThrow().machine.published();
-  }
-
-  static String reason(ExecutionException failed) {
-    return failed.getCause().getMessage();
   }
 
   @Override

@@ -28,10 +28,10 @@ import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
+import io.kvorum.server.base.Directories;
 import io.kvorum.server.base.FileTrees;
 import io.kvorum.server.base.FreePorts;
 import io.kvorum.server.cluster.MemberIds;
-import io.kvorum.server.offline.ExportCommandTest;
 import io.kvorum.server.runtime.MemberFlags;
 import io.kvorum.server.runtime.Server;
 import io.kvorum.server.runtime.StartException;
@@ -233,7 +233,7 @@ class CorruptionTest {
       kv(i).range(range("more"));
     }
     Path killed = temp.resolve("killed");
-    ExportCommandTest.copy(directory(DAMAGED), killed);
+    Directories.copy(directory(DAMAGED), killed);
     stop(DAMAGED);
     FileTrees.delete(directory(DAMAGED));
     Files.move(killed, directory(DAMAGED));

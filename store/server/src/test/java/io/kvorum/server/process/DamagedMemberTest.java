@@ -25,6 +25,7 @@ import io.kvorum.protocol.etcdserverpb.WatchRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.server.backup.BackupWorld;
 import io.kvorum.server.base.Await;
+import io.kvorum.server.base.Directories;
 import io.kvorum.server.base.FileTrees;
 import io.kvorum.server.base.FreePorts;
 import io.kvorum.server.config.CurrentConfig;
@@ -316,12 +317,7 @@ class DamagedMemberTest {
   /** Leaves the files of idle members as a kill would. */
   private void stopWithoutCheckpoint(int... stopped) throws IOException {
     for (int member : stopped) {
-      Path directory = temp.resolve("m" + member);
-      try (Stream<Path> files = Files.walk(directory)) {
-        for (Path file : files.toList()) {
-          Files.copy(file, temp.resolve("killed" + member).resolve(directory.relativize(file)));
-        }
-      }
+      Directories.copy(temp.resolve("m" + member), temp.resolve("killed" + member));
     }
     for (int member : stopped) {
       stop(member);

@@ -1,10 +1,10 @@
 package io.kvorum.server.process;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
-import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.kvorum.client.Address;
@@ -76,11 +76,11 @@ class DiscoveryTest {
     KVGrpc.newBlockingStub(registry)
         .withWaitForReady()
         .withDeadlineAfter(60, TimeUnit.SECONDS)
-        .put(PutRequest.newBuilder().setKey(utf8(key)).setValue(utf8(value)).build());
-  }
-
-  private static ByteString utf8(String text) {
-    return ByteString.copyFromUtf8(text);
+        .put(
+            PutRequest.newBuilder()
+                .setKey(copyFromUtf8(key))
+                .setValue(copyFromUtf8(value))
+                .build());
   }
 
   /** Starts three members that know nothing of each other, and checks the resulting membership. */
@@ -117,8 +117,8 @@ class DiscoveryTest {
   private static List<String> registered(ManagedChannel registry) {
     RangeRequest members =
         RangeRequest.newBuilder()
-            .setKey(utf8("/_etcd/registry/new/members/"))
-            .setRangeEnd(utf8("/_etcd/registry/new/members0"))
+            .setKey(copyFromUtf8("/_etcd/registry/new/members/"))
+            .setRangeEnd(copyFromUtf8("/_etcd/registry/new/members0"))
             .build();
     return KVGrpc.newBlockingStub(registry).range(members).getKvsList().stream()
         .map(pair -> pair.getKey().toStringUtf8().replaceFirst(".*/", ""))

@@ -18,6 +18,7 @@ import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.StatusRequest;
+import io.kvorum.server.base.Directories;
 import io.kvorum.server.base.FreePorts;
 import io.kvorum.server.logging.Logging;
 import io.kvorum.server.runtime.LoneMember;
@@ -26,11 +27,7 @@ import io.kvorum.server.runtime.Server;
 import io.kvorum.server.runtime.SilentProxy;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.nio.file.FileVisitResult;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
@@ -337,7 +334,7 @@ class EveryAnswerTest {
         }
       }
       // The copy simulates a power failure. A cleanly closed member would leave nothing to apply.
-      copy(temp.resolve("m0"), cut);
+      Directories.copy(temp.resolve("m0"), cut);
     }
     String clientUrl = LoneMember.freeUrl();
     String peerUrl = LoneMember.freeUrl();
@@ -348,25 +345,5 @@ class EveryAnswerTest {
       assertThat(calls.undocumented).isEmpty();
       assertThat(calls.seen).isNotEmpty();
     }
-  }
-
-  private static void copy(Path from, Path to) throws Exception {
-    Files.walkFileTree(
-        from,
-        new SimpleFileVisitor<>() {
-          @Override
-          public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes)
-              throws java.io.IOException {
-            Files.createDirectories(to.resolve(from.relativize(directory)));
-            return FileVisitResult.CONTINUE;
-          }
-
-          @Override
-          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
-              throws java.io.IOException {
-            Files.copy(file, to.resolve(from.relativize(file)));
-            return FileVisitResult.CONTINUE;
-          }
-        });
   }
 }

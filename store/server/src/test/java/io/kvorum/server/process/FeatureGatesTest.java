@@ -2,13 +2,12 @@ package io.kvorum.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grpc.stub.StreamObserver;
 import io.kvorum.protocol.etcdserverpb.DefragmentRequest;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.protocol.health.HealthCheckRequest;
-import io.kvorum.protocol.health.HealthCheckResponse;
 import io.kvorum.protocol.health.HealthCheckResponse.ServingStatus;
 import io.kvorum.protocol.health.HealthGrpc;
+import io.kvorum.server.base.Observers;
 import io.kvorum.server.cluster.PeerUrls;
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.peer.NettyPeerChannels;
@@ -35,18 +34,7 @@ class FeatureGatesTest {
     HealthGrpc.newStub(member.channel)
         .watch(
             HealthCheckRequest.getDefaultInstance(),
-            new StreamObserver<>() {
-              @Override
-              public void onNext(HealthCheckResponse answer) {
-                seen.add(answer.getStatus());
-              }
-
-              @Override
-              public void onError(Throwable end) {}
-
-              @Override
-              public void onCompleted() {}
-            });
+            Observers.of(answer -> seen.add(answer.getStatus())));
     return seen;
   }
 

@@ -6,13 +6,12 @@ import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
-import io.kvorum.protocol.etcdserverpb.PutResponse;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.etcdserverpb.WatchGrpc;
 import io.kvorum.protocol.etcdserverpb.WatchRequest;
-import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.server.base.FreePorts;
+import io.kvorum.server.base.Observers;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -68,22 +67,10 @@ class FirstAnswerIT {
               .build();
       kv.put(
           put,
-          new StreamObserver<>() {
-            @Override
-            public void onNext(PutResponse response) {
-              newest.accumulateAndGet(response.getHeader().getRevision(), Math::max);
-            }
-
-            @Override
-            public void onError(Throwable refused) {
-              room.release();
-            }
-
-            @Override
-            public void onCompleted() {
-              room.release();
-            }
-          });
+          Observers.of(
+              response -> newest.accumulateAndGet(response.getHeader().getRevision(), Math::max),
+              _ -> room.release(),
+              room::release));
     }
     room.acquire(UNDER_WAY);
     return newest.get();
@@ -124,19 +111,7 @@ class FirstAnswerIT {
     StreamObserver<WatchRequest> watch =
         WatchGrpc.newStub(processes.channel(member))
             .withWaitForReady()
-            .watch(
-                new StreamObserver<>() {
-                  @Override
-                  public void onNext(WatchResponse response) {
-                    revisions.add(response.getHeader().getRevision());
-                  }
-
-                  @Override
-                  public void onError(Throwable ended) {}
-
-                  @Override
-                  public void onCompleted() {}
-                });
+            .watch(Observers.of(response -> revisions.add(response.getHeader().getRevision())));
     watch.onNext(
         WatchRequest.newBuilder()
             .setCreateRequest(WatchCreateRequest.newBuilder().setKey(KEY))

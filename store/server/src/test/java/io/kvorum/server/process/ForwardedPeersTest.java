@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
-import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.kvorum.protocol.etcdserverpb.ClusterGrpc;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.MemberAddRequest;
 import io.kvorum.protocol.etcdserverpb.MemberRemoveRequest;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
+import io.kvorum.server.base.Await;
 import io.kvorum.server.base.FreePorts;
 import io.kvorum.server.runtime.MemberFlags;
 import io.kvorum.server.runtime.Server;
@@ -122,16 +122,7 @@ class ForwardedPeersTest {
   }
 
   private void awaitWritable(int member) throws InterruptedException {
-    Instant deadline = Instant.now().plusSeconds(60);
-    while (true) {
-      try {
-        put(member, "ready");
-        return;
-      } catch (StatusRuntimeException notYet) {
-        assertThat(Instant.now()).as("writable in the end").isBefore(deadline);
-        TimeUnit.MILLISECONDS.sleep(20);
-      }
-    }
+    Await.accepted(60, () -> put(member, "ready"));
   }
 
   /** Leaves two members running, and a third one added that has never started. */

@@ -8,12 +8,10 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.ClientCalls;
-import io.kvorum.protocol.etcdserverpb.HashKVRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveResponse;
 import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveRequest;
-import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.v1.LeasesGrpc;
@@ -134,15 +132,8 @@ class LeasesIT {
       long revision = all(processes, other).getHeader().getRevision();
       for (int member = 0; member < 3; member++) {
         assertHeld(processes, member, acknowledged);
-        assertThat(hash(processes, member, revision)).as("HashKV of m" + member).isEqualTo(hash(processes, other, revision));
+        assertThat(processes.hash(member, revision)).as("HashKV of m" + member).isEqualTo(processes.hash(other, revision));
       }
     }
-  }
-
-  private static int hash(Processes processes, int member, long revision) {
-    return MaintenanceGrpc.newBlockingStub(processes.channel(member))
-        .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
-        .hashKV(HashKVRequest.newBuilder().setRevision(revision).build())
-        .getHash();
   }
 }

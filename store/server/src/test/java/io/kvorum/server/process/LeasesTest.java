@@ -1,5 +1,6 @@
 package io.kvorum.server.process;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -61,12 +62,8 @@ class LeasesTest {
     member.close();
   }
 
-  private static ByteString utf8(String text) {
-    return ByteString.copyFromUtf8(text);
-  }
-
   private static PutWithLeaseRequest.Builder request(String key, long ttl) {
-    return PutWithLeaseRequest.newBuilder().setKey(utf8(key)).setValue(utf8("v")).setTtl(ttl);
+    return PutWithLeaseRequest.newBuilder().setKey(copyFromUtf8(key)).setValue(copyFromUtf8("v")).setTtl(ttl);
   }
 
   private PutWithLeaseResponse putWithLease(PutWithLeaseRequest.Builder request) {
@@ -87,7 +84,7 @@ class LeasesTest {
 
   /** Null when it is not there. */
   private KeyValue get(String key) {
-    List<KeyValue> found = kv().range(RangeRequest.newBuilder().setKey(utf8(key)).build()).getKvsList();
+    List<KeyValue> found = kv().range(RangeRequest.newBuilder().setKey(copyFromUtf8(key)).build()).getKvsList();
     return found.isEmpty() ? null : found.getFirst();
   }
 
@@ -146,10 +143,10 @@ class LeasesTest {
     assertThat(answer.hasPrevKv()).isFalse();
     KeyValue stored = get("k");
     assertThat(stored.getLease()).isEqualTo(answer.getLease());
-    assertThat(stored.getValue()).isEqualTo(utf8("v"));
+    assertThat(stored.getValue()).isEqualTo(copyFromUtf8("v"));
     LeaseTimeToLiveResponse alive = timeToLive(answer.getLease());
     assertThat(alive.getGrantedTTL()).isEqualTo(600);
-    assertThat(alive.getKeysList()).containsExactly(utf8("k"));
+    assertThat(alive.getKeysList()).containsExactly(copyFromUtf8("k"));
     revoke(answer.getLease());
     assertThat(get("k")).isNull();
   }
@@ -165,16 +162,16 @@ class LeasesTest {
   void what_was_there_is_answered_and_its_lease_loses_the_key() {
     long first = putWithLease(request("k", 600)).getLease();
     putWithLease(request("other", 600).setLease(9));
-    PutWithLeaseResponse second = putWithLease(request("k", 600).setValue(utf8("new")).setPrevKv(true));
+    PutWithLeaseResponse second = putWithLease(request("k", 600).setValue(copyFromUtf8("new")).setPrevKv(true));
     assertThat(second.getPrevKv().getLease()).isEqualTo(first);
-    assertThat(second.getPrevKv().getValue()).isEqualTo(utf8("v"));
+    assertThat(second.getPrevKv().getValue()).isEqualTo(copyFromUtf8("v"));
     assertThat(timeToLive(first).getKeysList()).isEmpty();
     revoke(first);
     assertThat(get("k").getLease()).isEqualTo(second.getLease());
     assertThat(get("k").getVersion()).isEqualTo(2);
-    kv().put(PutRequest.newBuilder().setKey(utf8("k")).setValue(utf8("free")).build());
+    kv().put(PutRequest.newBuilder().setKey(copyFromUtf8("k")).setValue(copyFromUtf8("free")).build());
     revoke(second.getLease());
-    assertThat(get("k").getValue()).isEqualTo(utf8("free"));
+    assertThat(get("k").getValue()).isEqualTo(copyFromUtf8("free"));
   }
 
   @Test
@@ -188,7 +185,7 @@ class LeasesTest {
 
   @Test
   void what_has_no_room_raises_the_alarm_and_is_refused_while_it_stands() {
-    kv().put(PutRequest.newBuilder().setKey(utf8("fill")).setValue(ByteString.copyFrom(new byte[1_000_000])).build());
+    kv().put(PutRequest.newBuilder().setKey(copyFromUtf8("fill")).setValue(ByteString.copyFrom(new byte[1_000_000])).build());
     PutWithLeaseRequest.Builder large = request("k", 600).setValue(ByteString.copyFrom(new byte[1_100_000]));
     assertRefused(large, "RESOURCE_EXHAUSTED: etcdserver: mvcc: database space exceeded");
     assertRefused(request("k", 600), "RESOURCE_EXHAUSTED: etcdserver: mvcc: database space exceeded");
@@ -213,7 +210,7 @@ class LeasesTest {
     start();
     assertThat(status().getHeader().getRevision()).isEqualTo(revision);
     assertThat(get("k").getLease()).isEqualTo(lease);
-    assertThat(timeToLive(lease).getKeysList()).containsExactly(utf8("k"));
+    assertThat(timeToLive(lease).getKeysList()).containsExactly(copyFromUtf8("k"));
     assertThat(putWithLease(request("k2", 600)).getLease()).as("the feature level is kept").isPositive();
   }
 

@@ -1,5 +1,6 @@
 package io.kvorum.server.process;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
@@ -62,12 +63,8 @@ class LoadTest {
 
   @TempDir Path temp;
 
-  private static ByteString utf8(String text) {
-    return ByteString.copyFromUtf8(text);
-  }
-
   private static RangeRequest.Builder range(String key, String end) {
-    return RangeRequest.newBuilder().setKey(utf8(key)).setRangeEnd(utf8(end));
+    return RangeRequest.newBuilder().setKey(copyFromUtf8(key)).setRangeEnd(copyFromUtf8(end));
   }
 
   private static Channel as(LoneMember member, String token) {
@@ -98,7 +95,9 @@ class LoadTest {
     return top ->
         top.getRowsList().stream()
             .filter(row -> client.equals(row.getClient().getUser() + row.getClient().getAddress()))
-            .filter(row -> row.getMethod().equals(method) && row.getPrefix().equals(utf8(prefix)))
+            .filter(
+                row ->
+                    row.getMethod().equals(method) && row.getPrefix().equals(copyFromUtf8(prefix)))
             .anyMatch(more);
   }
 
@@ -120,8 +119,8 @@ class LoadTest {
     return WatchRequest.newBuilder()
         .setCreateRequest(
             WatchCreateRequest.newBuilder()
-                .setKey(utf8(key))
-                .setRangeEnd(utf8(end))
+                .setKey(copyFromUtf8(key))
+                .setRangeEnd(copyFromUtf8(end))
                 .setStartRevision(1))
         .build();
   }
@@ -130,7 +129,7 @@ class LoadTest {
     ByteString value = ByteString.copyFrom(new byte[bytes]);
     for (int i = 0; i < keys; i++) {
       KVGrpc.newBlockingStub(channel)
-          .put(PutRequest.newBuilder().setKey(utf8(prefix + i)).setValue(value).build());
+          .put(PutRequest.newBuilder().setKey(copyFromUtf8(prefix + i)).setValue(value).build());
     }
   }
 
@@ -173,7 +172,8 @@ class LoadTest {
       // The key is a/b.
       assertThat(post(member, tokens.get("writer"), "/v3/kv/put", "{\"key\":\"YS9i\"}"))
           .isEqualTo(200);
-      LockGrpc.newBlockingStub(keeper).lock(LockRequest.newBuilder().setName(utf8("ab")).build());
+      LockGrpc.newBlockingStub(keeper)
+          .lock(LockRequest.newBuilder().setName(copyFromUtf8("ab")).build());
 
       awaitTop(
           as(member, tokens.get("root")),
@@ -249,7 +249,7 @@ class LoadTest {
               member.channel,
               has("127.0.0.1", "Watch/Watch", "/registry/pods/", r -> r.getSentBytesPerSecond() > 0)
                   .and(t -> t.getLaggingWatchersList().stream().anyMatch(w -> w.getBlocked())));
-      assertThat(top.getLaggingWatchers(0).getKey()).isEqualTo(utf8("/registry/pods/"));
+      assertThat(top.getLaggingWatchers(0).getKey()).isEqualTo(copyFromUtf8("/registry/pods/"));
       assertThat(top.getLaggingWatchers(0).getLagRevisions()).isBetween(1L, 20L);
       assertThat(CommandRun.of(Map.of("ETCDCTL_ENDPOINTS", member.url), "top").output())
           .containsPattern("m0 +127.0.0.1 +/registry/pods/ +/registry/pods0\n");

@@ -3,12 +3,10 @@ package io.kvorum.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.grpc.StatusRuntimeException;
-import io.kvorum.protocol.etcdserverpb.HashKVRequest;
-import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
+import io.kvorum.server.base.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -89,9 +87,9 @@ class MemberProcessIT {
         assertHolds(processes, member, written);
       }
       long revision = processes.status(other).getHeader().getRevision();
-      int hash = hash(processes, other, revision);
+      int hash = processes.hash(other, revision);
       for (int member = 0; member < 3; member++) {
-        assertThat(hash(processes, member, revision)).as("HashKV of m" + member).isEqualTo(hash);
+        assertThat(processes.hash(member, revision)).as("HashKV of m" + member).isEqualTo(hash);
       }
     }
   }
@@ -109,25 +107,8 @@ class MemberProcessIT {
     }
   }
 
-  private static int hash(Processes processes, int member, long revision) {
-    return MaintenanceGrpc.newBlockingStub(processes.channel(member))
-        .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
-        .hashKV(HashKVRequest.newBuilder().setRevision(revision).build())
-        .getHash();
-  }
-
-  /** Puts the same value again after errors that a leader's death causes; the put is idempotent but for its revision. */
   private static void putUntilAccepted(Processes processes, int member, int i) throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
-    while (true) {
-      try {
-        processes.kv(member).put(put(i));
-        return;
-      } catch (StatusRuntimeException refused) {
-        assertThat(System.nanoTime()).as(refused.toString()).isLessThan(deadline);
-        Thread.sleep(50);
-      }
-    }
+    Await.accepted(DEADLINE_SECONDS, () -> processes.kv(member).put(put(i)));
   }
 
   @Test

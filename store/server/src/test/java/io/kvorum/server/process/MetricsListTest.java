@@ -21,6 +21,7 @@ import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
+import io.kvorum.server.base.Observers;
 import io.kvorum.server.runtime.LoneMember;
 import java.io.IOException;
 import java.net.URI;
@@ -166,18 +167,7 @@ class MetricsListTest {
     StreamObserver<LeaseKeepAliveRequest> stream =
         LeaseGrpc.newStub(member.channel)
             .leaseKeepAlive(
-                new StreamObserver<>() {
-                  @Override
-                  public void onNext(LeaseKeepAliveResponse answer) {
-                    answers.add(answer);
-                  }
-
-                  @Override
-                  public void onError(Throwable reason) {}
-
-                  @Override
-                  public void onCompleted() {}
-                });
+                Observers.of(answers::add));
     stream.onNext(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
     assertThat(answers.poll(20, TimeUnit.SECONDS)).isNotNull();
     stream.onCompleted();

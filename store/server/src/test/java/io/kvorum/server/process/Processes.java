@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
+import io.kvorum.protocol.etcdserverpb.HashKVRequest;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.protocol.etcdserverpb.StatusRequest;
@@ -182,6 +183,13 @@ final class Processes implements AutoCloseable {
       assertThat(System.nanoTime()).as("waiting for a leader").isLessThan(deadline);
       Thread.sleep(50);
     }
+  }
+
+  int hash(int member, long revision) {
+    return MaintenanceGrpc.newBlockingStub(channel(member))
+        .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
+        .hashKV(HashKVRequest.newBuilder().setRevision(revision).build())
+        .getHash();
   }
 
   @Override

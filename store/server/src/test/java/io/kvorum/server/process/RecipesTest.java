@@ -1,5 +1,6 @@
 package io.kvorum.server.process;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -58,10 +59,6 @@ class RecipesTest {
     member.close();
   }
 
-  private static ByteString bytes(String text) {
-    return ByteString.copyFromUtf8(text);
-  }
-
   private static LockGrpc.LockBlockingStub locks() {
     return LockGrpc.newBlockingStub(member.channel).withDeadlineAfter(SECONDS, TimeUnit.SECONDS);
   }
@@ -79,15 +76,15 @@ class RecipesTest {
   }
 
   private static LockRequest lock(String name, long lease) {
-    return LockRequest.newBuilder().setName(bytes(name)).setLease(lease).build();
+    return LockRequest.newBuilder().setName(copyFromUtf8(name)).setLease(lease).build();
   }
 
   private static CampaignRequest campaign(String name, long lease, String value) {
-    return CampaignRequest.newBuilder().setName(bytes(name)).setLease(lease).setValue(bytes(value)).build();
+    return CampaignRequest.newBuilder().setName(copyFromUtf8(name)).setLease(lease).setValue(copyFromUtf8(value)).build();
   }
 
   private static List<String> keys(String prefix) {
-    RangeRequest request = RangeRequest.newBuilder().setKey(bytes(prefix + "/")).setRangeEnd(bytes(prefix + "0")).build();
+    RangeRequest request = RangeRequest.newBuilder().setKey(copyFromUtf8(prefix + "/")).setRangeEnd(copyFromUtf8(prefix + "0")).build();
     return KVGrpc.newBlockingStub(member.channel).range(request).getKvsList().stream().map(kv -> kv.getKey().toStringUtf8()).toList();
   }
 
@@ -130,7 +127,7 @@ class RecipesTest {
     ByteString key = locks().lock(lock("again", lease)).getKey();
     assertThat(locks().lock(lock("again", lease)).getKey()).isEqualTo(key);
     assertThat(keys("again")).hasSize(1);
-    assertThat(locks().unlock(UnlockRequest.newBuilder().setKey(bytes("none/1")).build()).hasHeader()).isTrue();
+    assertThat(locks().unlock(UnlockRequest.newBuilder().setKey(copyFromUtf8("none/1")).build()).hasHeader()).isTrue();
   }
 
   @Test
@@ -191,7 +188,7 @@ class RecipesTest {
 
   @Test
   void a_key_without_the_lease_does_not_make_a_candidate_lead() {
-    KVGrpc.newBlockingStub(member.channel).put(PutRequest.newBuilder().setKey(bytes("copied/7b")).setValue(bytes("v")).build());
+    KVGrpc.newBlockingStub(member.channel).put(PutRequest.newBuilder().setKey(copyFromUtf8("copied/7b")).setValue(copyFromUtf8("v")).build());
     refused(() -> elections().campaign(campaign("copied", 0x7b, "v")), "etcdserver: requested lease not found");
   }
 
@@ -203,14 +200,14 @@ class RecipesTest {
     await(() -> keys("recreated").size() == 2);
     ListenableFuture<LockResponse> next = LockGrpc.newFutureStub(member.channel).lock(lock("recreated", lease(60)));
     await(() -> keys("recreated").size() == 3);
-    locks().unlock(UnlockRequest.newBuilder().setKey(bytes("recreated/" + Long.toHexString(waiting))).build());
+    locks().unlock(UnlockRequest.newBuilder().setKey(copyFromUtf8("recreated/" + Long.toHexString(waiting))).build());
     ListenableFuture<LockResponse> retry = LockGrpc.newFutureStub(member.channel).lock(lock("recreated", waiting));
     await(() -> keys("recreated").size() == 3);
     locks().unlock(UnlockRequest.newBuilder().setKey(owner).build());
     ByteString successor = next.get(SECONDS, TimeUnit.SECONDS).getKey();
     assertThatThrownBy(() -> old.get(SECONDS, TimeUnit.SECONDS)).hasRootCauseMessage("UNKNOWN: mutex: session is expired");
     locks().unlock(UnlockRequest.newBuilder().setKey(successor).build());
-    assertThat(retry.get(SECONDS, TimeUnit.SECONDS).getKey()).isEqualTo(bytes("recreated/" + Long.toHexString(waiting)));
+    assertThat(retry.get(SECONDS, TimeUnit.SECONDS).getKey()).isEqualTo(copyFromUtf8("recreated/" + Long.toHexString(waiting)));
   }
 
   @Test
@@ -223,16 +220,16 @@ class RecipesTest {
   @Test
   void an_election_has_one_leader_who_may_say_something_else() {
     long lease = lease(60);
-    refused(() -> elections().leader(LeaderRequest.newBuilder().setName(bytes("one")).build()), "election: no leader");
+    refused(() -> elections().leader(LeaderRequest.newBuilder().setName(copyFromUtf8("one")).build()), "election: no leader");
     LeaderKey leader = elections().campaign(campaign("one", lease, "a")).getLeader();
     assertThat(leader.getLease()).isEqualTo(lease);
     assertThat(leader.getKey().toStringUtf8()).isEqualTo("one/" + Long.toHexString(lease));
-    elections().proclaim(ProclaimRequest.newBuilder().setLeader(leader).setValue(bytes("b")).build());
-    LeaderResponse told = elections().leader(LeaderRequest.newBuilder().setName(bytes("one")).build());
+    elections().proclaim(ProclaimRequest.newBuilder().setLeader(leader).setValue(copyFromUtf8("b")).build());
+    LeaderResponse told = elections().leader(LeaderRequest.newBuilder().setName(copyFromUtf8("one")).build());
     assertThat(told.getKv().getValue().toStringUtf8()).isEqualTo("b");
     assertThat(told.getKv().getCreateRevision()).isEqualTo(leader.getRev());
     assertThat(elections().campaign(campaign("one", lease, "c")).getLeader()).isEqualTo(leader);
-    assertThat(elections().leader(LeaderRequest.newBuilder().setName(bytes("one")).build()).getKv().getValue().toStringUtf8()).isEqualTo("c");
+    assertThat(elections().leader(LeaderRequest.newBuilder().setName(copyFromUtf8("one")).build()).getKv().getValue().toStringUtf8()).isEqualTo("c");
 
     LeaderKey other = leader.toBuilder().setRev(leader.getRev() + 1).build();
     refused(() -> elections().proclaim(ProclaimRequest.newBuilder().setLeader(other).build()), "election: not leader");
@@ -246,10 +243,10 @@ class RecipesTest {
 
   @Test
   void an_observer_hears_of_every_leader_and_of_what_they_say() {
-    Iterator<LeaderResponse> seen = elections().observe(LeaderRequest.newBuilder().setName(bytes("seen")).build());
+    Iterator<LeaderResponse> seen = elections().observe(LeaderRequest.newBuilder().setName(copyFromUtf8("seen")).build());
     LeaderKey first = elections().campaign(campaign("seen", lease(60), "a")).getLeader();
     assertThat(seen.next().getKv().getValue().toStringUtf8()).isEqualTo("a");
-    elections().proclaim(ProclaimRequest.newBuilder().setLeader(first).setValue(bytes("b")).build());
+    elections().proclaim(ProclaimRequest.newBuilder().setLeader(first).setValue(copyFromUtf8("b")).build());
     assertThat(seen.next().getKv().getValue().toStringUtf8()).isEqualTo("b");
     ListenableFuture<CampaignResponse> second = ElectionGrpc.newFutureStub(member.channel).campaign(campaign("seen", lease(60), "c"));
     KVGrpc.newBlockingStub(member.channel).deleteRange(DeleteRangeRequest.newBuilder().setKey(first.getKey()).build());

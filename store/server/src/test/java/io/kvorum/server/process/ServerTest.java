@@ -27,6 +27,7 @@ import io.kvorum.protocol.etcdserverpb.StatusResponse;
 import io.kvorum.protocol.health.HealthCheckRequest;
 import io.kvorum.protocol.health.HealthCheckResponse.ServingStatus;
 import io.kvorum.protocol.health.HealthGrpc;
+import io.kvorum.server.base.Await;
 import io.kvorum.server.base.FreePorts;
 import io.kvorum.server.base.Pages;
 import io.kvorum.server.config.ServerConfig;
@@ -119,20 +120,6 @@ class ServerTest {
   private String get(int member, String key) {
     RangeResponse response = kv(member).range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build());
     return response.getKvsCount() == 0 ? null : response.getKvs(0).getValue().toStringUtf8();
-  }
-
-  /** Until a member that joins has learnt that it is one. */
-  private void awaitVoter(int member) throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
-    while (true) {
-      try {
-        get(member, "any");
-        return;
-      } catch (StatusRuntimeException notYet) {
-        assertThat(System.nanoTime()).as(notYet.getMessage()).isLessThan(deadline);
-        Thread.sleep(20);
-      }
-    }
   }
 
   private StatusResponse status(int member) {
@@ -264,7 +251,7 @@ class ServerTest {
     ClusterGrpc.newBlockingStub(channel(0)).withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
         .memberAdd(MemberAddRequest.newBuilder().addPeerURLs(peerUrl(3)).build());
     start(3, 3, "--initial-cluster=m0=" + peerUrl(0) + ",m3=" + peerUrl(3), "--initial-cluster-state=existing");
-    awaitVoter(3);
+    Await.accepted(DEADLINE_SECONDS, () -> get(3, "any"));
     assertThat(get(3, "kept")).isEqualTo("yes");
     assertThat(get(3, "alone")).isEqualTo("yes");
     MemberListResponse members =

@@ -1,5 +1,6 @@
 package io.kvorum.server.process;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -238,7 +239,7 @@ class ServerTlsTest {
     for (String user : List.of("root", "alice")) {
       root.userAdd(AuthUserAddRequest.newBuilder().setName(user).setOptions(UserAddOptions.newBuilder().setNoPassword(true)).build());
     }
-    Permission permission = Permission.newBuilder().setPermType(Permission.Type.READWRITE).setKey(utf8("l/")).setRangeEnd(utf8("l0")).build();
+    Permission permission = Permission.newBuilder().setPermType(Permission.Type.READWRITE).setKey(copyFromUtf8("l/")).setRangeEnd(copyFromUtf8("l0")).build();
     root.roleAdd(AuthRoleAddRequest.newBuilder().setName("locks").build());
     root.roleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder().setName("locks").setPerm(permission).build());
     root.userGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser("alice").setRole("locks").build());
@@ -249,9 +250,9 @@ class ServerTlsTest {
     alice.put(put("l/a"));
     assertThatThrownBy(() -> alice.put(put("m"))).hasMessageContaining("permission denied");
     LockGrpc.LockBlockingStub locks = LockGrpc.newBlockingStub(channel(0, alice())).withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS);
-    ByteString key = locks.lock(LockRequest.newBuilder().setName(utf8("l/mine")).build()).getKey();
+    ByteString key = locks.lock(LockRequest.newBuilder().setName(copyFromUtf8("l/mine")).build()).getKey();
     assertThat(count(alice, key.toStringUtf8())).isEqualTo(1);
-    assertThatThrownBy(() -> locks.lock(LockRequest.newBuilder().setName(utf8("m")).build())).hasMessageContaining("permission denied");
+    assertThatThrownBy(() -> locks.lock(LockRequest.newBuilder().setName(copyFromUtf8("m")).build())).hasMessageContaining("permission denied");
     Metadata forged = new Metadata();
     forged.put(Metadata.Key.of("kvorum-caller-name-bin", Metadata.BINARY_BYTE_MARSHALLER), "root".getBytes());
     assertThatThrownBy(() -> alice.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(forged)).put(put("m"))).hasMessageContaining("permission denied");
@@ -312,9 +313,5 @@ class ServerTlsTest {
           .endsWith("error=tls: failed to verify certificate: x509: cannot validate certificate for 127.0.0.1 because it doesn't contain any IP SANs; it is valid for localhost");
       assertThat(listening.awaitOne("rejected connection on peer endpoint")).contains("remote-addr=127.0.0.1:").contains("error=remote error: tls: ").contains("certificate");
     }
-  }
-
-  private static ByteString utf8(String text) {
-    return ByteString.copyFromUtf8(text);
   }
 }

@@ -1,9 +1,9 @@
 package io.kvorum.server.process;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
@@ -78,11 +78,7 @@ class SocketsTest {
   }
 
   private static PutRequest put(String value) {
-    return PutRequest.newBuilder().setKey(utf8("k")).setValue(utf8(value)).build();
-  }
-
-  private static ByteString utf8(String text) {
-    return ByteString.copyFromUtf8(text);
+    return PutRequest.newBuilder().setKey(copyFromUtf8("k")).setValue(copyFromUtf8(value)).build();
   }
 
   private static KVGrpc.KVBlockingStub kv(ManagedChannel channel) {
@@ -101,7 +97,8 @@ class SocketsTest {
     ManagedChannel first = plain("client0");
     ManagedChannel last = plain("client2");
     kv(first).put(put("v"));
-    assertThat(kv(last).range(RangeRequest.newBuilder().setKey(utf8("k")).build()).getCount())
+    assertThat(
+            kv(last).range(RangeRequest.newBuilder().setKey(copyFromUtf8("k")).build()).getCount())
         .isEqualTo(1);
     assertThat(
             ClusterGrpc.newBlockingStub(last)

@@ -8,11 +8,11 @@ import io.kvorum.protocol.etcdserverpb.DefragmentRequest;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.server.base.Await;
+import io.kvorum.server.base.Directories;
 import io.kvorum.server.runtime.FixedAddressMembers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -50,11 +50,7 @@ class RolledBackDiskTest {
     try (var member = address.start(original)) {
       put(member, "shared", 1);
     }
-    try (Stream<Path> files = Files.walk(original)) {
-      for (Path file : files.toList()) {
-        Files.copy(file, temp.resolve("b").resolve(original.relativize(file)));
-      }
-    }
+    Directories.copy(original, temp.resolve("b"));
   }
 
   private static void put(FixedAddressMembers.Running member, String prefix, int keys) {

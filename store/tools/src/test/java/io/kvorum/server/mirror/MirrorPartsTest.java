@@ -1,5 +1,6 @@
 package io.kvorum.server.mirror;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -23,41 +24,37 @@ class MirrorPartsTest {
     assertThat(Position.decode(written).mayBeOf("0123000089abcdee")).isFalse();
   }
 
-  private static ByteString utf8(String text) {
-    return ByteString.copyFromUtf8(text);
-  }
-
   private static KeyValue pair(String key, int bytes) {
-    return KeyValue.newBuilder().setKey(utf8(key)).setValue(ByteString.copyFrom(new byte[bytes])).build();
+    return KeyValue.newBuilder().setKey(copyFromUtf8(key)).setValue(ByteString.copyFrom(new byte[bytes])).build();
   }
 
   @Test
   void a_prefix_is_the_range_of_what_begins_so() {
-    assertThat(Span.prefix("a/")).isEqualTo(new Span(utf8("a/"), utf8("a0")));
-    assertThat(Span.prefix("").contains(utf8("anything"))).isTrue();
-    assertThat(Span.prefix("a/").contains(utf8("a/"))).isTrue();
-    assertThat(Span.prefix("a/").contains(utf8("a/zz"))).isTrue();
-    assertThat(Span.prefix("a/").contains(utf8("a0"))).isFalse();
-    assertThat(Span.prefix("a/").contains(utf8("a"))).isFalse();
-    assertThat(Span.after(utf8("a")).toByteArray()).containsExactly('a', 0);
+    assertThat(Span.prefix("a/")).isEqualTo(new Span(copyFromUtf8("a/"), copyFromUtf8("a0")));
+    assertThat(Span.prefix("").contains(copyFromUtf8("anything"))).isTrue();
+    assertThat(Span.prefix("a/").contains(copyFromUtf8("a/"))).isTrue();
+    assertThat(Span.prefix("a/").contains(copyFromUtf8("a/zz"))).isTrue();
+    assertThat(Span.prefix("a/").contains(copyFromUtf8("a0"))).isFalse();
+    assertThat(Span.prefix("a/").contains(copyFromUtf8("a"))).isFalse();
+    assertThat(Span.after(copyFromUtf8("a")).toByteArray()).containsExactly('a', 0);
   }
 
   @Test
   void a_position_is_read_as_it_was_written() {
-    Position copying = Position.copy(-5, 77, ByteString.copyFrom(new byte[] {0, (byte) 0xff})).copiedUpTo(utf8("k k"));
+    Position copying = Position.copy(-5, 77, ByteString.copyFrom(new byte[] {0, (byte) 0xff})).copiedUpTo(copyFromUtf8("k k"));
     assertThat(Position.decode(copying.encode())).isEqualTo(copying);
     Position following = copying.at(99).at(100);
     assertThat(Position.decode(following.encode())).isEqualTo(following).isEqualTo(new Position(-5, false, 100, ByteString.EMPTY, 3));
     assertThat(Position.following(7, 3).encode()).as("each step differs").isNotEqualTo(Position.following(7, 3).at(3).encode());
-    assertThatThrownBy(() -> Position.decode(utf8("something else"))).isInstanceOf(IllegalArgumentException.class);
+    assertThatThrownBy(() -> Position.decode(copyFromUtf8("something else"))).isInstanceOf(IllegalArgumentException.class);
   }
 
   @Test
   void a_copy_has_what_lies_before_its_next_key() {
-    Position copying = Position.copy(1, 77, utf8("a")).copiedUpTo(utf8("m"));
-    assertThat(copying.has(utf8("b"))).isTrue();
-    assertThat(copying.has(utf8("m"))).isFalse();
-    assertThat(copying.at(77).has(utf8("z"))).isTrue();
+    Position copying = Position.copy(1, 77, copyFromUtf8("a")).copiedUpTo(copyFromUtf8("m"));
+    assertThat(copying.has(copyFromUtf8("b"))).isTrue();
+    assertThat(copying.has(copyFromUtf8("m"))).isFalse();
+    assertThat(copying.at(77).has(copyFromUtf8("z"))).isTrue();
   }
 
   @Test

@@ -11,6 +11,7 @@ import io.kvorum.raft.EntryType;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.log.SegmentedLog;
+import io.kvorum.server.base.Directories;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.GenesisFile;
 import io.kvorum.server.cluster.Member;
@@ -116,7 +117,7 @@ class DumpLogCommandTest {
     Path first = member("m1", CLUSTER, 1, 1);
     Path stranger = member("other", 8, 2, 1);
     Path copy = temp.resolve("copy");
-    ExportCommandTest.copy(first, copy);
+    Directories.copy(first, copy);
     Path empty = Files.createDirectory(temp.resolve("empty"));
 
     assertThat(dump(first, temp.resolve("m1/../m1"))).isEqualTo(1);

@@ -12,15 +12,12 @@ import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseLeasesRequest;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
+import io.kvorum.server.base.Directories;
 import io.kvorum.server.runtime.LoneMember;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.io.PrintStream;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -53,24 +50,6 @@ public class ExportCommandTest {
     return MaintenanceGrpc.newBlockingStub(member.channel).hashKV(HashKVRequest.getDefaultInstance());
   }
 
-  public static void copy(Path from, Path to) throws IOException {
-    Files.walkFileTree(
-        from,
-        new SimpleFileVisitor<>() {
-          @Override
-          public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) throws IOException {
-            Files.createDirectories(to.resolve(from.relativize(directory)));
-            return FileVisitResult.CONTINUE;
-          }
-
-          @Override
-          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
-            Files.copy(file, to.resolve(from.relativize(file)));
-            return FileVisitResult.CONTINUE;
-          }
-        });
-  }
-
   /** The copy is what a power cut would leave: no checkpoint, everything in the log. */
   @Test
   void a_killed_and_a_stopped_member_give_all_that_was_acknowledged() throws Exception {
@@ -80,7 +59,7 @@ public class ExportCommandTest {
     try (LoneMember member = new LoneMember(data)) {
       fill(member);
       expected = hash(member);
-      copy(data, killed);
+      Directories.copy(data, killed);
     }
     assertThat(export(killed, temp.resolve("killed.db"))).as(err.toString(UTF_8)).isZero();
     assertThat(export(data, temp.resolve("stopped.db"))).as(err.toString(UTF_8)).isZero();

@@ -1,10 +1,10 @@
 package io.kvorum.server.offline;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.kvorum.protocol.etcdserverpb.CompactionRequest;
 import io.kvorum.protocol.etcdserverpb.Compare;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
@@ -15,6 +15,7 @@ import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
+import io.kvorum.server.base.Directories;
 import io.kvorum.server.runtime.LoneMember;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -59,21 +60,17 @@ class OfflineDamageTest {
     }
   }
 
-  private static ByteString bytes(String text) {
-    return ByteString.copyFromUtf8(text);
-  }
-
   private static PutRequest put(String key, String value) {
-    return PutRequest.newBuilder().setKey(bytes(key)).setValue(bytes(value)).build();
+    return PutRequest.newBuilder().setKey(copyFromUtf8(key)).setValue(copyFromUtf8(value)).build();
   }
 
   private static TxnRequest swap(String key, String expected, String value) {
     return TxnRequest.newBuilder()
         .addCompare(
             Compare.newBuilder()
-                .setKey(bytes(key))
+                .setKey(copyFromUtf8(key))
                 .setTarget(Compare.CompareTarget.VALUE)
-                .setValue(bytes(expected)))
+                .setValue(copyFromUtf8(expected)))
         .addSuccess(RequestOp.newBuilder().setRequestPut(put(key, value)))
         .build();
   }
@@ -95,7 +92,7 @@ class OfflineDamageTest {
       KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(member.channel);
       kv.put(put("large", CURRENT.get("large")));
       kv.put(put("compacted", "COMPACTED"));
-      kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(bytes("compacted")).build());
+      kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(copyFromUtf8("compacted")).build());
       long revision = kv.put(put("twice", "TWICE-1")).getHeader().getRevision();
       kv.compact(CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
       kv.put(put("deleted", "DELETED"));
@@ -108,7 +105,7 @@ class OfflineDamageTest {
           .leaseGrant(LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(600).build());
       kv.put(put("leased", "LEASED").toBuilder().setLease(LEASE).build());
       kv.put(put("twice", "TWICE-2"));
-      kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(bytes("deleted")).build());
+      kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(copyFromUtf8("deleted")).build());
     }
     try (LoneMember member = new LoneMember(running)) {
       KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(member.channel);
@@ -116,14 +113,14 @@ class OfflineDamageTest {
       kv.put(put("young", "YOUNG"));
       kv.txn(swap("swapped", "SWAPPED-1", "SWAPPED-2"));
       kv.put(put("last", "LAST"));
-      ExportCommandTest.copy(running, shared.resolve("killed"));
+      Directories.copy(running, shared.resolve("killed"));
     }
   }
 
   @BeforeEach
   void copy() throws IOException {
     data = temp.resolve("data" + copies++);
-    ExportCommandTest.copy(shared.resolve("killed"), data);
+    Directories.copy(shared.resolve("killed"), data);
   }
 
   private List<Path> files(String suffix) throws IOException {
@@ -205,7 +202,10 @@ class OfflineDamageTest {
     assertThat(result.status()).as(result.err()).isZero();
     try (LoneMember member = new LoneMember(Path.of(data + ".imported"))) {
       RangeRequest all =
-          RangeRequest.newBuilder().setKey(bytes("a")).setRangeEnd(bytes("z")).build();
+          RangeRequest.newBuilder()
+              .setKey(copyFromUtf8("a"))
+              .setRangeEnd(copyFromUtf8("z"))
+              .build();
       return KVGrpc.newBlockingStub(member.channel).range(all).getKvsList().stream()
           .collect(
               Collectors.toMap(

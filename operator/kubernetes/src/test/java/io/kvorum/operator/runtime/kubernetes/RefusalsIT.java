@@ -151,14 +151,13 @@ class RefusalsIT extends ApiServerFixture {
         .hasSize(1);
   }
 
-  @Test
-  void aQuotaThatRefusesThePodIsToldInItsOwnWords() {
+  private void enforceQuota(String resource, String limit) {
     client
         .resource(
             new ResourceQuotaBuilder()
                 .withMetadata(named("q").build())
                 .withNewSpec()
-                .addToHard("limits.memory", new Quantity("10Gi"))
+                .addToHard(resource, new Quantity(limit))
                 .endSpec()
                 .build())
         .create();
@@ -169,6 +168,11 @@ class RefusalsIT extends ApiServerFixture {
               && quota.getStatus().getHard() != null
               && !quota.getStatus().getHard().isEmpty();
         });
+  }
+
+  @Test
+  void aQuotaThatRefusesThePodIsToldInItsOwnWords() {
+    enforceQuota("limits.memory", "10Gi");
 
     KvorumClusterStatus status = passes(6);
 
@@ -192,22 +196,7 @@ class RefusalsIT extends ApiServerFixture {
 
   @Test
   void aClaimThatIsRefusedLeavesNoMemberWithoutData() {
-    client
-        .resource(
-            new ResourceQuotaBuilder()
-                .withMetadata(named("q").build())
-                .withNewSpec()
-                .addToHard("persistentvolumeclaims", new Quantity("0"))
-                .endSpec()
-                .build())
-        .create();
-    await(
-        () -> {
-          var quota = client.resourceQuotas().inNamespace(namespace).withName("q").get();
-          return quota.getStatus() != null
-              && quota.getStatus().getHard() != null
-              && !quota.getStatus().getHard().isEmpty();
-        });
+    enforceQuota("persistentvolumeclaims", "0");
 
     KvorumClusterStatus status = passes(4);
 

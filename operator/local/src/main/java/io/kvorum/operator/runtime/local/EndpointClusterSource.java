@@ -15,7 +15,6 @@ import io.kvorum.operator.console.Caller;
 import io.kvorum.operator.console.ClusterEvent;
 import io.kvorum.operator.console.ClusterSource;
 import io.kvorum.operator.crd.KvorumBackup;
-import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.event.Explanation;
@@ -309,16 +308,6 @@ final class EndpointClusterSource implements ClusterSource, AutoCloseable {
   @Override
   public ConnectionInfo connectionInfo(KvorumCluster cluster) {
     return new ConnectionInfo(members, access);
-  }
-
-  @Override
-  public List<KvorumBackup> backups(ClusterRef cluster) {
-    return List.of();
-  }
-
-  @Override
-  public List<KvorumBackupSchedule> schedules(ClusterRef cluster) {
-    return List.of();
   }
 
   @Override

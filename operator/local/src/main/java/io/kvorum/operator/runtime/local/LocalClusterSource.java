@@ -7,7 +7,6 @@ import io.kvorum.operator.console.Caller;
 import io.kvorum.operator.console.ClusterEvent;
 import io.kvorum.operator.console.ClusterSource;
 import io.kvorum.operator.crd.KvorumBackup;
-import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.store.StoreAccess;
@@ -74,16 +73,6 @@ final class LocalClusterSource implements ClusterSource {
   @Override
   public List<KvorumCluster> clusters() {
     return clusters;
-  }
-
-  @Override
-  public List<KvorumBackup> backups(ClusterRef cluster) {
-    return List.of();
-  }
-
-  @Override
-  public List<KvorumBackupSchedule> schedules(ClusterRef cluster) {
-    return List.of();
   }
 
   @Override

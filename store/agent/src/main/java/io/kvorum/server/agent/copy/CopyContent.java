@@ -99,10 +99,6 @@ final class CopyContent implements AutoCloseable {
     return store;
   }
 
-  long revision() {
-    return store.revision();
-  }
-
   /**
    * Takes the changes of all revisions up to one and shows them.
    *

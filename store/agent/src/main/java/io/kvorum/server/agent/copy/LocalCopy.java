@@ -10,7 +10,6 @@ import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.server.agent.saved.SavedState;
-import io.kvorum.server.apply.ChangeListener;
 import io.kvorum.server.base.Limits;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
@@ -22,7 +21,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -52,7 +50,6 @@ public final class LocalCopy implements MetricSource, AutoCloseable {
   private final LongSupplier nanoClock;
   private final CopyStore store = new CopyStore();
   private final CopyCounters counters = new CopyCounters();
-  private final List<ChangeListener> listeners = new CopyOnWriteArrayList<>();
   private final CopyLoop loop;
   private final Follower follower;
   private final WatchHub hub;
@@ -241,11 +238,6 @@ public final class LocalCopy implements MetricSource, AutoCloseable {
     return header(revision);
   }
 
-  /** Tells this listener of all changes of the copy from now on, on the copy's thread. */
-  public void listen(ChangeListener listener) {
-    listeners.add(listener);
-  }
-
   @Override
   public void collect(MetricsText out) {
     CopyMetrics.collect(out, state, store, counters, spans, settings.maxBytes(), nanoClock.getAsLong());
@@ -276,19 +268,16 @@ public final class LocalCopy implements MetricSource, AutoCloseable {
     @Override
     public void applied(long revision, List<Change> changes) {
       hub.published(revision, changes);
-      listeners.forEach(listener -> listener.published(revision, changes));
     }
 
     @Override
     public void floorMoved(long floor) {
       hub.compacted(floor);
-      listeners.forEach(listener -> listener.compacted(floor));
     }
 
     @Override
     public void replaced(long revision) {
       hub.rebased(revision);
-      listeners.forEach(listener -> listener.replaced(revision));
     }
 
     @Override

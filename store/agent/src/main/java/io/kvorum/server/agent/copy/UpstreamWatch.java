@@ -3,11 +3,9 @@ package io.kvorum.server.agent.copy;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
-import io.grpc.ClientCall;
-import io.grpc.Metadata;
 import io.grpc.Status;
 import io.kvorum.client.Calls;
-import io.kvorum.client.Headers;
+import io.kvorum.client.OpenStream;
 import io.kvorum.client.WatchEnd;
 import io.kvorum.mvcc.Change;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
@@ -57,12 +55,14 @@ final class UpstreamWatch {
   }
 
   private final int spans;
-  private final Executor executor;
   private final Listener listener;
-  private final ClientCall<WatchRequest, EncodedWatchResponse> call;
+  private final OpenStream<WatchRequest, EncodedWatchResponse> stream;
   private final long decodedBytesMax;
   private int created;
   private boolean over;
+
+  /** Stays set if the listener throws. Later responses are then dropped, because they would follow a gap in the history. */
+  private boolean taking;
 
   /**
    * @param from first revision to be told of
@@ -70,14 +70,10 @@ final class UpstreamWatch {
    */
   UpstreamWatch(Channel channel, List<Span> spans, long from, int messageBytesMax, Executor executor, Listener listener) {
     this.spans = spans.size();
-    this.executor = executor;
     this.listener = listener;
     this.decodedBytesMax = 4L * messageBytesMax;
-    this.call = channel.newCall(EncodedWatchResponse.METHOD, CallOptions.DEFAULT.withMaxInboundMessageSize(messageBytesMax));
-    Metadata headers = new Metadata();
-    headers.put(Headers.HAS_LEADER, "true");
-    call.start(new Responses(), headers);
-    call.request(1);
+    CallOptions options = CallOptions.DEFAULT.withMaxInboundMessageSize(messageBytesMax);
+    this.stream = new OpenStream<>(channel, EncodedWatchResponse.METHOD, options, "the cluster ended the watch stream", executor, this::received, this::closed);
     for (int i = 0; i < spans.size(); i++) {
       WatchCreateRequest.Builder create =
           WatchCreateRequest.newBuilder()
@@ -86,7 +82,7 @@ final class UpstreamWatch {
               .setStartRevision(from)
               .setProgressNotify(true)
               .setWatchId(i + 1);
-      call.sendMessage(WatchRequest.newBuilder().setCreateRequest(create).build());
+      stream.send(WatchRequest.newBuilder().setCreateRequest(create).build());
     }
   }
 
@@ -97,21 +93,31 @@ final class UpstreamWatch {
   /** Asks how far all watches are; there is no answer while one is behind. */
   void askProgress() {
     if (!over) {
-      call.sendMessage(WatchRequest.newBuilder().setProgressRequest(WatchProgressRequest.getDefaultInstance()).build());
+      stream.send(WatchRequest.newBuilder().setProgressRequest(WatchProgressRequest.getDefaultInstance()).build());
     }
   }
 
   /** Ends it; nothing more is heard. */
   void cancel() {
-    if (!over) {
-      over = true;
-      call.cancel("no longer needed", null);
-    }
+    over = true;
+    stream.cancel();
   }
 
   private void end(End end) {
     cancel();
     listener.ended(end);
+  }
+
+  private void closed(Status status) {
+    end(Calls.isTooLarge(status) ? new End.TooLarge() : new End.Broken(status));
+  }
+
+  private void received(EncodedWatchResponse response) {
+    if (!taking) {
+      taking = true;
+      take(response);
+      taking = false;
+    }
   }
 
   private void take(EncodedWatchResponse encoded) {
@@ -156,31 +162,5 @@ final class UpstreamWatch {
       changes.add(Changes.of(event, sub));
     }
     return changes;
-  }
-
-  private final class Responses extends ClientCall.Listener<EncodedWatchResponse> {
-    @Override
-    public void onMessage(EncodedWatchResponse response) {
-      executor.execute(
-          () -> {
-            if (!over) {
-              take(response);
-            }
-            if (!over) {
-              call.request(1);
-            }
-          });
-    }
-
-    @Override
-    public void onClose(Status status, Metadata trailers) {
-      executor.execute(
-          () -> {
-            if (!over) {
-              over = true;
-              listener.ended(Calls.isTooLarge(status) ? new End.TooLarge() : new End.Broken(status.isOk() ? Status.UNAVAILABLE.withDescription("the cluster ended the watch stream") : status));
-            }
-          });
-    }
   }
 }

@@ -62,11 +62,6 @@ public final class ProbeHeaders {
     return new ProbeHeaders(values);
   }
 
-  /** Whether no header was given. */
-  public boolean isEmpty() {
-    return values.isEmpty();
-  }
-
   /** Returns the first value of a header, unless it is empty. */
   Optional<String> first(String name) {
     return values.getOrDefault(name, List.of()).stream()

@@ -1,5 +1,6 @@
 package io.kvorum.server.agent.dns;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -13,12 +14,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ServiceMapTest {
-  private static ByteString bytes(String text) {
-    return ByteString.copyFromUtf8(text);
-  }
-
   private static ByteString endpoint(String address) {
-    return bytes(new ServiceEntry(address, Map.of()).toJson());
+    return copyFromUtf8(new ServiceEntry(address, Map.of()).toJson());
   }
 
   /** Against a map of all entries that is gone through at each question. */
@@ -34,7 +31,7 @@ class ServiceMapTest {
       switch (random.nextInt(10)) {
         case 0, 1, 2, 3, 4 -> {
           String address = random.nextInt(8) == 0 ? "nonsense:" : "10.0.0." + random.nextInt(200) + ":1";
-          map.put(bytes(key), endpoint(address));
+          map.put(copyFromUtf8(key), endpoint(address));
           model.put(key, address);
         }
         case 5, 6, 7 -> {
@@ -44,10 +41,10 @@ class ServiceMapTest {
         case 8 -> {
           ServiceMap fresh = new ServiceMap("s/", seed);
           model.keySet().removeIf(any -> random.nextInt(3) == 0);
-          model.forEach((place, address) -> fresh.put(bytes(place), endpoint(address)));
+          model.forEach((place, address) -> fresh.put(copyFromUtf8(place), endpoint(address)));
           map.replace(fresh);
         }
-        default -> map.put(bytes("s/x"), endpoint("10.0.0.1:1"));
+        default -> map.put(copyFromUtf8("s/x"), endpoint("10.0.0.1:1"));
       }
       for (String asked : List.of("a", "b", "dotted.name", "bad name", "x")) {
         // The service B must not add addresses to b, which may belong to another tenant.
@@ -73,7 +70,7 @@ class ServiceMapTest {
   void keys_of_other_shapes_are_no_instances() {
     ServiceMap map = new ServiceMap("services/", 1);
     for (String key : List.of("services/", "services/web", "services/web/", "services//a", "services/web/a/b", "other/web/a", "service/web/a")) {
-      assertThat(map.put(bytes(key), endpoint("10.0.0.1:1"))).as(key).isFalse();
+      assertThat(map.put(copyFromUtf8(key), endpoint("10.0.0.1:1"))).as(key).isFalse();
     }
     assertThat(map.size()).isZero();
     assertThat(map.isKnown()).isFalse();
